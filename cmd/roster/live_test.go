@@ -45,6 +45,7 @@ func asJSON(t *testing.T, args ...string) map[string]any {
 	}
 	plan := answer["plan"].(map[string]any)
 	delete(plan, "basis")
+	delete(plan, "expected_duration") // only a cluster knows its sessions
 	delete(plan, "revision")
 	return answer
 }

@@ -58,7 +58,7 @@ func Forward(v View) (*v1.Plan, View) {
 		}
 		addTarget(p, sim.view.Target)
 		if sim.elapsed > 0 {
-			p.MaxDuration = durationpb.New(sim.elapsed)
+			p.MaxDuration, p.ExpectedDuration = durationpb.New(sim.elapsed), durationpb.New(min(sim.expected, sim.elapsed))
 		}
 		if !step.Done {
 			for _, reason := range step.Waiting {

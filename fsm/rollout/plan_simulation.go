@@ -27,6 +27,9 @@ type simulation struct {
 	since  *timestamppb.Timestamp
 	// elapsed is how long the moves so far take if each needs its whole time limit.
 	elapsed time.Duration
+	// expected is an estimate of that time. started is true if the last wave ended with a start.
+	expected time.Duration
+	started  bool
 }
 
 func newSimulation(v View) *simulation {
@@ -118,16 +121,18 @@ func (s *simulation) commit(moves []*v1.Move) {
 // settle completes every start and drain in progress, and reports whether any was
 // in progress.
 func (s *simulation) settle() bool {
-	changed, longest := false, time.Duration(0)
+	var changed bool
+	var longest, start, drain time.Duration
 	for _, n := range s.view.Nodes {
 		after := n
 		for _, a := range n.GetAssignments() {
 			state := v1.ServiceState_SERVICE_STATE_SERVING
 			switch phaseOf(n, a, record.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
-				longest = max(longest, StartDeadline)
+				longest, start = max(longest, StartDeadline), ExpectedStart
 			case draining:
 				longest = max(longest, effect.DrainEnds(n, a).Sub(a.GetChangeTime().AsTime())+StopGrace)
+				drain = max(drain, ExpectedDrain(n, a))
 				fallthrough
 			case queued:
 				state = v1.ServiceState_SERVICE_STATE_DRAINED
@@ -145,7 +150,10 @@ func (s *simulation) settle() bool {
 		}
 	}
 	s.count()
-	s.elapsed += longest
+	if drain > 0 && s.started { // balancers must first use the new nodes
+		drain += s.view.Topology.GetPolicy().GetDrainDelay().AsDuration()
+	}
+	s.elapsed, s.expected, s.started = s.elapsed+longest, s.expected+max(start, drain), start > drain
 	return changed
 }
 
@@ -159,7 +167,8 @@ func (s *simulation) endCanary() bool {
 		return false
 	}
 	if len(s.view.Restraints.Canary.GetNodes()) > 0 {
-		s.elapsed += s.view.Topology.GetPolicy().GetRollout().GetBake().AsDuration()
+		bake := s.view.Topology.GetPolicy().GetRollout().GetBake().AsDuration()
+		s.elapsed, s.expected = s.elapsed+bake, s.expected+bake
 	}
 	s.view.Restraints.Canary = nil
 	return true

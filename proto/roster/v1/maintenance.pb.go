@@ -742,9 +742,12 @@ type PlanMaintenanceResponse struct {
 	Notices []*Reason `protobuf:"bytes,5,rep,name=notices,proto3" json:"notices,omitempty"`
 	Index   uint64    `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
 	// The nodes whose users have an outage, which allow_stop accepts.
-	Outages       []string `protobuf:"bytes,7,rep,name=outages,proto3" json:"outages,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Outages []string `protobuf:"bytes,7,rep,name=outages,proto3" json:"outages,omitempty"`
+	// An estimate of how long it takes with the sessions that the nodes have now,
+	// without the caller's own work and without reboots.
+	ExpectedDuration *durationpb.Duration `protobuf:"bytes,8,opt,name=expected_duration,json=expectedDuration,proto3" json:"expected_duration,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanMaintenanceResponse) Reset() {
@@ -822,6 +825,13 @@ func (x *PlanMaintenanceResponse) GetIndex() uint64 {
 func (x *PlanMaintenanceResponse) GetOutages() []string {
 	if x != nil {
 		return x.Outages
+	}
+	return nil
+}
+
+func (x *PlanMaintenanceResponse) GetExpectedDuration() *durationpb.Duration {
+	if x != nil {
+		return x.ExpectedDuration
 	}
 	return nil
 }
@@ -1551,7 +1561,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x06voters\x18\f \x03(\tR\x06voters\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
-	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\xbf\x02\n" +
+	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\x87\x03\n" +
 	"\x17PlanMaintenanceResponse\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12D\n" +
@@ -1559,7 +1569,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\tobstacles\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\tobstacles\x12+\n" +
 	"\anotices\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\anotices\x12\x14\n" +
 	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x18\n" +
-	"\aoutages\x18\a \x03(\tR\aoutages\"\xbf\x01\n" +
+	"\aoutages\x18\a \x03(\tR\aoutages\x12F\n" +
+	"\x11expected_duration\x18\b \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\"\xbf\x01\n" +
 	"\x17StartMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
@@ -1700,29 +1711,30 @@ var file_roster_v1_maintenance_proto_depIdxs = []int32{
 	21, // 20: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
 	23, // 21: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
 	23, // 22: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
-	4,  // 23: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	6,  // 24: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
-	6,  // 25: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
-	3,  // 26: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
-	7,  // 27: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
-	9,  // 28: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
-	11, // 29: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
-	13, // 30: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
-	15, // 31: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
-	17, // 32: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
-	19, // 33: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
-	8,  // 34: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
-	10, // 35: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
-	12, // 36: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
-	14, // 37: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
-	16, // 38: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
-	18, // 39: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
-	20, // 40: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
-	34, // [34:41] is the sub-list for method output_type
-	27, // [27:34] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	21, // 23: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
+	4,  // 24: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	6,  // 25: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
+	6,  // 26: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
+	3,  // 27: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
+	7,  // 28: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
+	9,  // 29: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
+	11, // 30: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
+	13, // 31: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
+	15, // 32: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
+	17, // 33: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
+	19, // 34: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
+	8,  // 35: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
+	10, // 36: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
+	12, // 37: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
+	14, // 38: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
+	16, // 39: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
+	18, // 40: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
+	20, // 41: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
+	35, // [35:42] is the sub-list for method output_type
+	28, // [28:35] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_maintenance_proto_init() }

@@ -1091,9 +1091,11 @@ type Plan struct {
 	// How long the plan takes if every start and drain needs its whole time
 	// limit, with the canary's bake time. The delivery of a local queue has no
 	// limit, and is not counted. Null if nothing takes time.
-	MaxDuration   *durationpb.Duration `protobuf:"bytes,16,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MaxDuration *durationpb.Duration `protobuf:"bytes,16,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
+	// An estimate of how long it takes with the sessions that the nodes have now.
+	ExpectedDuration *durationpb.Duration `protobuf:"bytes,17,opt,name=expected_duration,json=expectedDuration,proto3" json:"expected_duration,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Plan) Reset() {
@@ -1227,6 +1229,13 @@ func (x *Plan) GetNotices() []*Reason {
 func (x *Plan) GetMaxDuration() *durationpb.Duration {
 	if x != nil {
 		return x.MaxDuration
+	}
+	return nil
+}
+
+func (x *Plan) GetExpectedDuration() *durationpb.Duration {
+	if x != nil {
+		return x.ExpectedDuration
 	}
 	return nil
 }
@@ -1933,7 +1942,7 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12)\n" +
-	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xdb\x05\n" +
+	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xa3\x06\n" +
 	"\x04Plan\x12\x14\n" +
 	"\x05basis\x18\x01 \x01(\tR\x05basis\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12%\n" +
@@ -1951,7 +1960,8 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\tconflicts\x18\f \x03(\v2\x13.roster.v1.ConflictR\tconflicts\x12)\n" +
 	"\x06unkept\x18\x0e \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12+\n" +
 	"\anotices\x18\x0f \x03(\v2\x11.roster.v1.ReasonR\anotices\x12<\n" +
-	"\fmax_duration\x18\x10 \x01(\v2\x19.google.protobuf.DurationR\vmaxDuration\x1a>\n" +
+	"\fmax_duration\x18\x10 \x01(\v2\x19.google.protobuf.DurationR\vmaxDuration\x12F\n" +
+	"\x11expected_duration\x18\x11 \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\x1a>\n" +
 	"\x10LowestReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x95\x02\n" +
@@ -2100,30 +2110,31 @@ var file_roster_v1_plan_proto_depIdxs = []int32{
 	26, // 25: roster.v1.Plan.unkept:type_name -> roster.v1.Reason
 	26, // 26: roster.v1.Plan.notices:type_name -> roster.v1.Reason
 	27, // 27: roster.v1.Plan.max_duration:type_name -> google.protobuf.Duration
-	1,  // 28: roster.v1.ProposedPlan.cause:type_name -> roster.v1.Cause
-	2,  // 29: roster.v1.ProposedPlan.state:type_name -> roster.v1.PlanState
-	14, // 30: roster.v1.ProposedPlan.plan:type_name -> roster.v1.Plan
-	28, // 31: roster.v1.ProposedPlan.decide_time:type_name -> google.protobuf.Timestamp
-	26, // 32: roster.v1.ProposedPlan.reason:type_name -> roster.v1.Reason
-	1,  // 33: roster.v1.Approval.cause:type_name -> roster.v1.Cause
-	3,  // 34: roster.v1.Approval.moves:type_name -> roster.v1.Move
-	28, // 35: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
-	26, // 36: roster.v1.Approval.reason:type_name -> roster.v1.Reason
-	15, // 37: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
-	15, // 38: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
-	17, // 39: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
-	19, // 40: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
-	21, // 41: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
-	23, // 42: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
-	18, // 43: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
-	20, // 44: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
-	22, // 45: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
-	24, // 46: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
-	43, // [43:47] is the sub-list for method output_type
-	39, // [39:43] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	27, // 28: roster.v1.Plan.expected_duration:type_name -> google.protobuf.Duration
+	1,  // 29: roster.v1.ProposedPlan.cause:type_name -> roster.v1.Cause
+	2,  // 30: roster.v1.ProposedPlan.state:type_name -> roster.v1.PlanState
+	14, // 31: roster.v1.ProposedPlan.plan:type_name -> roster.v1.Plan
+	28, // 32: roster.v1.ProposedPlan.decide_time:type_name -> google.protobuf.Timestamp
+	26, // 33: roster.v1.ProposedPlan.reason:type_name -> roster.v1.Reason
+	1,  // 34: roster.v1.Approval.cause:type_name -> roster.v1.Cause
+	3,  // 35: roster.v1.Approval.moves:type_name -> roster.v1.Move
+	28, // 36: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
+	26, // 37: roster.v1.Approval.reason:type_name -> roster.v1.Reason
+	15, // 38: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
+	15, // 39: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
+	17, // 40: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
+	19, // 41: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
+	21, // 42: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
+	23, // 43: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
+	18, // 44: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
+	20, // 45: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
+	22, // 46: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
+	24, // 47: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
+	44, // [44:48] is the sub-list for method output_type
+	40, // [40:44] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_plan_proto_init() }

@@ -51,7 +51,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	// An aborted maintenance may have left nodes drained. The others are judged as if those were back.
 	comesBack := func(n *v1.Node) bool { return n.GetSettings().GetDrain().GetMaintenance() != 0 && rank[n] < 0 }
 	after := v.withUndrained(comesBack)
-	var longest time.Duration
+	var longest, expected time.Duration
 	for _, n := range nodes {
 		judge := after
 		if comesBack(n) {
@@ -61,8 +61,10 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		plan.Nodes = append(plan.Nodes, n.GetId())
 		longest += v.limit(maintenance.Draining, n) + v.limit(maintenance.Working, n) + v.limit(maintenance.Returning, n) + v.limit(maintenance.Baking, n)
 		longest = min(longest, 100*365*24*time.Hour) // it must not overflow
+		expected = min(expected+v.expected(n), longest)
 	}
 	plan.LongestDuration = durationpb.New(longest)
+	plan.ExpectedDuration = durationpb.New(expected / time.Duration(max(1, min(int(settings.GetMaxNodes()), len(nodes)))))
 	plan.Notices = append(plan.Notices, after.drainWarnings(plan.GetNodes(), figures)...)
 	return plan
 }
@@ -188,6 +190,23 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 	}
 	return nil
 }
+
+// expected estimates how long a node takes, without the caller's work: its drain, its start and the bake.
+func (v *maintenanceView) expected(n *v1.Node) time.Duration {
+	drain := time.Duration(n.GetUserGroups()) * expectedGroupMove
+	for _, a := range n.GetAssignments() {
+		move := &v1.Move{Node: n.GetId(), Service: a.GetService(), Action: v1.Action_ACTION_DRAIN}
+		drain = max(drain, rollout.ExpectedDrain(n, effect.Assignment(n, a, move, effect.At{Now: v.now, Topology: v.cluster.Topology})))
+	}
+	if limit := v.m.GetSettings().GetDrainTimeout(); limit != nil {
+		drain = min(drain, limit.AsDuration())
+	}
+	// The next drain also waits until balancers use this node again.
+	return drain + rollout.ExpectedStart + max(v.m.GetSettings().GetBakeDuration().AsDuration(), v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration())
+}
+
+// expectedGroupMove is the share of one group of users in the time of its batch.
+const expectedGroupMove = 500 * time.Millisecond
 
 // readyWithin is how long an undrained node may take to become ready.
 const readyWithin = 5 * time.Minute
