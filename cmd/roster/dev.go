@@ -102,7 +102,8 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	}
 	f.Options.Nodes, f.Options.Version = nodes, buildVersion()
 	f.Options.Logger = slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level}))
-	f.Picture, f.Out, f.Notes, f.Show = sh.format == output.Table, sh.out, sh.err, sh.showStatus
+	f.Picture, f.Out, f.Notes = sh.format == output.Table, sh.out, sh.err
+	f.Show = func(s *v1.Status) error { return sh.showStatus(s, true) }
 	err = f.Run(ctx)
 	if errors.Is(err, dev.ErrNotSettled) {
 		return exit.With(exit.Deadline, err)

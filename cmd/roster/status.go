@@ -20,13 +20,13 @@ import (
 )
 
 func newStatus(sh *shell) *cobra.Command {
-	var check, watch, stale bool
+	var all, check, watch, stale bool
 	var at string
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the state of the cluster",
-		Long: `Show the state of the cluster, its problems, and what Roster waits for. Tables below it show
-the services, nodes and members.
+		Long: `Show the state of the cluster. Each problem has its effect on users, its cause, what Roster
+does about it, and your next step. The worst one comes first.
 
 The first line has one of these states. The number is the exit code with --check, which is
 for monitoring:
@@ -42,6 +42,7 @@ for monitoring:
 Without a leader, the command still works, but the answer may be out of date. Without
 --check, the exit code is then 4.`,
 	}
+	cmd.Flags().BoolVarP(&all, "all", "a", false, "show every finding, and the tables of nodes and members")
 	cmd.Flags().BoolVar(&check, "check", false, "print only the first line, and use the exit codes for monitoring")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the output until you press Ctrl-C; with -o json, print one line for each change")
 	cmd.Flags().StringVar(&at, "at", "", "show which nodes served what at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")
@@ -62,7 +63,7 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 		if err != nil {
 			return err
 		}
-		if err := sh.showStatus(s); err != nil {
+		if err := sh.showStatus(s, all); err != nil {
 			return err
 		}
 		if s.GetState() == v1.StatusState_STATUS_STATE_NO_QUORUM {
@@ -73,8 +74,8 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 }
 
 // showStatus prints a status in the chosen format.
-func (sh *shell) showStatus(s *v1.Status) error {
-	return sh.printPlain(s, func(look view.Look) string { return view.Status(look, s) })
+func (sh *shell) showStatus(s *v1.Status, all bool) error {
+	return sh.printPlain(s, func(look view.Look) string { return view.Status(look, s, all) })
 }
 
 // status reads the current status.

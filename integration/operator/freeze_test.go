@@ -126,7 +126,7 @@ func (s *fixture) firstSentence(scope, reason string) {
 	})
 	r := s.CLI("status")
 	line, _, _ := strings.Cut(r.Stdout, "\n")
-	if !strings.HasPrefix(line, "FLOOR BROKEN") || !hasAll(r.Stdout, []string{"roster unfreeze ", reason}) {
+	if !strings.HasPrefix(line, "FLOOR BROKEN") || !hasAll(strings.Join(strings.Fields(r.Stdout), " "), []string{"roster unfreeze ", reason}) {
 		s.t.Errorf("status begins %q: %s", line, r)
 	}
 	if r := s.CLI("status", "--check"); r.Code != 2 {

@@ -86,8 +86,8 @@ func TestFiveFreshHostsBecomeACluster(t *testing.T) {
 	}
 	await.Within(t, bound, pace, "three members vote and five nodes are up", func() error {
 		status := hosts[0].Run("roster", "status")
-		if nodes, voters := strings.Count(status, " up"), strings.Count(status, ":7401"); nodes != 5 || voters != 3 {
-			return fmt.Errorf("%d nodes, %d members:\n%s", nodes, voters, status)
+		if !strings.Contains(status, "5 of 5 nodes and 3 of 3 members") {
+			return fmt.Errorf("status:\n%s", status)
 		}
 		return nil
 	})

@@ -26,6 +26,8 @@ type Frame struct {
 	Notes []string
 	// LastError is the error of the last status read, or "".
 	LastError string
+	// Waits is true if the command waits for the end of some work.
+	Waits bool
 }
 
 // Size is the size of the screen, in columns and lines.
@@ -72,6 +74,9 @@ func eventLine(look view.Look, event *v1.Event) string {
 // mostEvents is the largest number of events that are drawn.
 const mostEvents = 10
 
+// findingLines is the room for findings above the grid.
+const findingLines = 7
+
 // head returns the lines with the state, the topology, the members and the
 // current problems.
 func head(frame Frame, look view.Look) []string {
@@ -81,6 +86,9 @@ func head(frame Frame, look view.Look) []string {
 		return append(withLastError(lines, frame, look), rule(look, ""))
 	}
 	title := p.Banner(look.StateStyle(s.GetState()), reasons.State(s.GetState()))
+	for _, mode := range view.Modes(s) {
+		title += "  " + p.Warn(mode)
+	}
 	if topology := s.GetTopology(); topology != nil {
 		title += "  " + p.Bold(topology.GetName()) + p.Dim(fmt.Sprintf(" r%d", topology.GetRevision()))
 		if s.GetSettled() {
@@ -114,14 +122,11 @@ func head(frame Frame, look view.Look) []string {
 	if len(members) > 0 {
 		lines = append(lines, table.Flow(" members ", members, "   ", look.Width)...)
 	}
-	for _, restraint := range view.Restraints(s) {
-		lines = append(lines, wrapped(look, p.Warn, restraint)...)
-	}
 	if rollout := view.RolloutLine(look, s.GetRollout()); rollout != "" {
 		lines = append(lines, p.Dim(" rollout ")+rollout)
 	}
-	for _, sentence := range firstFew(reasons.Texts(s.GetSentences()), 4) {
-		lines = append(lines, table.Flow(look.StateStyle(s.GetState())(" • "), strings.Fields(sentence), " ", look.Width-1)...)
+	for line := range strings.Lines(strings.TrimPrefix(view.Findings(view.Look{Paint: p, Width: look.Width - 2}, s, findingLines), "\n")) {
+		lines = append(lines, " "+strings.TrimSuffix(line, "\n"))
 	}
 	return append(withLastError(lines, frame, look), rule(look, ""))
 }
@@ -137,14 +142,6 @@ func withLastError(lines []string, frame Frame, look view.Look) []string {
 // wrapped returns a text in a colour, as lines that fit the screen.
 func wrapped(look view.Look, style func(string) string, text string) (lines []string) {
 	return slice.Map(table.Wrap(text, max(look.Width-2, 20)), func(part string) string { return " " + style(part) })
-}
-
-// firstFew limits the number of sentences, so that they do not fill the screen.
-func firstFew(sentences []string, most int) []string {
-	if len(sentences) <= most {
-		return sentences
-	}
-	return append(slices.Clone(sentences[:most]), fmt.Sprintf("%d more: `roster status`", len(sentences)-most))
 }
 
 // foot returns the lines with the notes.

@@ -1,11 +1,14 @@
 package screen
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"roster/cmd/internal/view"
+	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -19,6 +22,24 @@ type changeLog struct {
 	index     uint64
 	ordinal   uint32
 	hasEvent  bool
+	// began and spoke are the times of the first frame and of the last output.
+	began, spoke time.Time
+}
+
+// LongestSilence is how long a command that waits prints nothing.
+const LongestSilence = 30 * time.Second
+
+// orReminder returns the lines of a frame. After a silence, it says what a command still waits for.
+func (c *changeLog) orReminder(lines string, frame Frame, now time.Time) string {
+	c.began, c.spoke = cmp.Or(c.began, now), cmp.Or(c.spoke, now)
+	if lines == "" && frame.Waits && now.Sub(c.spoke) >= LongestSilence {
+		why := slices.Concat([]string{frame.LastError}, frame.Notes, reasons.Texts(frame.Status.GetRollout().GetWaiting()), []string{c.summary})
+		lines = fmt.Sprintf("waiting for %s: %s\n", duration.Seconds(now.Sub(c.began)), cmp.Or(why...))
+	}
+	if lines != "" {
+		c.spoke = now
+	}
+	return lines
 }
 
 func (c *changeLog) lines(frame Frame) string {
@@ -65,7 +86,7 @@ func Summary(s *v1.Status) string {
 	}
 	for _, name := range services(s) {
 		service := s.GetServices()[name]
-		parts = append(parts, fmt.Sprintf("%s %d/%d", name, service.GetReady(), service.GetWanted()))
+		parts = append(parts, fmt.Sprintf("%s %d/%d", name, service.GetReady(), view.Wanted(service)))
 	}
 	return strings.Join(parts, " · ")
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
@@ -46,7 +47,7 @@ func (s *Screen) Draw(frame Frame) error {
 	frame.Status = cmp.Or(frame.Status, s.last)
 	s.last = frame.Status
 	if !s.terminal {
-		return s.write(s.log.lines(frame))
+		return s.write(s.log.orReminder(s.log.lines(frame), frame, time.Now()))
 	}
 	return s.replace(Render(frame, s.size(), s.paint))
 }

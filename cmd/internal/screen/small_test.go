@@ -28,17 +28,17 @@ func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 			}
 			s.Sentences = []*v1.Reason{reasons.With(reasons.New(reasons.NodeDown, "nodes", reasons.List(down)), reasons.New(reasons.FixStartAgents, "nodes", reasons.List(down)))}
 
-			status := view.Status(view.Look{Width: 80, Lines: 24}, s)
+			status := view.Status(view.Look{Width: 80, Lines: 24}, s, false)
 			watch := screen.Render(screen.Frame{Status: s, Events: fakemember.Events()}, screen.Size{Columns: 80, Lines: 24}, paint.Paint{})
 			for name, lines := range map[string][]string{"status": strings.Split(status, "\n"), "status --watch": watch} {
 				var rows []string
 				for _, line := range lines {
-					if strings.Contains(line, " down ") {
+					if strings.Contains(line, " down ") || name == "status" {
 						rows = append(rows, line)
 					}
 				}
 				for _, id := range down {
-					if !strings.Contains(strings.Join(rows, "\n"), id+" ") || len(lines) > 24 {
+					if !strings.Contains(strings.ReplaceAll(strings.Join(rows, " "), ",", ""), id+" ") || len(lines) > 24 {
 						t.Errorf("%s: %d of %d nodes are down, and %s has no row, or %d lines are too many:\n%s", name, lost, nodes, id, len(lines), strings.Join(lines, "\n"))
 						break
 					}

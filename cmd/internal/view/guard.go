@@ -13,9 +13,7 @@ import (
 // Restraints returns the freezes and the safe mode, which limit what Roster
 // changes. Each text fits on the first line of status.
 func Restraints(s *v1.Status) (parts []string) {
-	if s.GetPlannedWork() && s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
-		parts = append(parts, "planned work")
-	}
+	parts = plannedWork(s)
 	if freezes := s.GetFreezes(); len(freezes) > 0 {
 		first := freezes[0]
 		text := fmt.Sprintf("%s frozen until %s by %s", first.GetScope(), word.Time(first.GetExpireTime()), word.By(first.GetActor(), reasons.Text(first.GetReason())))
@@ -32,6 +30,25 @@ func Restraints(s *v1.Status) (parts []string) {
 		parts = append(parts, text)
 	}
 	return parts
+}
+
+// Modes is like Restraints, but has only the words that the state does not show.
+func Modes(s *v1.Status) []string {
+	modes := plannedWork(s)
+	if len(s.GetFreezes()) > 0 && s.GetState() != v1.StatusState_STATUS_STATE_FROZEN {
+		modes = append(modes, "frozen")
+	}
+	if s.GetSafeMode() != nil && s.GetState() != v1.StatusState_STATUS_STATE_SAFE_MODE {
+		modes = append(modes, "safe mode")
+	}
+	return modes
+}
+
+func plannedWork(s *v1.Status) []string {
+	if s.GetPlannedWork() && s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
+		return []string{"planned work"}
+	}
+	return nil
 }
 
 // lostNodes returns how many nodes are silent, and on how many a check fails.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,42 +16,49 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostNodes is the largest number of nodes that status lists; `node list` has all.
-const mostNodes = 40
-
-// Status returns the cluster's state and problems, and then its services, nodes
-// and members. On a terminal that has too few lines, it lists only the nodes that need
-// attention.
-func Status(look Look, s *v1.Status) string {
-	var head strings.Builder
-	head.WriteString(Headline(look, s) + "\n")
-	look.sentences(&head, "", reasons.Texts(s.GetSentences()))
-	if line := RolloutLine(look, s.GetRollout()); line != "" {
-		fmt.Fprintf(&head, "%s %s\n", look.Paint.Dim("Rollout:"), line)
+// Status returns the cluster's state, its findings and its services. It leaves out the findings that
+// do not fit on the screen. With all, it has every finding, and the tables of nodes and members.
+func Status(look Look, s *v1.Status, all bool) string {
+	look = look.forText()
+	var head, rest strings.Builder
+	look.flow(&head, "", headline(look, s, Modes(s)), " · ")
+	section(&rest, statusServices(look, s))
+	rest.WriteString("\n")
+	if line := RolloutLine(look, s.GetRollout()); line != "" && !s.GetSettled() && s.GetRollout().GetPause() == nil {
+		look.text(&rest, look.Paint.Dim("Rollout: "), line)
 	}
 	if line := survival(look, s); line != "" {
-		fmt.Fprintf(&head, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
+		fmt.Fprintf(&rest, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
 	}
-	section(&head, statusServices(look, s))
-
-	var rest strings.Builder
-	statusNodes(&rest, look, s, mostNodes)
+	if !all {
+		fmt.Fprintf(&rest, "%s: `roster status --all`\n", hostCounts(s))
+		room := cmp.Or(look.Lines, usualLines) - 1 - look.height(head.String()+rest.String())
+		return head.String() + Findings(look, s, room) + rest.String()
+	}
+	fmt.Fprintln(&rest, hostCounts(s))
+	statusNodes(&rest, look, s)
 	statusEndpoints(&rest, s)
 	section(&rest, statusMembers(look, s))
-	if room := look.Lines - 1 - look.height(head.String()); look.Lines > 0 && look.height(rest.String()) > room {
-		rest.Reset()
-		statusNodes(&rest, look, s, max(room-4, fewestNodes)) // 4: the header, the number of the others, and two empty lines
-	}
-	return head.String() + rest.String()
+	return head.String() + strings.Join(slice.Map(findingsOf(s), look.finding), "") + rest.String()
 }
 
-// fewestNodes is how many nodes that need attention are listed on the smallest terminal.
-const fewestNodes = 3
+// usualLines is the height that a status in a file or a pipe keeps to.
+const usualLines = 25
 
-// Headline returns the first line of status.
+func hostCounts(s *v1.Status) string {
+	up := slice.Filter(s.GetNodes(), func(n *v1.NodeStatus) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP })
+	heard := slice.Filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_SILENT })
+	return fmt.Sprintf("%d of %s and %d of %s are up", len(up), english.Count(len(s.GetNodes()), "node"), len(heard), english.Count(len(s.GetMembers()), "member"))
+}
+
+// Headline returns a status in one line.
 func Headline(look Look, s *v1.Status) string {
+	return strings.Join(headline(look, s, Restraints(s)), " · ")
+}
+
+func headline(look Look, s *v1.Status, remarks []string) []string {
 	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(reasons.State(s.GetState())))}
-	parts = append(parts, slice.Map(Restraints(s), look.Paint.Warn)...)
+	parts = append(parts, slice.Map(remarks, look.Paint.Warn)...)
 	if topology := s.GetTopology(); topology != nil {
 		parts = append(parts, topologyTitle(topology))
 		if s.GetSettled() {
@@ -67,7 +75,7 @@ func Headline(look Look, s *v1.Status) string {
 	if s.GetStale() {
 		parts = append(parts, look.Paint.Warn("stale: what "+word.Or(memberName(s.GetMembers(), s.GetAnsweredBy()))+" knew last"))
 	}
-	return strings.Join(parts, " · ")
+	return parts
 }
 
 // topologyTitle returns the name of a topology and its revision, and its model
@@ -81,36 +89,33 @@ func topologyTitle(t *v1.StatusTopology) string {
 }
 
 func statusServices(look Look, s *v1.Status) *table.Table {
-	columns := []string{"SERVICE", ">READY", ">FLOOR", ">WANTED"}
-	standIn := false
-	for _, service := range s.GetServices() {
-		standIn = standIn || len(service.GetStandIns()) > 0
-	}
-	if standIn {
-		columns = append(columns, "STAND-INS")
-	}
-	t := look.table(append(columns, "READY NODES")...)
+	t := look.table("SERVICE", ">READY", ">FLOOR", ">WANTED", "READY NODES")
 	for _, name := range slices.Sorted(maps.Keys(s.GetServices())) {
 		service := s.GetServices()[name]
 		floor := fmt.Sprint(service.GetFloor())
 		if service.GetFloorInForce() != service.GetFloor() {
 			floor = fmt.Sprintf("%d (now %d)", service.GetFloor(), service.GetFloorInForce())
 		}
-		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < service.GetWanted() {
+		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < Wanted(service) {
 			floor += ", no spare" // the next loss breaks the floor
 		}
-		row := []any{name, table.Paint(look.ReadyStyle(service), service.GetReady()), table.Paint(look.ReadyStyle(service), floor), service.GetWanted()}
-		if standIn {
-			row = append(row, ids(service.GetStandIns()))
-		}
-		t.Row(append(row, ids(service.GetNodes()))...)
+		style := look.ReadyStyle(service)
+		t.Row(name, table.Paint(style, service.GetReady()), table.Paint(style, floor), Wanted(service), ids(service.GetNodes()))
 	}
 	return t
 }
 
+// Wanted returns how many nodes the pools of a service want. Older members only say how many have it.
+func Wanted(s *v1.ServiceStatus) uint32 {
+	if s != nil && s.Slots != nil {
+		return s.GetSlots()
+	}
+	return s.GetWanted() - min(s.GetWanted(), uint32(len(s.GetStandIns())))
+}
+
 // ids returns a list of ids. It shortens a long list.
 func ids(all []string) string {
-	const most = 12
+	const most = 5
 	all = slices.SortedFunc(slices.Values(all), placement.Compare)
 	if len(all) <= most {
 		return word.Or(strings.Join(all, " "))
@@ -118,28 +123,14 @@ func ids(all []string) string {
 	return fmt.Sprintf("%s … %d more", strings.Join(all[:most], " "), len(all)-most)
 }
 
-// statusNodes writes a table of at most this many nodes. If there are more, it has only
-// those that need attention.
-func statusNodes(out *strings.Builder, look Look, s *v1.Status, most int) {
-	unhealthy, healthy := ByAttention(s)
-	nodes := slices.Concat(unhealthy, healthy)
-	if len(nodes) > most {
-		nodes = unhealthy[:min(len(unhealthy), most)]
-	}
+// statusNodes writes the table of nodes. Those that need attention come first.
+func statusNodes(out *strings.Builder, look Look, s *v1.Status) {
 	t := look.table("NODE", "REGION", "ZONE", "STATE", "VERSION", "POOLS", "SERVICES")
-	for _, node := range nodes {
+	for _, node := range slices.Concat(ByAttention(s)) {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
 			NodeState(look, node), word.Or(node.GetAgentVersion()), word.List(node.GetPools()), nodeServices(node))
 	}
 	section(out, t.DropIfSame("VERSION"))
-	left, hiddenUnhealthy := len(s.GetNodes())-len(nodes), len(unhealthy)-len(nodes)
-	switch {
-	case left <= 0:
-	case hiddenUnhealthy > 0:
-		fmt.Fprintf(out, "\n%s, %d of them not well: `roster node list`\n", english.Count(left, "more node"), hiddenUnhealthy)
-	default:
-		fmt.Fprintf(out, "\n%s well: `roster node list`\n", english.Form(left, "1 more node is", fmt.Sprintf("%d more nodes are", left)))
-	}
 }
 
 // NodeState returns a node's state with its special conditions.
@@ -232,7 +223,7 @@ func PastStatus(look Look, past *v1.GetPastStatusResponse) string {
 	}
 	fmt.Fprintln(&out, strings.Join(parts, " · "))
 	section(&out, statusServices(look, s))
-	statusNodes(&out, look, s, len(s.GetNodes()))
+	statusNodes(&out, look, s)
 	if changes := past.GetChanges(); len(changes) > 0 {
 		fmt.Fprintln(&out, "\nThe last change:")
 		out.WriteString(EventLines(look, changes))

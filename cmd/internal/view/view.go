@@ -6,6 +6,7 @@ package view
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -52,8 +53,38 @@ func (l Look) StateStyle(state protoreflect.Enum) func(string) string {
 // sentences writes each sentence as a list item.
 func (l Look) sentences(out *strings.Builder, indent string, sentences []string) {
 	for _, sentence := range sentences {
-		l.flow(out, indent+"• ", strings.Fields(sentence), " ")
+		l.text(out, indent+"• ", sentence)
 	}
+}
+
+// textWidth is the longest line of a status or a plan, also in a file or a pipe.
+const textWidth = 100
+
+func (l Look) forText() Look {
+	l.Width = min(cmp.Or(l.Width, textWidth), textWidth)
+	return l
+}
+
+// words matches a word, or a command in backquotes.
+var words = regexp.MustCompile("(?:`[^`\n]{1,70}`|\\S)+")
+
+// text writes a text after lead. It keeps each command on one line, so that people can copy it.
+func (l Look) text(out *strings.Builder, lead, text string) {
+	l.flow(out, lead, words.FindAllString(text, -1), " ")
+}
+
+// wrapped breaks the lines of a text that are too long.
+func (l Look) wrapped(text string) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		if table.Width(strings.TrimSuffix(line, "\n")) <= l.Width {
+			out.WriteString(line)
+			continue
+		}
+		first, rest, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
+		l.text(&out, line[:strings.Index(line, first)]+first+" ", rest)
+	}
+	return out.String()
 }
 
 // flow writes items after lead, on as many lines as necessary.
@@ -66,7 +97,7 @@ func (l Look) ReadyStyle(s *v1.ServiceStatus) func(string) string {
 	switch {
 	case s.GetReady() < s.GetFloorInForce():
 		return l.Paint.Bad
-	case s.GetReady() < max(s.GetFloor(), s.GetWanted()):
+	case s.GetReady() < max(s.GetFloor(), Wanted(s)):
 		return l.Paint.Warn
 	}
 	return l.Paint.Good
