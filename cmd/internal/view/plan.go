@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -19,9 +20,7 @@ import (
 )
 
 // Plan returns a plan: first the floors that it breaks and the changes of the
-// topology, then its waves, then a summary. If wide is true, it also has the
-// steps, the deadline and the way back of each move, and the ready nodes after
-// each wave.
+// topology, then those of each node, then a summary. If wide is true, it has each move of each wave.
 func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	out := new(strings.Builder)
 	plan := response.GetPlan()
@@ -58,7 +57,10 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	if ended := endedServices(plan); len(ended) > 0 {
 		out.WriteString(look.Paint.Bad("No node will serve "+english.Or(ended)+" any more.") + "\n")
 	}
-	return out.String()
+	if wide {
+		return out.String()
+	}
+	return look.forText().wrapped(out.String())
 }
 
 func action(look Look, move *v1.Move) table.Styled {
@@ -78,7 +80,7 @@ func action(look Look, move *v1.Move) table.Styled {
 		if move.GetStandIn() {
 			return table.Paint(nil, "= lose slot")
 		}
-		return table.Paint(nil, "= pool change")
+		return table.Paint(nil, "= keep")
 	default:
 		return table.Paint(nil, word.Of(a))
 	}
@@ -114,17 +116,30 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 		text += "\nFewest ready on the way: " + strings.Join(parts, ", ") + "."
 	}
 	if longest := plan.GetMaxDuration(); longest != nil {
-		text += "\n" + takesAtMost(longest)
+		text += "\n" + takes(plan.GetExpectedDuration(), longest) + ", unless queued mail has to wait."
 	}
 	if plan.GetBasis() != "" {
-		text += "\n" + look.Paint.Dim("Basis: "+plan.GetBasis())
+		text += "\n" + look.Paint.Dim("Basis: "+plan.GetBasis()) + "\n" + look.Paint.Dim("Give that id to `apply --plan` to apply exactly this plan or nothing. `--wide` shows every move.")
 	}
 	return text
 }
 
 // takesAtMost returns the sentence about the longest duration of some waves.
 func takesAtMost(longest *durationpb.Duration) string {
-	return "Takes at most " + duration.Text(longest.AsDuration()) + ", unless queued mail has to wait."
+	return takes(nil, longest) + ", unless queued mail has to wait."
+}
+
+// takes returns the expected time, if it is known, and the limit.
+func takes(expected, longest *durationpb.Duration) string {
+	if expected == nil {
+		return "Takes at most " + duration.Text(longest.AsDuration())
+	}
+	unit := 5 * time.Second
+	if expected.AsDuration() > 2*time.Minute {
+		unit = time.Minute
+	}
+	about := min(max(expected.AsDuration().Round(unit), unit), longest.AsDuration())
+	return "Takes about " + duration.Text(about) + ", and at most " + duration.Text(longest.AsDuration())
 }
 
 // Changes returns the differences between two topologies.
