@@ -44,7 +44,7 @@ the node's daemons, for a new program or config.
 
 The command runs on this machine, without a shell. {node} in its arguments is replaced by the
 node's id. With --reboot, a node is back when its agent reports a new boot id, and the exit
-code 255 of a broken ssh connection is no failure. To reboot only some hosts, let the command
+code 255 of a broken ssh connection is not a failure. To reboot only some hosts, let the command
 exit with --no-reboot-code on the others.
 
 A node is taken only if "roster node ok-to-stop --drain" says yes. Nodes that cannot be drained
@@ -125,7 +125,7 @@ func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceC
 // commandAfterDash refuses arguments before `--`, so that no flag of the command is taken for one of Roster.
 func commandAfterDash(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
-		return fmt.Errorf("%q is no flag; fix: write -- before the command, and choose nodes with --nodes\n  usage: %s", args[0], cmd.UseLine())
+		return fmt.Errorf("%q is not a flag; fix: write -- before the command, and choose nodes with --nodes\n  usage: %s", args[0], cmd.UseLine())
 	}
 	return nil
 }
@@ -230,25 +230,21 @@ func (sh *shell) awaitCallerGone(ctx context.Context, api v1.MaintenanceServiceC
 
 // followMaintenance does the work of a run, and prints a line for each change.
 func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
-	out, shown := sh.messageStream(), map[string]string{}
-	say := func(key, line string) {
-		if line != shown[key] && line != "" {
-			fmt.Fprintf(out, "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), line)
+	out, progress := sh.messageStream(), maintain.Progress{Left: func(id string) string {
+		ctx, cancel := context.WithTimeout(ctx, time.Second) // the run must ask again in time
+		defer cancel()
+		response, err := v1.NewNodeServiceClient(link).GetNode(ctx, &v1.GetNodeRequest{Id: id, Stale: true})
+		if err != nil {
+			return ""
 		}
-		shown[key] = line
-	}
+		return strings.Join(view.Left(response.GetNode(), nil), "; ")
+	}}
 	run := maintain.Run{
 		API: v1.NewMaintenanceServiceClient(link), Number: number, Command: command, RequestID: link.RequestID, Limit: sh.connect.Call,
 		Out: out, Err: sh.err,
 		Show: func(m *v1.Maintenance, err error) {
-			say("", exit.Sentence(err))
-			for _, e := range m.GetNodes() {
-				line := view.MaintenanceLine(m, e)
-				if e.GetPhase() == maintenance.Done && !strings.HasPrefix(shown[e.GetNode()], line) {
-					say(e.GetNode(), fmt.Sprintf("%s (%d of %d)", line, len(maintenance.In(m, maintenance.Done)), len(m.GetNodes())))
-				} else if e.GetPhase() != maintenance.Done {
-					say(e.GetNode(), line)
-				}
+			for _, line := range progress.Lines(m, exit.Sentence(err), time.Now()) {
+				fmt.Fprintf(out, "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), line)
 			}
 		},
 	}

@@ -141,7 +141,7 @@ func waitOnScreen[Result any](ctx context.Context, sh *shell, bound time.Duratio
 	var drawing error
 	result, err := wait(ctx, func(s *v1.Status, left []string, lastError error) {
 		notes := slice.Map(left, func(sentence string) string { return prefix + sentence })
-		drawing = errors.Join(drawing, live.Draw(screen.Frame{Status: s, Notes: notes, LastError: exit.Sentence(lastError)}))
+		drawing = errors.Join(drawing, live.Draw(screen.Frame{Status: s, Notes: notes, LastError: exit.Sentence(lastError), Waits: true}))
 	})
 	return result, errors.Join(err, drawing, live.Close())
 }

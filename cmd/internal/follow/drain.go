@@ -95,7 +95,7 @@ func drainWaitError(cause error, id string, left []string) error {
 		still = "\n  " + strings.Join(left, "\n  ")
 	}
 	if errors.Is(cause, context.DeadlineExceeded) {
-		return exit.With(exit.Deadline, fmt.Errorf("the deadline passed and %s is not empty%s\n  %s", id, still, drainHint(id)))
+		return exit.With(exit.Deadline, fmt.Errorf("the wait has reached its --timeout, and %s is not empty%s\n  %s", id, still, drainHint(id)))
 	}
 	return fmt.Errorf("%w%s\n  %s", ErrLeft, still, drainHint(id))
 }

@@ -33,7 +33,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 	}
 	for _, r := range node.GetReports() {
 		if record.Assignment(node, r.GetService()) == nil && Runs(r) {
-			left = append(left, r.GetService()+" must still stop: it is "+word.Of(r.GetState()))
+			left = append(left, r.GetService()+" stops")
 		}
 	}
 	if len(node.GetAssignments()) == 0 {
@@ -65,7 +65,7 @@ func draining(node *v1.Node, a *v1.Assignment) string {
 	if n := r.GetSessions(); n > 0 {
 		left = append(left, english.Count(n, noun))
 	}
-	if n := r.GetQueuedMessages(); n > 0 {
+	if n := r.GetQueuedMessages(); n > 0 && noun != "job" {
 		left = append(left, english.Count(n, "queued message"))
 	}
 	text := ""

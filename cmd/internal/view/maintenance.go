@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"roster/cmd/internal/table"
@@ -38,11 +39,12 @@ func maintenanceSteps(s *v1.MaintenanceSettings) string {
 // MaintenancePlan returns the order of a maintenance, its steps and its longest time.
 func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse) string {
 	var out strings.Builder
+	look = look.forText()
 	look.flow(&out, "Order: ", plan.GetNodes(), " ")
-	longest := "It takes at most " + duration.Text(plan.GetLongestDuration().AsDuration()) + " if every step uses its whole time limit"
-	if plan.GetSettings().GetWork() != maintenance.Restart {
-		longest += ", plus the time of the command"
-	}
+	longest := takes(plan.GetExpectedDuration(), plan.GetLongestDuration()) + map[v1.MaintenanceWork]string{
+		maintenance.Command: ", plus the time of the commands",
+		maintenance.Reboot:  ", plus the time of the commands and reboots",
+	}[plan.GetSettings().GetWork()]
 	look.sentences(&out, "", append([]string{maintenanceSteps(plan.GetSettings()), longest + "."}, reasons.Texts(plan.GetNotices())...))
 	return out.String()
 }
@@ -71,7 +73,7 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 		if e.GetFailure() != nil {
 			phase = table.Paint(look.Paint.Warn, "failed")
 		}
-		detail := reasons.Text(cmp.Or(e.GetFailure(), e.GetWaiting()))
+		detail := reasons.Text(cmp.Or(e.GetFailure(), unusualWait(e)))
 		if detail == "" && e.GetNoReboot() {
 			detail = noReboot
 		}
@@ -81,37 +83,42 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 	return out.String()
 }
 
-// MaintenanceLine says what happens on a node of a maintenance now. It is empty while the node
-// only waits for its turn.
-func MaintenanceLine(m *v1.Maintenance, e *v1.MaintenanceNode) string {
-	text := word.Of(e.GetPhase())
-	switch e.GetPhase() {
-	case maintenance.Pending:
-		if text = "waits for its turn"; e.GetWaiting() == nil {
-			return ""
-		}
-	case maintenance.Draining:
-		if e.GetReadyTime() != nil {
-			text = "drained"
-		}
-	case maintenance.Working:
-		if text = "the command runs"; m.GetSettings().GetWork() == maintenance.Restart {
-			text = "its daemons stop"
-		}
-	case maintenance.Returning:
-		if text = "waiting until it is back"; e.GetNoReboot() {
-			text = noReboot
-		}
-	case maintenance.Baking:
-		if text = "undrained"; e.GetReadyTime() != nil {
-			text = "ready; baking for " + duration.Text(m.GetSettings().GetBakeDuration().AsDuration())
-		}
+// unusualWait returns what a node waits for, or nil if that belongs to every restart or reboot.
+func unusualWait(e *v1.MaintenanceNode) *v1.Reason {
+	usual := []string{reasons.AgentLags, reasons.DaemonsStillRun, reasons.ServiceStarting, reasons.StartsPending}
+	if maintenance.Granted(e) {
+		usual = append(usual, reasons.NodeDown, reasons.NodeSuspect, reasons.NotRebooted)
 	}
-	switch {
+	if slices.Contains(usual, e.GetWaiting().GetCode()) {
+		return nil
+	}
+	return e.GetWaiting()
+}
+
+// MaintenanceStep says what happens on a node of a maintenance now, and what holds it. Each phase has
+// one step, so the steps never go back. The step is empty while the node only waits for its turn.
+func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held string) {
+	settings, held := m.GetSettings(), reasons.Text(unusualWait(e))
+	switch phase := e.GetPhase(); {
 	case e.GetFailure() != nil:
-		text = "failed"
-	case e.GetWaiting() != nil:
-		text += ": " + reasons.Text(e.GetWaiting())
+		return "failed", ""
+	case phase == maintenance.Pending && held == "":
+	case phase == maintenance.Pending:
+		step = "waits for its turn"
+	case phase == maintenance.Working && settings.GetWork() == maintenance.Restart:
+		step = "drained; its daemons stop"
+	case phase == maintenance.Working:
+		step = "drained; the command runs"
+	case phase == maintenance.Returning && e.GetNoReboot():
+		step = noReboot
+	case phase == maintenance.Returning && settings.GetWork() == maintenance.Reboot:
+		step = "rebooting"
+	case phase == maintenance.Returning:
+		step = "waiting until it is back"
+	case phase == maintenance.Baking:
+		step = "undrained; it must stay ready for " + duration.Text(settings.GetBakeDuration().AsDuration())
+	default:
+		step = word.Of(phase)
 	}
-	return e.GetNode() + ": " + text
+	return step, held
 }

@@ -1,0 +1,101 @@
+package maintain
+
+import (
+	"fmt"
+	"time"
+
+	"roster/cmd/internal/screen"
+	"roster/cmd/internal/view"
+	"roster/cmd/internal/word"
+	"roster/internal/maintenance"
+	"roster/proto/duration"
+	v1 "roster/proto/roster/v1"
+)
+
+// Progress turns the states of a maintenance into lines for people. The zero value is ready for use.
+type Progress struct {
+	// Left says what is left on a node that drains. It may be nil.
+	Left func(node string) string
+
+	steps   map[string]shownStep
+	failure string
+	spoke   time.Time
+}
+
+type shownStep struct {
+	step, held string
+	phase      v1.MaintenancePhase
+	since      time.Time
+}
+
+// Lines returns what is new. failure is the error of the last call, or "". After a silence, Lines says
+// what still goes on.
+func (p *Progress) Lines(m *v1.Maintenance, failure string, now time.Time) (lines []string) {
+	if p.steps == nil {
+		p.steps, p.spoke = map[string]shownStep{}, now
+	}
+	silent := now.Sub(p.spoke) >= screen.LongestSilence
+	if failure != "" && (silent || failure != p.failure) {
+		lines = append(lines, failure)
+	}
+	p.failure = failure
+	for _, e := range m.GetNodes() {
+		if line := p.news(m, e, now); line != "" {
+			lines = append(lines, e.GetNode()+": "+line)
+		}
+	}
+	if len(lines) == 0 && silent {
+		lines = p.reminders(m, now)
+	}
+	if len(lines) > 0 {
+		p.spoke = now
+	}
+	return lines
+}
+
+func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time) string {
+	step, held := view.MaintenanceStep(m, e)
+	was := p.steps[e.GetNode()]
+	if step == "" || step == was.step && (held == "" || held == was.held) {
+		return ""
+	}
+	if step == was.step {
+		now = was.since
+	}
+	p.steps[e.GetNode()] = shownStep{step, held, e.GetPhase(), now}
+	switch {
+	case e.GetPhase() == maintenance.Done:
+		return fmt.Sprintf("%s (%d of %d)", step, len(maintenance.In(m, maintenance.Done)), len(m.GetNodes()))
+	case e.GetPhase() < was.phase:
+		step = "put back, and " + step
+	}
+	return with(step, held)
+}
+
+func (p *Progress) reminders(m *v1.Maintenance, now time.Time) (lines []string) {
+	for _, e := range m.GetNodes() {
+		step, held := view.MaintenanceStep(m, e)
+		if step == "" || e.GetPhase() == maintenance.Done {
+			continue
+		}
+		if e.GetPhase() == maintenance.Draining && held == "" && p.Left != nil {
+			held = p.Left(e.GetNode())
+		}
+		times := duration.Seconds(now.Sub(p.steps[e.GetNode()].since)) + " so far"
+		if e.GetDeadlineTime() != nil {
+			times += ", at most until " + word.Clock(e.GetDeadlineTime())
+		}
+		lines = append(lines, with(fmt.Sprintf("%s: %s (%s)", e.GetNode(), step, times), held))
+	}
+	if len(lines) == 0 {
+		return []string{"waiting for the next node"}
+	}
+	return lines
+}
+
+func with(step, detail string) string {
+	if detail == "" {
+		return step
+	}
+	return step + ": " + detail
+}

@@ -1,0 +1,41 @@
+package maintain
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestARebootOnlyMovesForwardAndIsNeverSilent(t *testing.T) {
+	waits := func(code string) *v1.Reason { return reasons.New(code, "node", "n", "service", "imap") }
+	p := Progress{Left: func(string) string { return "2 sessions" }}
+	var lines []string
+	for i, e := range []*v1.MaintenanceNode{
+		{Phase: maintenance.Draining},
+		{Phase: maintenance.Draining, ReadyTime: timestamppb.Now()},
+		{Phase: maintenance.Draining},
+		{Phase: maintenance.Working},
+		{Phase: maintenance.Returning, Waiting: waits(reasons.NotRebooted)},
+		{Phase: maintenance.Returning, Waiting: waits(reasons.NodeSuspect)},
+		{Phase: maintenance.Returning, Waiting: waits(reasons.NodeDown)},
+		{Phase: maintenance.Baking, Waiting: waits(reasons.ServiceStarting)},
+		{Phase: maintenance.Baking, ReadyTime: timestamppb.Now()},
+		{Phase: maintenance.Done},
+	} {
+		e.Node = "n"
+		m := &v1.Maintenance{Settings: &v1.MaintenanceSettings{Work: maintenance.Reboot}, Nodes: []*v1.MaintenanceNode{e}}
+		lines = append(lines, p.Lines(m, "", time.Unix(int64(20*i), 0))...)
+	}
+	if diff := cmp.Diff([]string{
+		"n: draining", "n: draining (40s so far): 2 sessions", "n: drained; the command runs", "n: rebooting", "n: rebooting (40s so far)",
+		"n: undrained; it must stay ready for 0s", "n: done (1 of 1)",
+	}, lines); diff != "" {
+		t.Error(diff)
+	}
+}
