@@ -2,13 +2,15 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
+	"roster/cmd/internal/clidoc"
 	"roster/cmd/internal/output"
 	"roster/proto/english"
 )
@@ -38,6 +40,7 @@ Exit codes:
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),
 	)
 	refuseArguments(root)
+	shortenHelp(root)
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -160,9 +163,12 @@ func newMan() *cobra.Command {
 		Args:   arguments(1, 1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			root := cmd.Root()
-			root.DisableAutoGenTag = true // it would add the date of the build
-			return doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "Roster " + buildVersion(), Manual: "Roster"}, args[0])
+			for name, page := range clidoc.ManPages(cmd.Root(), "Roster "+buildVersion()) {
+				if err := os.WriteFile(filepath.Join(args[0], name), []byte(page), 0o644); err != nil {
+					return err
+				}
+			}
+			return nil
 		},
 	}
 }

@@ -1,4 +1,4 @@
-// Package clidoc creates the command-line reference as a Markdown page from a
+// Package clidoc creates the command-line reference as Markdown or as manual pages from a
 // command tree. It must not know any command. It is pure: the same tree gives
 // the same bytes.
 package clidoc
