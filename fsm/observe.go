@@ -61,7 +61,7 @@ func (d *draft) mirror(n *v1.Node) {
 			kept = append(kept, d.servingAssignment(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
 		}
 	}
-	// Put the services into the pool that a topology import would create for this node.
+	// Put the services into a pool that is named after them.
 	// Services that already have a slot in another pool stay there. A node that needs a pool
 	// gets it only by a move.
 	old, now := poolNameOf(n.GetAssignments()), poolNameOf(kept)

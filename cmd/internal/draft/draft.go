@@ -59,7 +59,7 @@ func From(name, cluster string, nodes []*v1.Node) ([]byte, error) {
 	for _, pool := range slices.Sorted(maps.Keys(sets)) {
 		s := sets[pool]
 		t.Pools = append(t.Pools, &v1.Pool{
-			Name: pool, Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
+			Name: shortName(s.services, t.GetPools()), Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
 		})
 		for _, service := range s.services {
 			ready[service] += len(s.nodes)

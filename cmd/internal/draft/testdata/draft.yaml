@@ -22,7 +22,7 @@ pools:
     services: [imap, jmap]
     count: 4
     nodes: [mail-10, "mail-[1-3]"]
-  - name: smtp-inbound-spam-trap
+  - name: smtp
     services: [smtp-inbound, spam-trap]
     count: 2
     nodes: [mx-a, mx-b]
