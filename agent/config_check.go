@@ -39,5 +39,8 @@ func (c Config) openCheck(d *filev1.DaemonConfig, spec daemon.Spec, driver daemo
 func checkRecord(dir string) string { return filepath.Join(dir, "check") }
 
 func newProber(d *filev1.DaemonConfig) *probe.Prober {
-	return &probe.Prober{HeaderOptional: softwareOf(d).headerOptional, ServerName: d.GetCertificateName()}
+	return &probe.Prober{
+		HeaderOptional: softwareOf(d).headerOptional, ServerName: d.GetCertificateName(),
+		NeverAwaitsHeader: d.GetPreset() == "dovecot" || d.GetPreset() == "postfix",
+	}
 }

@@ -6,12 +6,24 @@ import (
 	"slices"
 
 	"roster/proto/naming"
+	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
 
 // Tolerated returns the values that break a rule of the members, or nil. Validate accepts
 // them if the agent ran before, so that an upgrade does not keep it from starting.
 func (c Config) Tolerated() error { return c.limitFindings().Err() }
+
+// Mode returns the mode of the agent. The last set in its data folder says whether the node was activated.
+func (c Config) Mode() v1.AgentMode {
+	switch m, err := readCache(filepath.Join(c.Dir, cacheFile)); {
+	case err != nil:
+		return v1.AgentMode_AGENT_MODE_UNSPECIFIED
+	case m.set == nil || m.set.GetObserve():
+		return c.Claims.GetMode()
+	}
+	return v1.AgentMode_AGENT_MODE_ACT
+}
 
 // ranBefore reports whether the data folder holds a set.
 func (c Config) ranBefore() bool {

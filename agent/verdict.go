@@ -47,7 +47,7 @@ func withHealth(probed *v1.ServiceReport, is check.State, awaits bool) *v1.Servi
 		text := fmt.Sprintf("check: %v; fix: find out why its store or its check keeps failing", is.Err)
 		r.CheckFailed, r.Notices = true, append(r.Notices, &v1.Notice{Code: warnFlaps, Text: text})
 	case is.Err != nil:
-		r.Detail = decide.Join(r.GetDetail(), "check: "+is.Err.Error())
+		r.Detail = decide.Join(r.GetDetail(), "check: "+strings.Replace(is.Err.Error(), check.ErrUnhealthy.Error()+": ", "", 1))
 		if r.CheckFailed = is.Status == check.Fails; !r.GetCheckFailed() && is.Status != check.Works {
 			r.Notices = append(r.Notices, unknownHealth(is.Err))
 		}

@@ -185,6 +185,20 @@ func TestAnUnexpectedAnswerFails(t *testing.T) {
 	}
 }
 
+func TestSilenceSuggestsAHeaderOnlyIfTheServerMayWaitForOne(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	e := &v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if err := (&probe.Prober{NeverAwaitsHeader: true}).Check(ctx, e); !errors.Is(err, probe.ErrTimeout) || strings.Contains(err.Error(), "proxy_protocol") {
+		t.Errorf("a server that hangs: %v", err)
+	}
+}
+
 func TestARefusedConnectionDiffersFromATimeout(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

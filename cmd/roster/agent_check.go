@@ -29,7 +29,7 @@ command runs as root, that wait ends.
 The command does not check other programs that ban addresses, such as fail2ban. Add the
 addresses of all nodes to the exceptions of these programs.
 
-The exit code is 1 if something is wrong. A daemon that does not run is no error.`,
+The exit code is 1 if something is wrong. A daemon that does not run is not an error.`,
 		Example: "  roster agent check --config /etc/roster/agent.yaml",
 	}
 	addAgentConfigFlag(cmd, &path)
@@ -42,7 +42,7 @@ The exit code is 1 if something is wrong. A daemon that does not run is no error
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		if err := sh.print(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Claims.GetMode()) }); err != nil {
+		if err := sh.print(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Mode()) }); err != nil {
 			return err
 		}
 		if err := config.Tolerated(); err != nil {

@@ -185,6 +185,12 @@ func must(t *testing.T, err error) {
 func TestProbesUnderstandDovecot(t *testing.T) {
 	d := startDovecot(t)
 	const none, starttls, implicit = v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
+	t.Run("it closes a connection that lacks its header", func(t *testing.T) {
+		t.Parallel()
+		if err := probe.Check(t.Context(), d.endpoint("imap", "PROXIED", none)); err == nil || errors.Is(err, probe.ErrTimeout) {
+			t.Errorf("check: %v", err)
+		}
+	})
 	for _, c := range []struct {
 		service, port string
 		configured    v1.Tls

@@ -79,7 +79,7 @@ func (d *Driver) checkWithoutLogin(ctx context.Context) error {
 // fails if its process takes no mail, because it cannot replace that process.
 func (d *Driver) checkStores(ctx context.Context, database func(api) error) error {
 	if d.process == nil && d.isBlocked(ctx) {
-		return fmt.Errorf("daemon %s: %w", d.spec.Name, ErrBlocked)
+		return ErrBlocked
 	}
 	a := d.api(d.currentProcess(ctx))
 	err := database(a)
@@ -89,10 +89,7 @@ func (d *Driver) checkStores(ctx context.Context, database func(api) error) erro
 	if isTimeout(err) {
 		err = fmt.Errorf("%w: it does not answer in time: %w", ErrStore, err)
 	}
-	if err != nil {
-		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
-	}
-	return nil
+	return err
 }
 
 // checkDirectory returns an error if Stalwart cannot look up accounts. No request without a login
