@@ -55,7 +55,7 @@ linters:
       - path: _test\.go
         linters: [errcheck]
         source: Close\(\)
-      # Waiting for the end of something is no unchecked error.
+      # Waiting for the end of something is not an unchecked error.
       - path: _test\.go
         linters: [errcheck]
         source: "^\\s*<-|; <-|\\.ended\\(\\)$"

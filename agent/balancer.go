@@ -29,7 +29,7 @@ func (c *checker) balancer() {
 	root := strictyaml.Path{"balancer"}
 	if at, err := netip.ParseAddrPort(listenAddress(c.Balancer.GetListen())); err != nil || at.Port() == 0 {
 		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7410`, or `listen: \":7410\"` for all addresses",
-			"%q is no address to listen at", c.Balancer.GetListen())
+			"%q is not an address to listen at", c.Balancer.GetListen())
 	}
 	if len(c.Balancer.GetAllow()) == 0 {
 		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.0/24]`", "no address may ask this port")

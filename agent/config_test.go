@@ -162,7 +162,7 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"never_stop of no service", "dir: data", "dir: data\nnever_stop: [imap, jmap]", 3, 20, "no service \"jmap\"", "services of this file"},
 		{"never_stop misspelt", "dir: data", "dir: data\nnever_stop: [imaps]", 3, 14, "no service", "did you mean imap?"},
 		{"never_stop twice", "dir: data", "dir: data\nnever_stop: [imap, imap]", 3, 20, "twice", "one of them"},
-		{"never_stop is no list", "dir: data", "dir: data\nnever_stop: imap", 3, 13, "T104", "[imap]"},
+		{"never_stop is not a list", "dir: data", "dir: data\nnever_stop: imap", 3, 13, "T104", "[imap]"},
 		{"freeze file is a list", "dir: data", "dir: data\nfreeze_file: [x]", 3, 14, "T104", "docs/reference/agent-config.md"},
 		{"misspelt freeze file", "dir: data", "dir: data\nfreezefile: x", 3, 1, "T102", "write freeze_file"},
 		{"relative pid file", "{argv: [/usr/sbin/dovecot, -F]}", "{argv: [a], adopt: {pid_file: run/x.pid}}", 9, 44, "not an absolute path", "whole path"},

@@ -48,7 +48,7 @@ func (a *Agent) open(ctx context.Context, address string) (*session, error) {
 
 // hasProxy reports whether the environment names a proxy for an address.
 func hasProxy(address string) bool {
-	proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}}) // an invalid one is no proxy
+	proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}}) // an invalid one is not a proxy
 	return proxy != nil
 }
 

@@ -103,7 +103,7 @@ func FuzzCache(f *testing.F) {
 			return
 		}
 		if m.set != nil && len(m.set.GetAssignments()) == 0 && !m.set.GetEmpty() {
-			t.Fatal("an empty set that is no order was read as one")
+			t.Fatal("an empty set that is not an order was read as one")
 		}
 		again, err := encodeCache(m)
 		if err != nil {

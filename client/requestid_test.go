@@ -24,7 +24,7 @@ func TestRequestIDsRiseWhateverTheClockDoes(t *testing.T) {
 				id := m.next(time.UnixMilli(ms))
 				u, err := uuid.Parse(id)
 				if err != nil || u.Version() != 7 || u.Variant() != uuid.RFC4122 {
-					t.Fatalf("%s is no UUIDv7: %v", id, err)
+					t.Fatalf("%s is not a UUIDv7: %v", id, err)
 				}
 				if id <= before {
 					t.Fatalf("%s came after %s", id, before)

@@ -119,7 +119,7 @@ find_binary() {
       (cd "$repo" && go build -o "$bin" ./cmd/roster)
     fi
   fi
-  [ -x "$bin" ] || fail "$bin is no program" "\`$0 up\` builds it, or name one with ROSTER_BIN"
+  [ -x "$bin" ] || fail "$bin is not a program" "\`$0 up\` builds it, or name one with ROSTER_BIN"
 }
 voters() { [ "$("$bin" member list --timeout 2s -o json | grep -c '"voter": true')" -ge "$1" ]; }
 nodes_up() { [ "$("$bin" node list --timeout 2s -o json | grep -c '"state": "up"')" -ge "$1" ]; }

@@ -28,7 +28,7 @@ func (c *Check) slowerThan(status Status, now time.Time) time.Duration {
 	return c.cfg.Timeout / slowShare
 }
 
-// Stalled reports whether the check has waited for Config.StallAfter. That is no failure yet.
+// Stalled reports whether the check has waited for Config.StallAfter. That is not a failure yet.
 func (c *Check) Stalled() bool {
 	since := c.waitsSince.Load()
 	return since != nil && c.cfg.StallAfter > 0 && time.Since(*since) >= c.cfg.StallAfter

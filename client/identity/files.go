@@ -93,7 +93,7 @@ func readAuthorities(path string) ([]*x509.Certificate, error) {
 	}
 	for _, c := range certs {
 		if !c.IsCA {
-			return nil, fmt.Errorf("authority's certificate %s: %s is no authority", path, describe(c))
+			return nil, fmt.Errorf("authority's certificate %s: %s is not an authority", path, describe(c))
 		}
 	}
 	return certs, nil

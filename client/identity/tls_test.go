@@ -239,7 +239,7 @@ func TestFilesThatCannotServeAreRefusedAtTheStart(t *testing.T) {
 		"key of another":         {Files{member.CA, member.Cert, other.Key}, "c", "private key does not match"},
 		"no key":                 {Files{CA: member.CA, Cert: member.Cert}, "c", "no file is named for the private key"},
 		"no authority":           {Files{garbage, member.Cert, member.Key}, "c", "no PEM block CERTIFICATE"},
-		"a leaf as authority":    {Files{member.Cert, member.Cert, member.Key}, "c", "is no authority"},
+		"a leaf as authority":    {Files{member.Cert, member.Cert, member.Key}, "c", "is not an authority"},
 		"missing file":           {Files{member.CA + "x", member.Cert, member.Key}, "c", "no such file"},
 	} {
 		if _, err := ServerTLS(tt.files, tt.cluster); err == nil || !strings.Contains(err.Error(), tt.want) {

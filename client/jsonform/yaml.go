@@ -50,7 +50,7 @@ func appendBlock(b []byte, v any, indent string, started bool) []byte {
 		}
 		return b
 	}
-	panic(fmt.Sprintf("jsonform: %T is no block", v))
+	panic(fmt.Sprintf("jsonform: %T is not a block", v))
 }
 
 // appendUnder writes a value after its key and the colon.

@@ -37,7 +37,7 @@ func TestARestoreOrInitThatFailsLeavesNothing(t *testing.T) {
 	}
 	for what, file := range map[string]string{
 		"a missing recovery file":            filepath.Join(c.dir, "missing"),
-		"a file that is no recovery file":    writeFile(t, filepath.Join(c.dir, "text"), "text"),
+		"a file that is not a recovery file":    writeFile(t, filepath.Join(c.dir, "text"), "text"),
 		"the file of a cluster of this name": other[len(other)-1],
 	} {
 		fails(what, append(slices.Clone(restore), "--recovery-file", file)...)
@@ -99,7 +99,7 @@ func TestAJoinThatCannotSucceedKeepsTheToken(t *testing.T) {
 	}
 
 	if _, err := c.as(c.adminDir(), "user", "create", "anna", "--role", "admin", "--out", filepath.Join(os.DevNull, "anna")); err == nil {
-		t.Error("a user's folder that cannot be made is no error")
+		t.Error("a user's folder that cannot be made is not an error")
 	}
 	if events := c.admin("event", "list", "--kind", "user.created", "-o", "json"); strings.Contains(events, "anna") {
 		t.Errorf("a user without a folder was created: %s", events)

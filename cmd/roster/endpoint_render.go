@@ -141,7 +141,7 @@ func (r *renderer) validate() error {
 		fault(err != nil || !folder.IsDir(), "--out %s is in no folder that can be reached; fix: create %s, or correct the path", t.Path, filepath.Dir(t.Path))
 		file, err := os.Stat(t.Path)
 		fault(err == nil && !file.Mode().IsRegular(), "--out %s is not a regular file; fix: name one, or remove --out to print the text", t.Path)
-		template, _ := os.Stat(r.templateFile) // nil is no file
+		template, _ := os.Stat(r.templateFile) // nil is not a file
 		fault(os.SameFile(file, template), "--out would replace the template; fix: name another file")
 	}
 	fault(r.watch && r.stale, "with --stale, a member that is behind could undo a change; fix: remove --stale")

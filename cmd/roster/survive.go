@@ -29,9 +29,9 @@ each pair of nodes, each zone and each region, and of one or more members. It sh
 nodes would be ready for each service: immediately after the failure, and after other nodes
 have taken over.
 
-A failure is "fatal at once" if a service then has no ready node. It is "fatal" if a service
-stays below its floor after other nodes have taken over. The answer has a fix for such a
-failure if Roster found one. The command changes nothing.` + offlineHelp,
+"Out until failover" counts the failures that leave a service without a ready node at first.
+"Stays broken" counts those after which it stays below its floor. JSON calls them fatal_at_once
+and fatal. The answer has a fix if Roster found one. The command changes nothing.` + offlineHelp,
 		Example: `  roster survive
   roster survive --nodes nodes.yaml -f mail.yaml -o json
   roster survive -f new.yaml --no-pairs --detailed-exitcode`,

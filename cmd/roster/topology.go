@@ -57,7 +57,7 @@ func readSource(in io.Reader, path string) (name string, source []byte, err erro
 	case err != nil:
 		return "", nil, fmt.Errorf("read the topology: %w\n  fix: name the file with -f; `-f -` reads it from the input", err)
 	case len(source) > maxSourceSize:
-		return "", nil, fmt.Errorf("%s is larger than 2 MiB: that is no topology file", path)
+		return "", nil, fmt.Errorf("%s is larger than 2 MiB: that is not a topology file", path)
 	case len(source) == 0:
 		return "", nil, fmt.Errorf("%s is empty: a topology needs a name and at least one pool", path)
 	}

@@ -250,7 +250,7 @@ func TestMinSaysWhatAPoolCanDoWithout(t *testing.T) {
 	empty := all("rest", five...)
 	top := topologyOf(count("imap", 2, "imap"), empty)
 	if got := place(t, top, plainNodes(2)).Shortages; len(got) != 1 || got[0].Pool != "rest" {
-		t.Errorf("an empty pool is no shortage: %v", got)
+		t.Errorf("an empty pool is not a shortage: %v", got)
 	}
 	empty.Min = proto.Uint32(0)
 	if got := place(t, top, plainNodes(2)).Shortages; len(got) != 0 {

@@ -109,7 +109,7 @@ STAGE_AFTER_REPLACE, 5m10s: imap 1 jmap 1 smtp-inbound 1 smtp-outbound 3 webdav 
 		t.Errorf("safe mode %q", reasons.Key(r.GetSafeMode()))
 	}
 	if _, r := simulated(t, c, false, "region:c"); reasons.Key(r.GetSafeMode()) != "" {
-		t.Errorf("a region that is silent as a whole is no reason for safe mode: %q", reasons.Key(r.GetSafeMode()))
+		t.Errorf("a region that is silent as a whole is not a reason for safe mode: %q", reasons.Key(r.GetSafeMode()))
 	}
 	c.Override = &v1.SafeModeOverride{ExpireTime: stamp(time.Hour)}
 	if _, r := simulated(t, c, false, "node-4", "node-9", "node-2", "node-3"); reasons.Key(r.GetSafeMode()) != "" {

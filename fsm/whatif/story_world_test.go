@@ -66,7 +66,7 @@ func (w *world) node(id string) *v1.Node {
 			return n
 		}
 	}
-	w.t.Fatalf("the story names %s, which is no node of it", id)
+	w.t.Fatalf("the story names %s, which is not a node of it", id)
 	return nil
 }
 

@@ -131,7 +131,7 @@ func crowdedDovecot(t *testing.T, sessions, processes int) *daemons.Instance {
 	return dovecot
 }
 
-// TestCrowd is no test. It opens the sessions, gives them to children, and then becomes Dovecot.
+// TestCrowd is not a test. It opens the sessions, gives them to children, and then becomes Dovecot.
 func TestCrowd(t *testing.T) {
 	var sessions, processes, port int
 	var config string

@@ -303,7 +303,7 @@ func open(t *testing.T, dir string, i *daemons.Instance, command *filev1.Process
 }
 
 // The agent takes nothing over if the pid file names another Dovecot, or a process that
-// is no Dovecot.
+// is not Dovecot.
 func TestAnotherDovecotIsNotTakenOver(t *testing.T) {
 	require.Daemons(t)
 	dir, ports := loopback.Dir(t), loopback.Ports(t, 2)

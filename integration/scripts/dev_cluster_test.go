@@ -137,7 +137,7 @@ func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
 	d.run("kill", "node-1").ok(t)
 	d.run("kill", "m2").ok(t)
 	d.until("m2 is missed", func(r result) bool {
-		return strings.Contains(r.stdout, "m2       does not run") && strings.Contains(r.stdout, "member m2 at")
+		return strings.Contains(r.stdout, "m2       does not run") && strings.Contains(r.stdout, "member m2 does not answer")
 	})
 	d.run("revive", "node-1").ok(t)
 	d.run("revive", "m2").ok(t)
@@ -197,7 +197,7 @@ func TestADevClusterRefusesWhatItDoesNotKnow(t *testing.T) {
 		{"up --agents many", "is not a number"},
 		{"up --members 0", "is not a number"},
 		{"up --topology no/such.yaml", "cannot be read"},
-		{"up", "is no program"},
+		{"up", "is not a program"},
 		{"kill", "kill needs one id"},
 		{"kill node-1", "there is no cluster"},
 		{"revive m1 m2", "revive needs one id"},

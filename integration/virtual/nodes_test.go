@@ -51,7 +51,7 @@ func (h *host) giveAway(how string) {
 	}
 }
 
-// powerOff switches a host off while do runs. That is no fault, unless a member runs there.
+// powerOff switches a host off while do runs. That is not a fault, unless a member runs there.
 func (w *world) powerOff(h *host, do func()) {
 	w.during(do, func(n int) {
 		w.log.say("host", "%s is %s", h.ID, map[int]string{1: "powered off", -1: "powered on"}[n])

@@ -88,7 +88,7 @@ func (t Target) replace(ctx context.Context, path, owed string, old, text []byte
 		return "", fmt.Errorf("write %s: %w", path, err)
 	}
 	defer func() { _ = next.Cleanup() }()
-	was, _ := os.Stat(path) // nil is no file
+	was, _ := os.Stat(path) // nil is not a file
 	if was != nil {
 		if owner, ok := was.Sys().(*syscall.Stat_t); ok {
 			_ = next.Chown(int(owner.Uid), int(owner.Gid)) // only root may

@@ -15,7 +15,7 @@ import (
 // ports has the listeners by their ports.
 type ports map[uint16]*Listener
 
-// add gives a port to a backend, and reports whether that was possible. Port 0 is no listener.
+// add gives a port to a backend, and reports whether that was possible. Port 0 is not a listener.
 func (all ports) add(b *Backend, port uint16, o Options) bool {
 	switch l := all[port]; {
 	case port == 0:
@@ -49,7 +49,7 @@ func (c *Config) addNamedPorts(byPort ports, o Options) (rest []*Backend, _ erro
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		c.note(NoSuchBackend, "--port names %s, which is no backend now; the backends are: %s", name, strings.Join(c.names(), ", "))
+		c.note(NoSuchBackend, "--port names %s, which is not a backend now; the backends are: %s", name, strings.Join(c.names(), ", "))
 	}
 	return append(rest, others...), nil
 }

@@ -53,4 +53,4 @@ if call FreezeService/CreateFreeze "{\"scope\": \"node:there-is-none\", \"durati
 fi 2>&1
 
 echo "== what happened to the node"
-"${grpcurl[@]}" "${options[@]}" -max-time 3 -d "{\"node\": \"$node\"}" "$member" roster.v1.EventService/WatchEvents 2>&1 || true # the time limit is no error here
+"${grpcurl[@]}" "${options[@]}" -max-time 3 -d "{\"node\": \"$node\"}" "$member" roster.v1.EventService/WatchEvents 2>&1 || true # the time limit is not an error here

@@ -197,7 +197,7 @@ func (n *Node) checkCertificate(conn net.Conn, member string) error {
 	// only it can send that record. So accept unknown members while no leader is known.
 	if _, led := n.Leader(); led {
 		if _, in := n.server(member); !in {
-			return fmt.Errorf("%w: %s greets as %s, which is no member", errOtherMember, who, member)
+			return fmt.Errorf("%w: %s greets as %s, which is not a member", errOtherMember, who, member)
 		}
 	}
 	return nil

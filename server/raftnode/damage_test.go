@@ -43,7 +43,7 @@ func TestATornLogGivesAnInstruction(t *testing.T) {
 			overwrite(t, log(dir), 2*4096, make([]byte, 16*4096))
 		},
 		"text": func(t *testing.T, dir string) {
-			must(t, os.WriteFile(log(dir), []byte("this is no log\n"), 0o600))
+			must(t, os.WriteFile(log(dir), []byte("this is not a log\n"), 0o600))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

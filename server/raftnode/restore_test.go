@@ -168,7 +168,7 @@ func TestASnapshotThatIsNotWholeIsRefusedAndNothingIsMade(t *testing.T) {
 		refuse(fmt.Sprintf("byte %d flipped", at), flipped, nil)
 	}
 	refuse("something behind it", append(slices.Clone(whole), 0), fsm.ErrSnapshot)
-	refuse("text", []byte("this is no snapshot\n"), fsm.ErrSnapshot)
+	refuse("text", []byte("this is not a snapshot\n"), fsm.ErrSnapshot)
 	refuse("of a newer version", newerSchema(t, whole), fsm.ErrSchema, "newer version")
 }
 

@@ -76,7 +76,7 @@ func (a *authority) secure(cfg *Config, cert tls.Certificate) {
 	}
 	cfg.VerifyPeer = func(s tls.ConnectionState) error {
 		if uri := s.PeerCertificates[0].URIs[0]; !strings.HasPrefix(uri.Path, "/member/") {
-			return errors.New(uri.String() + " is no member")
+			return errors.New(uri.String() + " is not a member")
 		}
 		return nil
 	}

@@ -95,5 +95,5 @@ func (m *Member) refuseMemberCall(who identity.Identity, method string) error {
 }
 
 func notAMember(who identity.Identity) error {
-	return problem.New(codes.PermissionDenied, problem.WrongRole, "%s is no member of this cluster: `roster member list` shows the members", who)
+	return problem.New(codes.PermissionDenied, problem.WrongRole, "%s is not a member of this cluster: `roster member list` shows the members", who)
 }

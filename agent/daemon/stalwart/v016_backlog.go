@@ -64,7 +64,7 @@ var (
 	errUncounted = errors.New("it is unknown whether Stalwart's background tasks run")
 )
 
-// warning counts again if that is due. A count that fails is no warning at first, since the check
+// warning counts again if that is due. A count that fails is not a warning at first, since the check
 // reports a lost store.
 func (b *backlog) warning(now time.Time, count func() (uint32, error)) error {
 	if now.Sub(b.at) > overdueEvery {

@@ -119,7 +119,7 @@ type Probe struct {
 }
 
 // passed reports whether the service answers. A probe that cannot finish, because of a wrong
-// setting or a ban, is no failure. But a new or failed daemon that closes connections has no
+// setting or a ban, is not a failure. But a new or failed daemon that closes connections has no
 // reason to refuse only this host, unless it keeps its bans.
 func (p Probe) passed() bool {
 	unproven := errors.Is(p.Err, probe.ErrClosed) && !p.KeepsBans && (p.Was == starting || p.Was == failing)

@@ -82,7 +82,7 @@ func isDovecots(id procfs.ID) bool {
 
 var ownFile = regexp.MustCompile(`/libdovecot|/dovecot/|/doveadm`)
 
-// attribute reports whether a process that is no child of the master may belong to this Dovecot.
+// attribute reports whether a process that is not a child of the master may belong to this Dovecot.
 func (in instance) attribute(p process, parent procfs.ID, logs map[string]bool) (process, bool) {
 	if parent.Name() == "dovecot" { // its pid file may be missing
 		return p, runsIn(parent, in.base)

@@ -31,7 +31,7 @@ func TestASummaryHasTheMainDestinations(t *testing.T) {
 		t.Fatal(to)
 	}
 	if _, err := readListing(strings.NewReader("Mail queue is empty")); err == nil {
-		t.Error("text is no listing")
+		t.Error("text is not a listing")
 	}
 }
 

@@ -105,7 +105,7 @@ func who(ctx context.Context, master procfs.ID) (map[int]string, error) {
 	users, seen := make(map[int]string), make(map[int]bool)
 	for line := range strings.Lines(string(output)) {
 		if fields := strings.Split(line, "\t"); len(fields) > 3 && fields[1] == "imap" {
-			pid, _ := strconv.Atoi(fields[2]) // 0 is no process
+			pid, _ := strconv.Atoi(fields[2]) // 0 is not a process
 			if users[pid] = fields[0]; seen[pid] {
 				delete(users, pid)
 			}

@@ -36,8 +36,8 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 		fmt.Fprintf(&out, "Without a quorum, nodes keep serving, and nothing is repaired. The quorum survives the loss of %s.\n", english.Count(n, "member"))
 	}
 	look.sentences(&out, "", reasons.Texts(r.GetLeftOut()))
-	losses(&out, look, "Fatal at once: no node is ready until failover has started one", r.GetFatalAtOnce(), true)
-	losses(&out, look, "Fatal: under its floor, or mailboxes that nobody serves, even after failover and replace_after", r.GetFatal(), false)
+	losses(&out, look, "Out until failover: a service has no ready node until another one has started it", r.GetFatalAtOnce(), true)
+	losses(&out, look, "Stays broken: even after failover, a service is below its floor or mailboxes have no node", r.GetFatal(), false)
 	return out.String()
 }
 
@@ -71,7 +71,7 @@ func lossCounts(look Look, r *v1.SurviveResponse) *table.Table {
 		}
 		return n
 	}
-	t := look.table("LOSS OF", ">CASES", ">FATAL AT ONCE", ">FATAL")
+	t := look.table("LOSS OF", ">CASES", ">OUT UNTIL FAILOVER", ">STAYS BROKEN")
 	for _, kind := range lossKinds {
 		cases := count(r.GetLosses(), kind)
 		if cases == 0 {

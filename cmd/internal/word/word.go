@@ -38,8 +38,11 @@ func Time(t *timestamppb.Timestamp) string {
 }
 
 // Who returns the last part of an identity: the name of a user, a member or an
-// agent.
+// agent. A cluster without certificates calls every caller "local".
 func Who(identity string) string {
+	if identity == "local" {
+		return "anonymous"
+	}
 	if i := strings.LastIndexByte(identity, '/'); i >= 0 && i+1 < len(identity) {
 		return identity[i+1:]
 	}

@@ -109,7 +109,7 @@ func read(records []history.Record, blindAfter float64) (*timeline, error) {
 		switch r.Kind {
 		case history.KindChange:
 			if !known[r.Address] {
-				return nil, fmt.Errorf("%w: %s changed at %.3f but is no target", ErrUnusable, r.Address, r.T)
+				return nil, fmt.Errorf("%w: %s changed at %.3f but is not a target", ErrUnusable, r.Address, r.T)
 			}
 			if err := line.change(r, open, dialled); err != nil {
 				return nil, err
@@ -142,7 +142,7 @@ func read(records []history.Record, blindAfter float64) (*timeline, error) {
 func (l *timeline) change(r history.Record, open map[string]*silence, dialled map[string]bool) error {
 	before := open[r.Address]
 	if r.First == dialled[r.Address] || !r.First && r.Answers != (before != nil) {
-		return fmt.Errorf("%w: %s at %.3f is no change", ErrUnusable, r.Address, r.T)
+		return fmt.Errorf("%w: %s at %.3f is not a change", ErrUnusable, r.Address, r.T)
 	}
 	dialled[r.Address] = true
 	if r.Answers {

@@ -197,7 +197,7 @@ func TestOnlyASuccessThatSaysSoNeedsNoReboot(t *testing.T) {
 			}
 			return s.reboot(id)
 		}
-		// The member of n2 is late. That is no reason to run its command again.
+		// The member of n2 is late. That is not a reason to run its command again.
 		s.start(settingsOf(maintenance.Reboot, 1))
 		s.await("the command of n2 ends", func() bool { return len(s.worked) > 0 })
 		s.stopMember("n2", time.Hour)

@@ -123,7 +123,7 @@ func (s *site) boot(id string) {
 	}))
 }
 
-// reboot is the usual command. It is no fault, so the world still checks the floors.
+// reboot is the usual command. It is not a fault, so the world still checks the floors.
 func (s *site) reboot(id string) v1.MaintenanceOutcome {
 	if s.Leader() == id {
 		s.t.Errorf("the host of the leader %s was granted", id)

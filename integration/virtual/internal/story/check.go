@@ -26,7 +26,7 @@ func IsTask(service string) bool { return service == Task || service == Push }
 func checkServices(names []string) error {
 	for i, name := range names {
 		if !slices.Contains(services, name) && !IsTask(name) || slices.Contains(names[:i], name) {
-			return fmt.Errorf("%q is no service, or is named twice; fix: choose from %v", name, services)
+			return fmt.Errorf("%q is not a service, or is named twice; fix: choose from %v", name, services)
 		}
 	}
 	return nil
