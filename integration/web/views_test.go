@@ -24,6 +24,7 @@ func TestEveryViewFitsAndKeepsThePolicy(t *testing.T) {
 	b.run(`window.faults = "";
 		for (const name of ["error", "unhandledrejection", "securitypolicyviolation"]) addEventListener(name, (e) => { window.faults += e.message ?? e.reason ?? name; })`)
 	c.Cut("kill", "node-4")
+	b.untilValue(`String(/^Users.+Cause.*node-4.+Next./.test(document.querySelector(".finding")?.textContent))`, "true")
 	for _, view := range [][2]string{
 		{"overview", "node-4 is down"}, {"load", "Pool web"}, {"history", "node-4"}, {"plan", "Show the plan"},
 		{"whatif", "would break"}, {"topology", "node-4: down"}, {"node/node-1", "not assigned"},

@@ -3,7 +3,7 @@
 import { call, requestID } from "./api.js";
 import { h } from "./dom.js";
 import { sentences } from "./sentences.js";
-import { waves } from "./waves.js";
+import { timeOf, waves } from "./waves.js";
 import { count } from "./words.js";
 
 const drained = (n) => Boolean(n.settings?.drain);
@@ -65,7 +65,7 @@ async function drainEffect(n, status) {
   const stay = plan ? n.assignments.map((assignment) => assignment.service).filter((name) => !stopped.includes(name)) : [];
   return [
     !stop.ok && stop.reasons.map((reason) => h("p", { class: "bad" }, reason.text)),
-    h("p", null, `Other nodes start the services of ${n.id} first. Then its sessions end`, plan?.max_duration ? `, within ${plan.max_duration} unless queued mail has to wait.` : "."),
+    h("p", null, `Other nodes start the services of ${n.id} first. Then its sessions end. `, plan && timeOf(plan)),
     stay.length > 0 && h("p", { class: "bad" }, `The drain cannot finish now: ${stay.join(", ")} would stay on ${n.id}.`),
     stop.members.length > 0 && h("p", { class: "warn" }, `Member ${stop.members.join(", ")} runs on this host. The drain does not stop it.`),
     stop.warnings.map((reason) => h("p", { class: "warn" }, reason.text)),

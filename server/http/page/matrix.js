@@ -75,7 +75,7 @@ function figures(status, services) {
   const row = (name, value) => h("tr", null, h("th", { scope: "row" }, name), services.map((service) => value(status.services[service])));
   const counted = (what) => services.some((service) => status.services[service][what] !== null);
   return [
-    row("ready", (s) => h("td", { class: `number ${colourOf(s)}` }, String(s.ready), s.wanted !== s.ready && h("small", null, ` of ${s.wanted}`))),
+    row("ready", (s) => h("td", { class: `number ${colourOf(s)}` }, String(s.ready), s.ready < slots(s) && h("small", null, ` of ${slots(s)}`))),
     counted("sessions") && row("sessions", (s) => h("td", { class: "dim" }, s.sessions?.toLocaleString("en") ?? "–")),
     counted("queued_messages") && row("in the queue", (s) => h("td", { class: "dim" }, s.queued_messages?.toLocaleString("en") ?? "–")),
     row("floor", (s) => h("td", { class: "dim" }, String(s.floor), s.floor_in_force !== s.floor && h("small", null, ` (now ${s.floor_in_force})`))),
@@ -89,14 +89,19 @@ function serviceList(status, services) {
     h("tbody", null, services.map((name) => {
       const s = status.services[name];
       return h("tr", null, h("th", { scope: "row" }, name),
-        h("td", { class: colourOf(s) }, s.wanted === s.ready ? String(s.ready) : `${s.ready} of ${s.wanted}`),
+        h("td", { class: colourOf(s) }, s.ready >= slots(s) ? String(s.ready) : `${s.ready} of ${slots(s)}`),
         [s.floor, s.sessions, s.queued_messages].map((value) => h("td", { class: "dim" }, value?.toLocaleString("en") ?? "–")));
     })));
 }
 
+// slots returns how many nodes the pools want. Older members and past moments do not say it.
+function slots(service) {
+  return service.slots ?? service.wanted - service.stand_ins.length;
+}
+
 function colourOf(service) {
   if (service.ready < service.floor_in_force) return "bad";
-  return service.ready < Math.max(service.floor, service.wanted) ? "warn" : "";
+  return service.ready < Math.max(service.floor, slots(service)) ? "warn" : "";
 }
 
 // share says how many of the nodes of a closed zone serve a service.

@@ -1,11 +1,11 @@
 // The cluster at a glance, as `roster status` shows it.
 
 import { h } from "./dom.js";
+import { findings } from "./findings.js";
 import { scaledPools, withSessions } from "./load.js";
 import { maintenance } from "./maintenance.js";
 import { matrix } from "./matrix.js";
 import { rollout } from "./rollout.js";
-import { sentences } from "./sentences.js";
 import { clock } from "./words.js";
 
 export function overview({ headline, status, events, may }, draw) {
@@ -28,16 +28,10 @@ function headlineOf(headline, status) {
   const facts = topology
     ? [`topology ${topology.name}`, `revision ${topology.revision}`, status.settled ? "settled" : "not settled"]
     : ["no topology yet"];
-  const isFix = (reason) => reason.code.startsWith("FIX_");
-  const isWorst = (reason) => Number(reason.code === "FLOOR_BROKEN");
-  const fixes = status.sentences.filter(isFix);
-  const causes = status.sentences.filter((reason) => !isFix(reason)).sort((a, b) => isWorst(b) - isWorst(a));
   return h("section", { class: "headline" },
     h("h1", { class: `state ${status.state}` }, headline),
     h("p", { class: "dim" }, facts.join(" · ")),
-    h("div", { class: "columns even" },
-      h("div", null, sentences(causes, 6)),
-      h("div", null, fixes.length > 0 && [h("h2", null, "What you can do"), sentences(fixes, 4)])));
+    findings(status));
 }
 
 function survival(survives) {

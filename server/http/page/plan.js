@@ -102,7 +102,7 @@ async function ask(draw) {
 }
 
 const needs = {
-  allow_stop: "Stop what this plan stops.",
+  allow_stop: "Allow the stops in this plan.",
   allow_shortage: "Apply it although the registered nodes cannot fill it.",
   allow_below_floor: "Let services fall below their floor during the change.",
 };

@@ -27,7 +27,13 @@ function summary(plan, changes) {
   return [
     `${count(starts, "start")} and ${count(stops, "stop")} in ${count(plan.waves.length, "wave")}. `,
     plan.keeps_floors ? "Every service keeps its floor." : h("span", { class: "bad" }, "A service falls below its floor on the way."),
+    ` ${timeOf(plan)}`,
   ];
+}
+
+// timeOf says how long a plan takes. Older members give only the limit.
+export function timeOf({ expected_duration: expected, max_duration: most }) {
+  return most ? `It takes ${expected ? `about ${expected}, and ` : ""}at most ${most}, unless queued mail has to wait.` : "";
 }
 
 // lowest says how many nodes each service has at the worst moment of the change.
