@@ -46,6 +46,7 @@ export function history(state, draw) {
     past(state, filter.hours, draw),
     problem && h("p", { class: "problem", role: "alert" }, problem),
     found.events.length === 0 ? h("p", { class: "dim" }, "No event matches.") : days(found.events),
+    found.events.some((event) => who(event.actor) === "local") && h("p", { class: "dim" }, 'A cluster without certificates names every caller "local".'),
     found.next_page_token && h("button", { type: "button", onclick: () => load(status, found.next_page_token, draw) }, "Show older events"),
   ];
 }

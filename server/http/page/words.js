@@ -24,10 +24,9 @@ export function count(n, noun) {
 }
 
 // who returns the name of a caller without the cluster: `ann` for
-// `roster://example/user/ann`. A cluster without certificates calls everybody `local`.
+// `roster://example/user/ann`.
 export function who(actor) {
-  const name = actor.replace(/^roster:\/\/[^/]*\/[^/]*\//, "");
-  return name === "local" ? "anonymous" : name;
+  return actor.replace(/^roster:\/\/[^/]*\/[^/]*\//, "");
 }
 
 // compare sorts node-2 before node-10.
