@@ -24,7 +24,7 @@ const root = "../.."
 // both the state machine and the planner use.
 var (
 	rules  = []string{"proto", "internal/slice", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "internal/slice", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	shared = []string{"proto", "internal/service", "internal/slice", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // mayImport lists, for each folder, the folders that its packages may import. The first entry that

@@ -188,6 +188,7 @@ func imapMoves(t *testing.T, c *cluster.Cluster, file string) (first, stay []str
 			Waves       []struct{ Moves []place }
 			Slots       []place
 			MaxDuration json.RawMessage `json:"max_duration"`
+			Expected    json.RawMessage `json:"expected_duration"`
 		}
 	}
 	if err := c.JSON(&answer, "topology", "plan", "-f", file); err != nil {
@@ -206,7 +207,7 @@ func imapMoves(t *testing.T, c *cluster.Cluster, file string) (first, stay []str
 			stay = append(stay, slot.Node)
 		}
 	}
-	t.Logf("the plan has %d waves, takes at most %s, and drains imap first on %v", len(answer.Plan.Waves), answer.Plan.MaxDuration, first)
+	t.Logf("the plan has %d waves, takes about %s and at most %s, and drains imap first on %v", len(answer.Plan.Waves), answer.Plan.Expected, answer.Plan.MaxDuration, first)
 	return first, stay
 }
 

@@ -38,11 +38,8 @@ func Time(t *timestamppb.Timestamp) string {
 }
 
 // Who returns the last part of an identity: the name of a user, a member or an
-// agent. A cluster without certificates calls every caller "local".
+// agent.
 func Who(identity string) string {
-	if identity == "local" {
-		return "anonymous"
-	}
 	if i := strings.LastIndexByte(identity, '/'); i >= 0 && i+1 < len(identity) {
 		return identity[i+1:]
 	}
