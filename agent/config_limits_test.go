@@ -42,3 +42,12 @@ func TestAConfigFollowsTheRulesOfMembersUnlessTheAgentRanBefore(t *testing.T) {
 		})
 	}
 }
+
+func TestTheLastSetSaysWhetherANodeWasActivated(t *testing.T) {
+	c := Config{Dir: t.TempDir(), Claims: &v1.NodeClaims{Mode: observes}}
+	for set, want := range map[*v1.AssignmentSet]v1.AgentMode{nil: observes, {Empty: true, Observe: true}: observes, {Empty: true}: v1.AgentMode_AGENT_MODE_ACT} {
+		if err := writeCache(filepath.Join(c.Dir, cacheFile), cache{set: set}); err != nil || c.Mode() != want {
+			t.Errorf("with the set %v, the mode is %v: %v", set, c.Mode(), err)
+		}
+	}
+}

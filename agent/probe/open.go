@@ -147,12 +147,19 @@ func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 		return nil, errLate
 	case err == nil, isClosed(err):
 		return p.openTLSAfterRefusal(ctx, e)
-	case isTimeout(err) && (p.NeverAwaitsHeader || p.answeredAsConfigured(e)):
-		return nil, fmt.Errorf("%w: it accepts connections and says nothing; fix: read the log of the daemon, and restart it if it hangs", ErrTimeout)
-	case isTimeout(err) && e.GetProxyProtocol() <= 0:
-		return nil, fmt.Errorf("%w: it accepts connections and says nothing; fix: read the log of the daemon; if it expects the PROXY protocol, write proxy_protocol: v2 for the endpoint in the agent's config", ErrTimeout)
+	case isTimeout(err):
+		return nil, p.silence(e)
 	}
 	return nil, err
+}
+
+// silence returns the error for a port that accepts connections and says nothing.
+func (p *Prober) silence(e *v1.Endpoint) error {
+	fix := "read the log of the daemon, and restart it if it hangs"
+	if e.GetProxyProtocol() <= 0 && !p.NeverAwaitsHeader && !p.answeredAsConfigured(e) {
+		fix = "read the log of the daemon; if it expects the PROXY protocol, write proxy_protocol: v2 for the endpoint in the agent's config"
+	}
+	return fmt.Errorf("%w: it accepts connections and says nothing; fix: %s", ErrTimeout, fix)
 }
 
 // expectsHeader returns an error if a port answers without a PROXY header
