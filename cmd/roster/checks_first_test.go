@@ -37,7 +37,7 @@ func TestARestoreOrInitThatFailsLeavesNothing(t *testing.T) {
 	}
 	for what, file := range map[string]string{
 		"a missing recovery file":            filepath.Join(c.dir, "missing"),
-		"a file that is not a recovery file":    writeFile(t, filepath.Join(c.dir, "text"), "text"),
+		"a file that is not a recovery file": writeFile(t, filepath.Join(c.dir, "text"), "text"),
 		"the file of a cluster of this name": other[len(other)-1],
 	} {
 		fails(what, append(slices.Clone(restore), "--recovery-file", file)...)

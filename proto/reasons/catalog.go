@@ -188,9 +188,6 @@ func argumentText(r *v1.Reason, name string) string {
 	case "until":
 		return clock(value, r.GetArgs()["left"])
 	case "actor":
-		if value == "local" { // a cluster without certificates knows no names
-			return "an operator"
-		}
 		return value[strings.LastIndexByte(value, '/')+1:]
 	}
 	return value

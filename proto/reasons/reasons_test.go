@@ -111,27 +111,7 @@ func write(t *testing.T) string {
 		maps.Copy(codes, catalog)
 	}
 	for _, code := range slices.Sorted(maps.Keys(codes)) {
-		var args []string
-		always, sometimes := arguments(code)
-		r, bare := &v1.Reason{Code: code, Args: map[string]string{}}, &v1.Reason{Code: code, Args: map[string]string{}}
-		for _, name := range always {
-			args = append(args, name)
-			r.Args[name], bare.Args[name] = sample(code, name), sample(code, name)
-		}
-		for _, name := range sometimes {
-			args = append(args, "("+name+")")
-			if value := sample(code, name); value != leftOut {
-				r.Args[name] = value
-			}
-		}
-		if code == AboveTarget { // it needs one of two arguments
-			bare.Args["place"] = samples["place"]
-		}
-		for name, value := range r.GetArgs() {
-			if value == "" {
-				t.Errorf("%s has no sample for %s", code, name)
-			}
-		}
+		args, bare, r := examples(t, code)
 		texts := []string{Text(bare)}
 		if full := Text(r); full != texts[0] {
 			texts = append(texts, full)
@@ -290,4 +270,30 @@ func TestKeyTellsReasonsApart(t *testing.T) {
 	if have := Key(one); have != "NODE_EXCLUDED node=mail-3 pool=web (NODE_DOWN node=mail-1)" {
 		t.Errorf("the key is %q", have)
 	}
+}
+
+// examples returns the arguments of a code, a reason with those that it needs, and one with all.
+func examples(t *testing.T, code string) (_ []string, _, _ *v1.Reason) {
+	var args []string
+	always, sometimes := arguments(code)
+	r, bare := &v1.Reason{Code: code, Args: map[string]string{}}, &v1.Reason{Code: code, Args: map[string]string{}}
+	for _, name := range always {
+		args = append(args, name)
+		r.Args[name], bare.Args[name] = sample(code, name), sample(code, name)
+	}
+	for _, name := range sometimes {
+		args = append(args, "("+name+")")
+		if value := sample(code, name); value != leftOut {
+			r.Args[name] = value
+		}
+	}
+	if code == AboveTarget { // it needs one of two arguments
+		bare.Args["place"] = samples["place"]
+	}
+	for name, value := range r.GetArgs() {
+		if value == "" {
+			t.Errorf("%s has no sample for %s", code, name)
+		}
+	}
+	return args, bare, r
 }

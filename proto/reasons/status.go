@@ -145,7 +145,7 @@ var statusTexts = map[string]string{
 	NodeRenamed:  `{{.node}} is called {{.name}} now`,
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
-	FixCheckNetwork:   "run `nc -vz {{.address}}` on a silent node; if it cannot connect, repair the network",
+	FixCheckNetwork:   "run `nc -vz {{.address}}` on a silent node; if it cannot reach that member, repair the network",
 	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
 	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give that one a `node` of its own and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
 	FixSameEndpoint:   "correct `endpoints` in the agent's config on the node that does not have this address",
@@ -154,7 +154,7 @@ var statusTexts = map[string]string{
 	FixShowPlan:       "policy.{{.policy}} is off; `roster plan show {{.plan}}` shows {{plural .moves \"move\"}} that Roster would make",
 	FixResumeRollout:  "{{with .revision}}to go back to revision {{.}}, run `roster rollout abort`; {{end}}to continue the rollout, run `roster rollout resume`",
 	FixExitSafeMode:   "if these nodes have really failed, run `roster safe-mode exit --for 1h --reason TEXT`",
-	FixUnfreeze:       "to end the freeze of {{scope .scope}}, run `roster unfreeze {{.freeze}}`",
+	FixUnfreeze:       "if its owner agrees, end the freeze of {{scope .scope}}: run `roster unfreeze {{.freeze}}`",
 	FixAdoptNode:      "if the cluster was restored on purpose, run `roster node adopt {{.node}}`, so that its agent follows the cluster again",
 	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the right to act`,
 	FixAddToPool:      `{{.node}} serves something for which it has no slot; add it to a pool before you activate it, or Roster stops that`,

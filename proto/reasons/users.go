@@ -46,7 +46,8 @@ var userTexts = map[string]string{
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
 	UserHostLost: `{{.node}} {{if .details}}is lost and not fenced, because {{join .details "; "}}{{else}}does not answer{{end}}` +
-		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: ` + fenceByHand + `{{end}}`,
+		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: repair it, or ` + fenceByHand +
+		`; that command corrupts mailboxes unless the host is off{{end}}`,
 	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent, or ` + fenceByHand,
 	UserHostFails:  `Dovecot fails on {{.node}}`,
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +

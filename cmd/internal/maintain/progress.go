@@ -9,6 +9,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/internal/maintenance"
 	"roster/proto/duration"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -80,6 +81,9 @@ func (p *Progress) reminders(m *v1.Maintenance, now time.Time) (lines []string) 
 		}
 		if e.GetPhase() == maintenance.Draining && held == "" && p.Left != nil {
 			held = p.Left(e.GetNode())
+		}
+		if e.GetPhase() == maintenance.Baking {
+			held = reasons.Text(e.GetWaiting()) // a start that takes this long is not usual
 		}
 		times := duration.Seconds(now.Sub(p.steps[e.GetNode()].since)) + " so far"
 		if e.GetDeadlineTime() != nil {

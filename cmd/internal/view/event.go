@@ -19,6 +19,9 @@ func Events(look Look, events []*v1.Event) string {
 		t.Row(event.GetIndex(), word.Time(event.GetTime()), table.Paint(look.EventStyle(event), event.GetKind()),
 			word.Who(event.GetActor()), EventText(event))
 	}
+	if slices.ContainsFunc(events, func(e *v1.Event) bool { return word.Who(e.GetActor()) == "local" }) {
+		return t.String() + look.Paint.Dim(`A cluster without certificates calls every user and agent "local".`) + "\n"
+	}
 	return orNone(t, "No event matches.")
 }
 

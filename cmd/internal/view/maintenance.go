@@ -89,6 +89,9 @@ func unusualWait(e *v1.MaintenanceNode) *v1.Reason {
 	if maintenance.Granted(e) {
 		usual = append(usual, reasons.NodeDown, reasons.NodeSuspect, reasons.NotRebooted)
 	}
+	if len(e.GetWaiting().GetDetails()) == 0 {
+		usual = append(usual, reasons.ServiceNotReady)
+	}
 	if slices.Contains(usual, e.GetWaiting().GetCode()) {
 		return nil
 	}

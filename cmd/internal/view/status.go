@@ -96,7 +96,7 @@ func statusServices(look Look, s *v1.Status) *table.Table {
 		if service.GetFloorInForce() != service.GetFloor() {
 			floor = fmt.Sprintf("%d (now %d)", service.GetFloor(), service.GetFloorInForce())
 		}
-		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < Wanted(service) {
+		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < max(Wanted(service), service.GetWanted()) {
 			floor += ", no spare" // the next loss breaks the floor
 		}
 		style := look.ReadyStyle(service)

@@ -143,7 +143,7 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 // effectOf corrects the effect of a kind for one sentence.
 func (g *grouping) effectOf(r *v1.Reason, k kind) string {
 	switch args := r.GetArgs(); {
-	case r.GetCode() == reasons.UsersMixed:
+	case is(reasons.UsersMixed, reasons.MaintenanceStopped)(r): // they need an operator, also if the state is OK
 	case g.Status.GetState() == v1.StatusState_STATUS_STATE_OK, g.Status.GetPlannedWork(), args["validity"] == "ends_soon", args["check"] == "helo":
 		return ""
 	case r.GetCode() == reasons.SeriesConflict && args["running"] == "":
