@@ -34,8 +34,9 @@ answer has every step: which services are ready immediately after the failure, w
 starts and stops then, and what is ready after that. The command changes nothing.
 
 With --load, replay recorded load against the pools with "scale", and show their sizes over
-time. This needs --nodes and -f. The file is CSV with the columns time, service, metric and
-value, as "roster top --since 24h -o csv" writes it.` + offlineHelp,
+time. This needs --nodes and -f. The file comes from "roster top --since 24h -o csv", from
+Grafana as CSV, or from Prometheus' query_range as JSON. The query for both is
+"` + loadfile.Query + `".` + offlineHelp,
 		Example: `  roster simulate --fail node-3,zone:a1
   roster simulate --fail region:b --return
   roster simulate --fail member:m2 --fail node:node-3
@@ -46,8 +47,8 @@ value, as "roster top --since 24h -o csv" writes it.` + offlineHelp,
 	cmd.Flags().StringSliceVar(&request.Fail, "fail", nil, "`what` fails: NODE, zone:NAME or zone:REGION/NAME, region:NAME or member:NAME; separate several with commas")
 	must(cmd.RegisterFlagCompletionFunc("fail", sh.completeFail))
 	cmd.Flags().BoolVar(&request.WithReturn, "return", false, "also show what Roster does when everything works again")
-	cmd.Flags().StringVar(&load, "load", "", "CSV `file` with recorded load to replay; - reads standard input")
-	must(cmd.MarkFlagFilename("load", "csv"))
+	cmd.Flags().StringVar(&load, "load", "", "CSV or JSON `file` with recorded load to replay; - reads standard input")
+	must(cmd.MarkFlagFilename("load", "csv", "json"))
 	addWideFlag(cmd, &wide)
 	addStaleFlag(cmd, &request.Stale)
 
@@ -114,9 +115,9 @@ func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string,
 	if err != nil {
 		return err
 	}
-	name, source, err := readAtMost(sh.in, path, loadfile.MaxBytes)
+	name, source, err := readLoad(cmd.Context(), sh, path)
 	if err != nil {
-		return fmt.Errorf("read the load: %w\n  fix: name a CSV file; `roster top --since 24h -o csv` writes one", err)
+		return err
 	}
 	progress := screen.StartProgress(sh.err, "reading "+name)
 	result, err := replayFile(cmd, before, name, source, progress)
@@ -127,12 +128,33 @@ func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string,
 	return sh.print(&filev1.ReplayResult{Replay: result}, func(look view.Look) string { return view.Replay(look, result, wide) })
 }
 
+// readLoad returns when ctx ends, also if a pipe is silent. Such a read ends only with the program.
+func readLoad(ctx context.Context, sh *shell, path string) (string, []byte, error) {
+	var name string
+	var source []byte
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		name, source, err = readAtMost(sh.in, path, loadfile.MaxBytes)
+		done <- err
+	}()
+	select {
+	case <-ctx.Done():
+		return "", nil, ctx.Err()
+	case err := <-done:
+		if err != nil {
+			return "", nil, fmt.Errorf("read the load: %w\n  fix: name a file; `roster top --since 24h -o csv` writes one", err)
+		}
+		return name, source, nil
+	}
+}
+
 func replayFile(cmd *cobra.Command, before *simulatedCluster, name string, source []byte, progress *screen.Progress) (*filev1.Replay, error) {
 	c, err := before.settled()
 	if err != nil {
 		return nil, err
 	}
-	shown := -1
+	shown := 0
 	result, err := rebalance.Replay(c, name, source, func(done float64) error {
 		if percent := int(100 * done); percent != shown {
 			shown = percent

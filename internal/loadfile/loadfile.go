@@ -1,23 +1,17 @@
-// Package loadfile reads recorded load: CSV with the columns time, service, metric and value, as
-// `roster top` exports it and as spreadsheets save it. It refuses a file that could be read in two
-// ways. It must not know what the load is used for. Begin reading at [Parse].
+// Package loadfile reads recorded load: CSV with a row for each value, as `roster top` exports it;
+// CSV with a column for each series, as Grafana does; and the JSON of a range query to Prometheus.
+// It refuses a file that could be read in two ways. It must not know what the load is used for.
+//
+// A file is read twice, so that no cell stays in memory. The first pass finds how it writes times and
+// numbers, and the second one converts them. Begin reading at [Parse].
 package loadfile
 
 import (
-	"bytes"
-	"encoding/csv"
-	"errors"
+	"cmp"
 	"fmt"
-	"io"
+	"math"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
-	utf "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"roster/proto/english"
 	"roster/proto/readable"
@@ -27,21 +21,22 @@ import (
 const (
 	MaxBytes = 64 << 20
 	MaxDays  = 100
-	// maxTitleLines is how many lines may stand above the header.
-	maxTitleLines = 100
+	// maxOrigins counts a series once for each of its nodes.
+	maxOrigins = 50_000
 )
 
-// Row is the total of a metric over all nodes with a service, from a moment on.
-type Row struct {
-	Time            time.Time
-	Service, Metric string
-	Value           float64
-	Line            int
+// Query is the query for Prometheus and Grafana that returns the totals.
+const Query = "max by (service, metric) (roster_service_load)"
+
+// Load is the content of a file. Its series are sorted by name, and each has at least one sample.
+type Load struct {
+	Start, End time.Time
+	Series     []Series
 }
 
 // Error is a fault in a file.
 type Error struct {
-	// Line counts from 1. It is 0 for a fault of the whole file.
+	// Line counts from 1. It is 0 for a fault of the whole file, and in JSON.
 	Line         int
 	Message, Fix string
 	// Ambiguous is true if the file could be read in two ways.
@@ -54,180 +49,142 @@ func fault(line int, fix, format string, args ...any) *Error {
 	return &Error{Line: line, Message: fmt.Sprintf(format, args...), Fix: fix}
 }
 
+func ambiguous(line int, fix, format string, args ...any) *Error {
+	return &Error{Line: line, Message: fmt.Sprintf(format, args...), Fix: fix, Ambiguous: true}
+}
+
 // quote shortens and cleans a cell for a message.
 func quote(text string) string { return english.Quote(readable.Line(text, 60)) }
 
-// cell is the text of one column in one line.
+// cell is a time or a value as the file has it. Its zero value is no cell.
 type cell struct {
 	text string
 	line int
 }
 
-var columns = []string{"time", "service", "metric", "value"}
+// entry is one value of a file.
+type entry struct {
+	origin
+	time, value cell
+}
 
-const headerFix = "begin the table with the line `time,service,metric,value`"
+// format is a file whose kind is known.
+type format struct {
+	// each calls take for all entries, until it returns an error.
+	each func(take func(entry) error) error
+	// points is true if 9.100 has a decimal point, unless another cell shows that it has not.
+	points bool
+}
 
-// Parse returns the rows of a file in the order of their times. Times without a zone are UTC. The
-// error is an *Error.
-func Parse(source []byte) ([]Row, error) {
-	text, err := decode(source)
+// Parse reads a file. Times without a zone are UTC. It calls stopped often, and returns the error of
+// that call, if any. Each other error is an *Error.
+func Parse(source []byte, stopped func() error) (*Load, error) {
+	load, err := parse(source, stopped)
+	if err := stopped(); err != nil {
+		return nil, err
+	}
+	return load, err
+}
+
+func parse(source []byte, stopped func() error) (*Load, error) {
+	f, err := formatOf(source, stopped)
 	if err != nil {
 		return nil, err
 	}
-	table, separator, err := readTable(text)
+	s, err := surveyOf(f)
 	if err != nil {
 		return nil, err
 	}
-	times, err := readTimes(table[0])
+	samples, err := s.samples()
 	if err != nil {
 		return nil, err
 	}
-	values, err := readNumbers(table[3], separator)
+	return s.load(samples)
+}
+
+// survey is the result of the first pass.
+type survey struct {
+	format
+	timeOf   func(text string) time.Time
+	notation notation
+	counts   map[origin]int
+}
+
+func surveyOf(f format) (*survey, error) {
+	s, times, numbers := &survey{format: f, counts: map[origin]int{}}, newTimeColumn(), &numberColumn{}
+	err := f.each(func(e entry) error {
+		if s.counts[e.origin]++; len(s.counts) > maxOrigins {
+			return fault(e.value.line, "export the totals over all nodes", "the file has more than %d series", maxOrigins)
+		}
+		return cmp.Or(times.see(e.time), numbers.see(e.value))
+	})
 	if err != nil {
 		return nil, err
 	}
-	rows := make([]Row, len(times))
-	for i := range rows {
-		rows[i] = Row{times[i], strings.ToLower(table[1][i].text), strings.ToLower(table[2][i].text), values[i], table[0][i].line}
-	}
-	slices.SortStableFunc(rows, func(a, b Row) int { return a.Time.Compare(b.Time) })
-	return rows, check(rows)
-}
-
-// decode returns a file as UTF-8 with plain line ends.
-func decode(source []byte) (string, error) {
-	switch {
-	case len(source) > MaxBytes:
-		return "", fault(0, "export a shorter time, or fewer metrics", "the file is larger than %d MiB", MaxBytes>>20)
-	case bytes.HasPrefix(source, []byte("PK\x03\x04")), bytes.HasPrefix(source, []byte("\xd0\xcf\x11\xe0")):
-		return "", fault(0, "save it as CSV", "this is a workbook")
-	}
-	fallback := utf.UTF8.NewDecoder()
-	if !utf8.Valid(source) {
-		fallback = charmap.Windows1252.NewDecoder()
-	}
-	if len(source) > 1 && source[0] != 0 && source[1] == 0 {
-		fallback = utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewDecoder()
-	} else if len(source) > 1 && source[0] == 0 {
-		fallback = utf.UTF16(utf.BigEndian, utf.IgnoreBOM).NewDecoder()
-	}
-	decoded, _, err := transform.Bytes(utf.BOMOverride(fallback), source)
+	order, err := times.order()
 	if err != nil {
-		return "", fault(0, "save it as CSV in UTF-8", "the file is not text")
+		return nil, err
 	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "", "\x1a", "").Replace(string(decoded)), nil
+	s.timeOf = func(text string) time.Time { return times.read(text)[order] }
+	s.notation, err = numbers.notation(f.points)
+	return s, err
 }
 
-// newReader reads text with a separator. Spaces may stand before a quote.
-func newReader(text string, separator rune) *csv.Reader {
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
-	return r
-}
-
-// header is the line that names the columns.
-type header struct {
-	line      int
-	separator rune
-	at        [4]int // the field of each column
-	names     []string
-}
-
-// findHeader returns the header, and the text after it.
-func findHeader(text string) (h header, rest string, err error) {
-	var nearest *Error
-	for rest, h.line = text, 1; rest != "" && h.line <= maxTitleLines; h.line++ {
-		var line string
-		line, rest, _ = strings.Cut(rest, "\n")
-		for _, h.separator = range ",;\t|" {
-			fields, _ := newReader(line, h.separator).Read() // a title may have any quotes
-			h.names = trimmed(fields)
-			var missing []string
-			for c, name := range columns {
-				is := func(field string) bool { return strings.EqualFold(field, name) }
-				if h.at[c] = slices.IndexFunc(h.names, is); h.at[c] < 0 {
-					missing = append(missing, name)
-				} else if slices.ContainsFunc(h.names[h.at[c]+1:], is) {
-					return h, "", &Error{Line: h.line, Message: "two columns are named " + name, Fix: "delete or rename one", Ambiguous: true}
-				}
-			}
-			if len(missing) == 0 {
-				return h, rest, nil
-			}
-			if len(missing) <= 2 && nearest == nil {
-				nearest = fault(h.line, headerFix, "the header has no column %s", english.Or(missing))
-			}
+// samples is the second pass. A blank cell becomes NaN.
+func (s *survey) samples() (map[origin][]Sample, error) {
+	all := make(map[origin][]Sample, len(s.counts))
+	for o, count := range s.counts {
+		all[o] = make([]Sample, 0, count)
+	}
+	err := s.each(func(e entry) error {
+		value, ok := s.notation.read(e.value.text)
+		if !ok {
+			value = math.NaN()
 		}
-	}
-	if nearest == nil {
-		nearest = fault(1, headerFix, "the file has no header")
-	}
-	return h, "", nearest
+		all[e.origin] = append(all[e.origin], Sample{s.timeOf(e.time.text).UnixMilli(), value})
+		return nil
+	})
+	return all, err
 }
 
-func trimmed(fields []string) []string {
-	for i, field := range fields {
-		fields[i] = strings.TrimFunc(field, unicode.IsSpace)
-	}
-	return fields
+// lineOf reads the file again, and returns the last line of a series at a time.
+func (s *survey) lineOf(name Name, at Sample) (line int) {
+	_ = s.each(func(e entry) error { // only an interruption can fail now, and Parse reports it
+		if e.Name == name && s.timeOf(e.time.text).UnixMilli() == at.Milli {
+			line = e.time.line
+		}
+		return nil
+	})
+	return line
 }
 
-// readTable returns the cells of the four columns. It skips empty rows, and repeated headers.
-func readTable(text string) (table [4][]cell, separator rune, err error) {
-	h, rest, err := findHeader(text)
+// load returns the totals. It refuses a file that spans no time, or too much.
+func (s *survey) load(samples map[origin][]Sample) (*Load, error) {
+	all, err := s.totals(samples)
 	if err != nil {
-		return table, 0, err
+		return nil, err
 	}
-	for r := newReader(rest, h.separator); ; {
-		fields, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			break
+	load := &Load{}
+	first, last, lastName := Sample{Milli: math.MaxInt64}, Sample{}, Name{}
+	for _, series := range all {
+		first.Milli = min(first.Milli, series.Samples[0].Milli)
+		if series.Last().Milli > last.Milli {
+			last, lastName = series.Last(), series.Name
 		}
-		if bad, ok := errors.AsType[*csv.ParseError](err); ok {
-			return table, 0, fault(h.line+bad.StartLine, "put quotes only around whole cells", "the quotes of this row do not match")
-		}
-		line, _ := r.FieldPos(0)
-		line += h.line
-		if fields = trimmed(fields); strings.Join(fields, "") == "" || slices.Equal(fields, h.names) {
-			continue
-		}
-		for at, field := range fields {
-			if field != "" && (at >= len(h.names) || h.names[at] == "" && at == h.at[3]+1) {
-				return table, 0, fault(line, "if a number has a comma, put it in quotes or write it with a point", "the row has more cells than the header")
-			}
-		}
-		for c, at := range h.at {
-			if at >= len(fields) || fields[at] == "" {
-				return table, 0, fault(line, "fill it in, or delete the row", "the row has no %s", columns[c])
-			}
-			table[c] = append(table[c], cell{fields[at], line})
+		known := slices.DeleteFunc(series.Samples, Sample.blank)
+		series.Samples, series.blanks = known, len(known) < len(series.Samples)
+		if len(known) > 0 {
+			load.Series = append(load.Series, series)
 		}
 	}
-	if len(table[0]) == 0 {
-		return table, 0, fault(h.line, "add rows such as `2026-01-05T08:00:00Z,imap,sessions,9100`", "the file has no rows below its header")
-	}
-	return table, h.separator, nil
-}
-
-// check refuses sorted rows that contradict each other, or span no time or too much.
-func check(rows []Row) error {
-	first, last := rows[0], rows[len(rows)-1]
-	switch span := last.Time.Sub(first.Time); {
+	load.Start, load.End = first.Time(), last.Time()
+	switch span := load.End.Sub(load.Start); {
+	case len(load.Series) == 0:
+		return nil, fault(0, "export a time in which the services had load", "the file has no values")
 	case span == 0:
-		return fault(last.Line, "add a row with the time at which the load ends", "all rows have the same time")
+		return nil, fault(s.lineOf(lastName, last), "add a row with the time at which the load ends", "all rows have the same time")
 	case span > MaxDays*24*time.Hour:
-		return fault(last.Line, "correct the date, or replay a shorter time", "this row is more than %d days after line %d", MaxDays, first.Line)
+		return nil, fault(s.lineOf(lastName, last), "correct the date, or replay a shorter time", "%s is more than %d days after %s", last.when(), MaxDays, first.when())
 	}
-	newest := map[[2]string]Row{}
-	for _, row := range rows {
-		key := [2]string{row.Service, row.Metric}
-		if was, there := newest[key]; there && was.Time.Equal(row.Time) && was.Value != row.Value {
-			e := fault(row.Line, "keep one row with the total over all nodes; write times with their seconds, and in UTC if clocks were set back",
-				"line %d has another value for %s of %s at the same time", was.Line, quote(row.Metric), quote(row.Service))
-			e.Ambiguous = true
-			return e
-		}
-		newest[key] = row
-	}
-	return nil
+	return load, nil
 }

@@ -28,7 +28,28 @@ func withValue(value string) string {
 	return "time;service;metric;value\n2026-01-13 08:00;imap;sessions;" + value + "\n2026-01-13 14:30;imap;sessions;12\n"
 }
 
+func read(source string) (*Load, error) { return Parse([]byte(source), func() error { return nil }) }
+
+// withLegend returns a file as Grafana saves it.
+func withLegend(legend string) string {
+	return "\ufeff\"Time\",\"" + strings.ReplaceAll(legend, `"`, `""`) + "\"\r\n2026-01-13 08:00:00,9100.5\r\n2026-01-13 14:30:00,12\r\n"
+}
+
+const (
+	matrix = `[{"metric":{"metric":"sessions","service":"imap"},"values":[[1768291200,"9100.5"],[1768291260.5,"NaN"],[1768314600,"12"]]}]`
+	answer = `{"status":"success","data":{"resultType":"matrix","result":` + matrix + `}}`
+)
+
 var saved = []string{
+	answer, matrix, answer + "\n" + answer, utf16(answer, unicode.LittleEndian, unicode.UseBOM),
+	withLegend("imap sessions"), withLegend("IMAP: Sessions"), withLegend("sessions - imap"), withLegend("imap_sessions"), withLegend("mail-1 imap/sessions"),
+	withLegend(`{metric="sessions", service="imap"}`), withLegend(`dovecot_sessions{service="imap"}`),
+	"sep=;\r\nTime;imap sessions;jmap cpu\r\n1768291200000;9100.5;\r\n1768291260000;NaN;undefined\r\n1768314600000;12;null",
+	"Time,host,imap sessions\n2026-01-13 08:00:00,a,9000\n2026-01-13 08:00:04,b,100.5\n2026-01-13 14:30:00,b,5\n2026-01-13 14:30:02,a,7\n",
+	// Two members have led, and both have the last total.
+	`Time;roster_service_load{instance="m1",metric="sessions",service="imap"};roster_service_load{instance="m2",metric="sessions",service="imap"}` +
+		"\n1768291200000;9100.5;\n1768314600000;12;12",
+	"Time,UTC\n" + exported + "2026-01-13T09:00:00Z,imap,sessions,\n",
 	exported,
 	"\ufeff" + strings.ReplaceAll(exported, "\n", "\r\n"),
 	strings.ReplaceAll(exported, "\n", "\r"),
@@ -52,11 +73,11 @@ var saved = []string{
 
 func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
 	at := time.Date(2026, 1, 13, 8, 0, 0, 0, time.UTC)
-	want := []Row{{at, "imap", "sessions", 9100.5, 0}, {at.Add(390 * time.Minute), "imap", "sessions", 12, 0}}
+	want := []Sample{{at.UnixMilli(), 9100.5}, {at.Add(390 * time.Minute).UnixMilli(), 12}}
 	for _, source := range saved {
-		rows, err := Parse([]byte(source))
-		if err != nil || !slices.EqualFunc(rows, want, func(a, b Row) bool { a.Line = 0; return a == b }) {
-			t.Errorf("%q: %v, %v", source, rows, err)
+		load, err := read(source)
+		if err != nil || len(load.Series) != 1 || load.Series[0].Name != (Name{"imap", "sessions"}) || !slices.Equal(load.Series[0].Samples, want) {
+			t.Errorf("%q: %v, %v", source, load, err)
 		}
 	}
 }
@@ -73,9 +94,9 @@ func TestTheOrderOfDayAndMonthFollowsFromAllRows(t *testing.T) {
 		{"5/1/2026 23:59", "6/1/2026", time.Minute},
 		{"1/5/2026 11:59 PM", "1/6/2026 12:00 AM", time.Minute},
 	} {
-		rows, err := Parse([]byte(withTimes(c.first, c.second)))
-		if err != nil || rows[1].Time.Sub(rows[0].Time) != c.span {
-			t.Errorf("%s to %s: %v, %v", c.first, c.second, rows, err)
+		load, err := read(withTimes(c.first, c.second))
+		if err != nil || load.End.Sub(load.Start) != c.span {
+			t.Errorf("%s to %s: %v, %v", c.first, c.second, load, err)
 		}
 	}
 }
@@ -95,8 +116,8 @@ func TestAFaultHasItsLine(t *testing.T) {
 		{exported + "\n2026-01-13T08:00:00Z,imap,sessions,1\n", 5, true},
 		{"time,service,metric,value,Value\n", 1, true},
 		{strings.Replace(exported, "9100.5", "9100,5", 1), 2, false},
-		{withValue("-1"), 2, false}, {withValue("NaN"), 2, false}, {withValue("1e99"), 2, false}, {withValue("#N/A"), 2, false},
-		{withValue(""), 2, false}, {withValue("."), 2, false}, {withValue(`"12`), 2, false},
+		{withValue("-1"), 2, false}, {withValue("+Inf"), 2, false}, {withValue("1e99"), 2, false}, {withValue("9.10 K"), 2, false},
+		{withValue("."), 2, false}, {withValue(`"12`), 2, false},
 		{withTimes("2026-02-30 08:00", "2026-03-01 08:00"), 2, false},
 		{withTimes("2026-01-13 08:00", "2026-01-13 25:00"), 3, false},
 		{withTimes("26-01-13 08:00", "26-01-14 08:00"), 2, false},
@@ -104,10 +125,19 @@ func TestAFaultHasItsLine(t *testing.T) {
 		{withTimes("2026-01-13 08:00", "2062-01-13 08:00"), 3, false},
 		{head + "2026-01-13 08:00,imap,sessions,1\n", 2, false},
 		{"title\ntime,service,value\n", 2, false},
-		{head, 1, false}, {"", 1, false}, {"PK\x03\x04", 0, false},
+		{withLegend("imap") + "2026-01-13 15:00:00", 4, false},
+		{"time,imap,imap\n2026-01-13 08:00,1,2\n", 2, true},
+		{"time,imap sessions total,imap sessions a\n2026-01-13 08:00,1,2\n", 2, true},
+		{answer[:len(answer)-3], 0, false},
+		{strings.Replace(answer, "service", "job", 1), 0, false},
+		{strings.Replace(answer, "values", "value", 1), 0, false},
+		{answer + `{"status":"error","errorType":"bad_data","error":"too many points"}`, 0, false},
+		{`{"status":"success","data":{"resultType":"matrix","result":[]}}`, 0, false},
+		{head + strings.Repeat(",", 2*maxLine), 0, false},
+		{head, 0, false}, {"", 1, false}, {"PK\x03\x04", 0, false},
 		{strings.Repeat("\n", MaxBytes+1), 0, false},
 	} {
-		_, err := Parse([]byte(c.source))
+		_, err := read(c.source)
 		if e, ok := errors.AsType[*Error](err); !ok || e.Line != c.line || e.Ambiguous != c.ambiguous || e.Fix == "" {
 			t.Errorf("%.200q: %#v", c.source, err)
 		}
@@ -119,16 +149,19 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(source))
 	}
 	f.Fuzz(func(t *testing.T, source []byte) {
-		rows, err := Parse(source)
+		load, err := read(string(source))
 		if _, ok := errors.AsType[*Error](err); err != nil {
 			if !ok {
 				t.Fatalf("an error without a place: %v", err)
 			}
 			return
 		}
-		for i, row := range rows {
-			if row.Value < 0 || math.IsNaN(row.Value) || row.Value > maxValue || i > 0 && row.Time.Before(rows[i-1].Time) {
-				t.Fatalf("row %d: %v", i, row)
+		for _, s := range load.Series {
+			load.Gaps(s)
+			for i, sample := range s.Samples {
+				if sample.Value < 0 || math.IsNaN(sample.Value) || i > 0 && sample.Milli <= s.Samples[i-1].Milli {
+					t.Fatalf("sample %d: %v", i, sample)
+				}
 			}
 		}
 	})

@@ -1,7 +1,9 @@
 package loadfile
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -23,55 +25,60 @@ var notations = [2]notation{
 // spaces makes all other marks between thousands a space.
 var spaces = strings.NewReplacer("\u00a0", " ", "\u202f", " ", "\u2009", " ", "'", " ", "’", " ")
 
+// blanks are the cells that mean "no value", in lower case.
+var blanks = []string{"", "nan", "null", "undefined", "-", "n/a", "#n/a"}
+
 func (n notation) read(text string) (float64, bool) {
-	if !n.pattern.MatchString(text) {
-		return 0, false
+	if strings.Trim(text, "0123456789") != "" { // most cells have only digits
+		text = strings.TrimSpace(strings.TrimSuffix(spaces.Replace(text), "%"))
+		if !n.pattern.MatchString(text) {
+			return 0, false
+		}
+		text = strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), n.thousands, "")
+		text = strings.Replace(text, n.decimal, ".", 1)
 	}
-	text = strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), n.thousands, "")
-	value, err := strconv.ParseFloat(strings.Replace(text, n.decimal, ".", 1), 64)
+	value, err := strconv.ParseFloat(text, 64)
 	return value, err == nil && value <= maxValue
 }
 
-// readNumbers reads a column in the one notation that fits all its cells.
-func readNumbers(cells []cell, separator rune) ([]float64, error) {
-	values := [2][]float64{make([]float64, len(cells)), make([]float64, len(cells))}
+// numberColumn finds the one notation that fits all values of a file.
+type numberColumn struct {
 	// only has the first cell that fits only that notation. twofold is the first that fits both differently.
-	var only [2]*cell
-	var twofold *cell
-	for i := range cells {
-		c, text := &cells[i], strings.TrimSpace(strings.TrimSuffix(spaces.Replace(cells[i].text), "%"))
-		var fits [2]bool
-		for n := range notations {
-			values[n][i], fits[n] = notations[n].read(text)
-		}
-		switch {
-		case !fits[0] && !fits[1]:
-			return nil, fault(c.line, "write a number from 0 to 10^15, without a unit", "%s is not a value", quote(c.text))
-		case !fits[1] && only[0] == nil:
-			only[0] = c
-		case !fits[0] && only[1] == nil:
-			only[1] = c
-		case fits[0] && fits[1] && values[0][i] != values[1][i] && twofold == nil:
-			twofold = c
-		}
-	}
-	const fix = "write the numbers without a mark between thousands, and with one decimal mark, as 9100 or 9.1"
+	only    [2]cell
+	twofold cell
+}
+
+func (n *numberColumn) see(c cell) error {
+	point, fitsPoint := notations[0].read(c.text)
+	comma, fitsComma := notations[1].read(c.text)
 	switch {
-	case only[0] != nil && only[1] != nil:
-		first, second := only[0], only[1]
+	case fitsPoint && fitsComma:
+		if point != comma {
+			n.twofold = cmp.Or(n.twofold, c)
+		}
+	case fitsPoint:
+		n.only[0] = cmp.Or(n.only[0], c)
+	case fitsComma:
+		n.only[1] = cmp.Or(n.only[1], c)
+	case !slices.Contains(blanks, strings.ToLower(c.text)):
+		return fault(c.line, `write a number from 0 to 10^15, without a unit; in Grafana, turn off "Formatted data"`, "%s is not a value", quote(c.text))
+	}
+	return nil
+}
+
+// notation returns the notation of the cells that it has seen. points is that of format.
+func (n *numberColumn) notation(points bool) (notation, error) {
+	const fix = "write the numbers without a mark between thousands, and with one decimal mark, as 9100 or 9.1"
+	switch first, second := n.only[0], n.only[1]; {
+	case first.text != "" && second.text != "":
 		if first.line > second.line {
 			first, second = second, first
 		}
-		e := fault(second.line, fix, "%s has another decimal mark than %s in line %d", quote(second.text), quote(first.text), first.line)
-		e.Ambiguous = true
-		return nil, e
-	case only[1] != nil:
-		return values[1], nil
-	// Programs that separate with commas write decimal points.
-	case only[0] != nil, twofold == nil, separator == ',' && !strings.Contains(twofold.text, ","):
-		return values[0], nil
+		return notation{}, ambiguous(second.line, fix, "%s has another decimal mark than %s in line %d", quote(second.text), quote(first.text), first.line)
+	case second.text != "":
+		return notations[1], nil
+	case first.text != "", n.twofold.text == "", points && !strings.Contains(n.twofold.text, ","):
+		return notations[0], nil
 	}
-	e := fault(twofold.line, fix, "%s may have a decimal mark, or a mark between thousands", quote(twofold.text))
-	e.Ambiguous = true
-	return nil, e
+	return notation{}, ambiguous(n.twofold.line, fix, "%s may have a decimal mark, or a mark between thousands", quote(n.twofold.text))
 }

@@ -1,6 +1,8 @@
 package loadfile
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -102,10 +104,12 @@ func sinceMidnight(match []string) (time.Duration, bool) {
 
 // timesOf returns the time of a cell with the day first and with the month first.
 func timesOf(text string, known map[string][2]time.Time) (times [2]time.Time) {
-	text = weekday.ReplaceAllString(strings.Join(strings.Fields(strings.ToLower(text)), " "), "")
-	if at, ok := counted(text); ok && numeric.MatchString(text) {
-		return [2]time.Time{at, at}
+	if numeric.MatchString(text) {
+		if at, ok := counted(text); ok {
+			return [2]time.Time{at, at}
+		}
 	}
+	text = weekday.ReplaceAllString(strings.Join(strings.Fields(strings.ToLower(text)), " "), "")
 	match := spelled.FindStringSubmatch(text)
 	if match == nil {
 		return times
@@ -124,53 +128,73 @@ func timesOf(text string, known map[string][2]time.Time) (times [2]time.Time) {
 	return times
 }
 
-// readTimes reads a column with the one order of day and month that fits all its cells.
-func readTimes(cells []cell) ([]time.Time, error) {
-	times := [2][]time.Time{make([]time.Time, len(cells)), make([]time.Time, len(cells))}
-	known := map[string][2]time.Time{}
-	var unfit [2]*cell // the first cell that an order does not fit
-	var twofold *cell  // the first cell whose distance from the first row depends on the order
-	var both [2]time.Time
-	for i := range cells {
-		c := &cells[i]
-		if i == 0 || c.text != cells[i-1].text {
-			both = timesOf(c.text, known)
-		}
-		if both[0].IsZero() && both[1].IsZero() {
-			return nil, fault(c.line, timeFix, "%s is not a date with a time", quote(c.text))
-		}
-		for n, at := range both {
-			if times[n][i] = at; at.IsZero() && unfit[n] == nil {
-				unfit[n] = c
-			}
-		}
-		if twofold == nil && both[0].Sub(times[0][0]) != both[1].Sub(times[1][0]) {
-			twofold = c
+// timeColumn finds the one order of day and month that fits all times of a file. Each pair has a value
+// for the day first, and one for the month first.
+type timeColumn struct {
+	days        map[string][2]time.Time
+	lastText    string
+	first, last [2]time.Time
+	// unfit is the first cell that an order does not fit.
+	unfit [2]cell
+	// twofold is the first cell whose distance from the first row depends on the order.
+	twofold cell
+	// minutes has each minute with a row.
+	minutes [2]map[int64]bool
+}
+
+func newTimeColumn() *timeColumn {
+	return &timeColumn{days: map[string][2]time.Time{}, minutes: [2]map[int64]bool{{}, {}}}
+}
+
+func (t *timeColumn) read(text string) [2]time.Time {
+	if text != t.lastText {
+		t.lastText, t.last = text, timesOf(text, t.days)
+	}
+	return t.last
+}
+
+func (t *timeColumn) see(c cell) error {
+	if c.text != "" && c.text == t.lastText {
+		return nil
+	}
+	both := t.read(c.text)
+	if both[0].IsZero() && both[1].IsZero() {
+		return fault(c.line, timeFix, "%s is not a date with a time", quote(c.text))
+	}
+	t.first = cmp.Or(t.first, both)
+	for n, at := range both {
+		t.minutes[n][at.Unix()/60] = true
+		if at.IsZero() {
+			t.unfit[n] = cmp.Or(t.unfit[n], c)
 		}
 	}
-	var e *Error
-	switch {
-	case unfit[0] != nil && unfit[1] != nil:
-		e = fault(max(unfit[0].line, unfit[1].line), timeFix, "%s has the month first, but %s has the day first", quote(unfit[0].text), quote(unfit[1].text))
-	case unfit[0] != nil:
-		return times[1], nil
-	case unfit[1] != nil, twofold == nil, continuous(times[0]):
-		return times[0], nil
-	case continuous(times[1]):
-		return times[1], nil
-	default:
-		e = fault(twofold.line, timeFix, "%s may have the day or the month first", quote(twofold.text))
+	if both[0].Sub(t.first[0]) != both[1].Sub(t.first[1]) {
+		t.twofold = cmp.Or(t.twofold, c)
 	}
-	e.Ambiguous = true
-	return nil, e
+	return nil
+}
+
+// order returns 0 if the cells that it has seen have the day first, and 1 for the month.
+func (t *timeColumn) order() (int, error) {
+	switch month, day := t.unfit[0], t.unfit[1]; {
+	case month.text != "" && day.text != "":
+		return 0, ambiguous(max(month.line, day.line), timeFix, "%s has the month first, but %s has the day first", quote(month.text), quote(day.text))
+	case month.text != "":
+		return 1, nil
+	case day.text != "", t.twofold.text == "", continuous(t.minutes[0]):
+		return 0, nil
+	case continuous(t.minutes[1]):
+		return 1, nil
+	}
+	return 0, ambiguous(t.twofold.line, timeFix, "%s may have the day or the month first", quote(t.twofold.text))
 }
 
 // continuous reports whether no row is more than an hour after the one before it. With day and
 // month exchanged, such a file would jump by weeks each midnight.
-func continuous(times []time.Time) bool {
-	sorted := slices.SortedFunc(slices.Values(times), time.Time.Compare)
+func continuous(minutes map[int64]bool) bool {
+	sorted := slices.Sorted(maps.Keys(minutes))
 	for i := 1; i < len(sorted); i++ {
-		if sorted[i].Sub(sorted[i-1]) > time.Hour {
+		if sorted[i]-sorted[i-1] > 60 {
 			return false
 		}
 	}

@@ -33,6 +33,9 @@ const (
 	FixScale         = "FIX_SCALE"
 	ReplayNoRows     = "REPLAY_NO_ROWS"
 	ReplayRowsUnused = "REPLAY_ROWS_UNUSED"
+	ReplayGap        = "REPLAY_GAP"
+	ReplayAddsNodes  = "REPLAY_ADDS_NODES"
+	ReplayAssumes    = "REPLAY_ASSUMES"
 )
 
 const (
@@ -69,6 +72,9 @@ var scaleTexts = map[string]string{
 	FixScale:         `give pool {{.pool}} a scale.min of {{.count}} instead of {{.before}}`,
 	ReplayNoRows:     `pool {{.pool}} keeps its smallest size: the file has no rows with {{.metric}} of {{either .services}}`,
 	ReplayRowsUnused: `the topology has no service {{either .services}}, so these rows are not used`,
+	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; in a gap, the last value holds`,
+	ReplayAddsNodes:  `{{.metric}} of {{.service}} is the sum of {{.count}} nodes in the file{{with .min}}, and at times of only {{.}}{{end}}`,
+	ReplayAssumes:    `the file names no metric, so its values count as {{.metric}}`,
 }
 
 // Decimal returns a figure as an argument of a reason, with three significant digits or as a whole

@@ -59,23 +59,29 @@ func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
 	return l.loop.Run(ctx, liveness.Liveness)
 }
 
-// Replay plays a CSV file of recorded load against the loop's decisions, as `roster simulate --load`
+// Replay plays a file of recorded load against the loop's decisions, as `roster simulate --load`
 // does. In c, the topology is rolled out. name is the file's name in errors. progress gets the share
-// of the time that is done; if it returns an error, Replay returns that.
-func Replay(c *whatif.Cluster, name string, csv []byte, progress func(done float64) error) (*filev1.Replay, error) {
-	rows, err := loadfile.Parse(csv)
-	if bad, ok := errors.AsType[*loadfile.Error](err); ok && bad.Line > 0 {
-		name = fmt.Sprintf("%s, line %d", name, bad.Line)
+// of the time that is done, or 0 while the file is read; if it returns an error, Replay returns that.
+func Replay(c *whatif.Cluster, name string, source []byte, progress func(done float64) error) (result *filev1.Replay, err error) {
+	var stop error
+	load, err := loadfile.Parse(source, func() error {
+		if stop == nil {
+			stop = progress(0)
+		}
+		return stop
+	})
+	if err == nil {
+		result, err = replay.Run(c, load, progress)
 	}
-	if err != nil {
+	switch bad, isBad := errors.AsType[*loadfile.Error](err); {
+	case isBad && bad.Line > 0:
+		return nil, fmt.Errorf("%s, line %d: %w", name, bad.Line, err)
+	case isBad:
 		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	result, err := replay.Run(c, rows, progress)
-	switch {
 	case errors.Is(err, replay.ErrNoScale):
 		return nil, fmt.Errorf("%w\n  fix: give a pool `scale: {metric: sessions, target: 2000, min: 2, max: 6}` as its size", err)
 	case errors.Is(err, replay.ErrNoRows):
-		return nil, fmt.Errorf("%s: %w\n  fix: correct the columns service and metric, or the topology", name, err)
+		return nil, fmt.Errorf("%s: %w\n  fix: use the pool's names in the file, or export `%s`", name, err, loadfile.Query)
 	}
 	return result, err
 }

@@ -5,8 +5,6 @@ package replay
 
 import (
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +13,6 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/loadfile"
 	"roster/internal/metric"
-	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
@@ -31,9 +28,6 @@ var (
 // parts is the number of ReplayPool.peaks.
 const parts = 60
 
-// series names the rows of one service and metric.
-type series struct{ service, metric string }
-
 // run is a replay in progress. k is the number of a pool in the cluster's Sizes.
 type run struct {
 	*cluster
@@ -41,31 +35,29 @@ type run struct {
 	result *filev1.Replay
 	rules  []*v1.Pool
 	pools  []*filev1.ReplayPool
-	values map[series]float64
+	values map[loadfile.Name]float64
 	// demands, loads and carried hold until a row or a node changes. carried is the target of a pool's ready nodes.
 	demands        []scale.Demand
 	loads, carried []float64
 }
 
-// Run replays rows from the first one to the last. c is a cluster in which its topology is rolled
+// Run replays a load from its start to its end. c is a cluster in which its topology is rolled
 // out. progress gets the share of the time that is done; if it returns an error, Run returns that.
-func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) error) (*filev1.Replay, error) {
+func Run(c *whatif.Cluster, load *loadfile.Load, progress func(done float64) error) (*filev1.Replay, error) {
 	if len(c.Sizes) == 0 {
 		return nil, ErrNoScale
 	}
-	start, end := rows[0].Time, rows[len(rows)-1].Time
+	start, end := load.Start, load.End
 	r := newRun(newCluster(c, start), start, end)
-	rows, err := r.usable(rows)
+	series, notices, err := followed(load, r.Topology, r.rules)
 	if err != nil {
 		return nil, err
 	}
+	r.result.Notices = notices
 	decision, version := start, int64(-1)
 	partOf := func(at time.Time) int { return min(int(float64(at.Sub(start))/float64(end.Sub(start))*parts), parts-1) }
 	for now := start; now.Before(end); {
-		changed := false
-		for ; len(rows) > 0 && !rows[0].Time.After(now); rows = rows[1:] {
-			r.values[series{rows[0].Service, rows[0].Metric}], changed = rows[0].Value, true
-		}
+		changed, next := r.takeSamples(series, now, end)
 		if r.Now = now; now.Equal(decision) {
 			if err := r.advance(); err != nil {
 				return nil, err
@@ -81,10 +73,7 @@ func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) err
 			}
 			decision = now.Add(scale.Every)
 		}
-		next := moment.Earlier(decision, end)
-		if len(rows) > 0 {
-			next = moment.Earlier(next, rows[0].Time)
-		}
+		next = moment.Earlier(next, decision)
 		r.count(next.Sub(now), partOf(now), partOf(next.Add(-time.Millisecond)))
 		now = next
 	}
@@ -95,7 +84,7 @@ func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) err
 func newRun(c *cluster, start, end time.Time) *run {
 	n := len(c.Sizes)
 	r := &run{
-		cluster: c, values: map[series]float64{}, rules: make([]*v1.Pool, n), pools: make([]*filev1.ReplayPool, n),
+		cluster: c, values: map[loadfile.Name]float64{}, rules: make([]*v1.Pool, n), pools: make([]*filev1.ReplayPool, n),
 		demands: make([]scale.Demand, n), loads: make([]float64, n), carried: make([]float64, n),
 		result: &filev1.Replay{StartTime: timestamppb.New(start), EndTime: timestamppb.New(end)},
 	}
@@ -110,36 +99,20 @@ func newRun(c *cluster, start, end time.Time) *run {
 	return r
 }
 
-// usable returns the rows that a pool follows, and notes what the file and the topology do not share.
-func (r *run) usable(all []loadfile.Row) (rows []loadfile.Row, err error) {
-	unknown, followed := map[string]bool{}, make([]bool, len(r.rules))
-	for _, row := range all {
-		row.Service = metric.Service(row.Service, row.Metric)
-		if !slices.ContainsFunc(r.Topology.GetServices(), func(s *v1.Service) bool { return s.GetName() == row.Service }) {
-			unknown[row.Service] = true
+// takeSamples sets the values for a moment, and removes their samples from the series. next is the
+// time of the next sample, or end.
+func (r *run) takeSamples(series []loadfile.Series, now, end time.Time) (changed bool, next time.Time) {
+	next = end
+	for i := range series {
+		s := &series[i]
+		for ; len(s.Samples) > 0 && !s.Samples[0].Time().After(now); s.Samples = s.Samples[1:] {
+			r.values[s.Name], changed = s.Samples[0].Value, true
 		}
-		used := false
-		for k, rule := range r.rules {
-			if rule.GetScale().GetMetric() == row.Metric && slices.Contains(rule.GetServices(), row.Service) {
-				used, followed[k] = true, true
-			}
-		}
-		if used {
-			rows = append(rows, row)
+		if len(s.Samples) > 0 {
+			next = moment.Earlier(next, s.Samples[0].Time())
 		}
 	}
-	for k, rule := range r.rules {
-		if !followed[k] {
-			r.result.Notices = append(r.result.Notices, reasons.New(reasons.ReplayNoRows, "pool", rule.GetName(), "metric", rule.GetScale().GetMetric(), "services", reasons.List(rule.GetServices())))
-		}
-	}
-	if len(rows) == 0 {
-		return nil, fmt.Errorf("%w; pool %s follows %s of %s", ErrNoRows, r.rules[0].GetName(), r.rules[0].GetScale().GetMetric(), r.rules[0].GetServices()[0])
-	}
-	if names := slices.Sorted(maps.Keys(unknown)); len(names) > 0 {
-		r.result.Notices = append(r.result.Notices, reasons.New(reasons.ReplayRowsUnused, "services", reasons.List(names[:min(len(names), 8)])))
-	}
-	return rows, nil
+	return changed, next
 }
 
 // spread divides the load of each service among its ready nodes.
@@ -147,7 +120,7 @@ func (r *run) spread() {
 	for k, rule := range r.rules {
 		load, known, name := 0.0, false, rule.GetScale().GetMetric()
 		for _, service := range rule.GetServices() {
-			value, there := r.values[series{service, name}]
+			value, there := r.values[loadfile.Name{Service: service, Metric: name}]
 			known = known || there
 			if r.weights[service] == 0 {
 				continue

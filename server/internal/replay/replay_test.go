@@ -25,7 +25,7 @@ pools:
 `, 6*times, 5*times)
 }
 
-func replayOf(t *testing.T, source string, nodes int, rows []loadfile.Row) (*filev1.Replay, error) {
+func replayOf(t *testing.T, source string, nodes int, file string) (*filev1.Replay, error) {
 	t.Helper()
 	top, err := topology.Parse("t.yaml", []byte(source))
 	if err != nil {
@@ -35,12 +35,16 @@ func replayOf(t *testing.T, source string, nodes int, rows []loadfile.Row) (*fil
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Run(c, rows, func(float64) error { return nil })
+	load, err := loadfile.Parse([]byte(file), func() error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	return Run(c, load, func(float64) error { return nil })
 }
 
-func mustReplay(t *testing.T, source string, nodes int, rows []loadfile.Row) *filev1.Replay {
+func mustReplay(t *testing.T, source string, nodes int, rows []row) *filev1.Replay {
 	t.Helper()
-	r, err := replayOf(t, source, nodes, rows)
+	r, err := replayOf(t, source, nodes, csvOf(rows))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +64,7 @@ func TestReplaysBesideKubernetesAndTheIdealSize(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		times, nodes int
-		rows         []loadfile.Row
+		rows         []row
 		rises        float64
 		noise        bool // it makes Kubernetes change sizes; faster noise does not, since its window hides it
 	}{
@@ -116,7 +120,7 @@ func TestAStepIsCountedExactly(t *testing.T) {
 }
 
 func TestWhatFileAndTopologyDoNotShareIsNamed(t *testing.T) {
-	rows := []loadfile.Row{{Time: monday, Service: "smtp", Metric: "connections", Value: 70}, {Time: monday.Add(time.Hour), Service: "imaps", Metric: "sessions"}}
+	rows := []row{{Time: monday, Service: "smtp", Metric: "connections", Value: 70}, {Time: monday.Add(time.Hour), Service: "imaps", Metric: "sessions"}}
 	r := mustReplay(t, elastic(1), 10, rows)
 	var codes []string
 	for _, notice := range r.GetNotices() {
@@ -126,10 +130,49 @@ func TestWhatFileAndTopologyDoNotShareIsNamed(t *testing.T) {
 		t.Errorf("%v", r)
 	}
 	rows[0].Metric = "queue"
-	if _, err := replayOf(t, elastic(1), 10, rows); !errors.Is(err, ErrNoRows) {
+	if _, err := replayOf(t, elastic(1), 10, csvOf(rows)); !errors.Is(err, ErrNoRows) {
 		t.Errorf("without rows: %v", err)
 	}
-	if _, err := replayOf(t, "name: x\npools: [{name: a, services: [imap], all: true}]", 10, rows); !errors.Is(err, ErrNoScale) {
+	if _, err := replayOf(t, "name: x\npools: [{name: a, services: [imap], all: true}]", 10, csvOf(rows)); !errors.Is(err, ErrNoScale) {
 		t.Errorf("without scale: %v", err)
+	}
+}
+
+func TestAGapIsNamed(t *testing.T) {
+	rows := slices.Delete(rowsOf(300, 1, flat(5000), flat(25)), 2*61, 2*180)
+	notices := mustReplay(t, elastic(1), 10, rows).GetNotices()
+	if len(notices) != 2 || notices[0].GetCode() != reasons.ReplayGap || notices[0].GetArgs()["window"] != "2h" {
+		t.Errorf("%v", notices)
+	}
+}
+
+func TestANameThatChangesHalfwayIsNeverSilent(t *testing.T) {
+	for name, refused := range map[[2]string]bool{
+		{"imap", "session"}: true, {"imap", "imap_sessions"}: true, {"imaps", "sessions"}: true,
+		{"imap", "clients"}: false, {"jmap", "sessions"}: false,
+	} {
+		for _, from := range []int{0, 60} {
+			rows := rowsOf(59, 1, flat(5000), flat(25))
+			for i := from; i < from+60; i += 2 {
+				rows[i].Service, rows[i].Metric = name[0], name[1]
+			}
+			r, err := replayOf(t, elastic(1), 10, csvOf(rows))
+			named := len(r.GetNotices()) == 1 && r.GetNotices()[0].GetCode() == reasons.ReplayGap
+			if _, is := errors.AsType[*loadfile.Error](err); is != refused || named == refused {
+				t.Errorf("%v from row %d: %v, %v", name, from, r.GetNotices(), err)
+			}
+		}
+	}
+}
+
+func TestColumnsWithoutAMetricGetTheOneThatTheirPoolsFollow(t *testing.T) {
+	const rows = "\n2026-01-13 08:00,7000,5\n2026-01-13 09:00,7000,5\n"
+	r, err := replayOf(t, elastic(1), 10, "Time,imap,jmap"+rows)
+	if err != nil || r.GetNotices()[0].GetCode() != reasons.ReplayAssumes || !slices.Equal(sizesOf(r.GetPools()[0]), []uint32{2, 4}) {
+		t.Errorf("%v, %v", r, err)
+	}
+	_, err = replayOf(t, elastic(1), 10, "Time,imap,smtp"+rows)
+	if e, ok := errors.AsType[*loadfile.Error](err); !ok || !e.Ambiguous {
+		t.Errorf("with two metrics: %v", err)
 	}
 }

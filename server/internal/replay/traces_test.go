@@ -1,11 +1,11 @@
 package replay
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"time"
-
-	"roster/internal/loadfile"
 )
 
 // monday is the first moment of every trace.
@@ -14,12 +14,28 @@ var monday = time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 // curve is the load of a service at a minute of the trace.
 type curve func(minute float64) float64
 
+// row is one value of a trace.
+type row struct {
+	Time            time.Time
+	Service, Metric string
+	Value           float64
+}
+
+func csvOf(rows []row) string {
+	var text strings.Builder
+	text.WriteString("time,service,metric,value\n")
+	for _, r := range rows {
+		fmt.Fprintf(&text, "%d,%s,%s,%v\n", r.Time.Unix(), r.Service, r.Metric, r.Value)
+	}
+	return text.String()
+}
+
 // rowsOf samples sessions of imap and connections of smtp-inbound once in each step.
-func rowsOf(minutes, step float64, imap, smtp curve) (rows []loadfile.Row) {
+func rowsOf(minutes, step float64, imap, smtp curve) (rows []row) {
 	for m := 0.0; m <= minutes; m += step {
 		at := monday.Add(time.Duration(m * float64(time.Minute)))
-		rows = append(rows, loadfile.Row{Time: at, Service: "imap", Metric: "sessions", Value: imap(m)},
-			loadfile.Row{Time: at, Service: "smtp-inbound", Metric: "connections", Value: smtp(m)})
+		rows = append(rows, row{Time: at, Service: "imap", Metric: "sessions", Value: imap(m)},
+			row{Time: at, Service: "smtp-inbound", Metric: "connections", Value: smtp(m)})
 	}
 	return rows
 }
@@ -98,7 +114,7 @@ func (b *baseline) needs(load float64) int {
 }
 
 // play runs baselines over rows in steps of 5 s.
-func play(rows []loadfile.Row, rule func(*baseline, time.Time, float64), pools ...baseline) (o outcome) {
+func play(rows []row, rule func(*baseline, time.Time, float64), pools ...baseline) (o outcome) {
 	const step = 5 * time.Second
 	loads, end := map[string]float64{}, rows[len(rows)-1].Time
 	for k := range pools {
