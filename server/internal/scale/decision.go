@@ -17,8 +17,10 @@ const (
 	Overloaded = 1.10
 	// A pool also grows if its load stays above high for highBuckets.
 	high, highBuckets = 1.05, 2
-	// A pool shrinks only if the expected load is at most low.
-	low = 0.90
+	// A pool shrinks only if its load is at most low, and a noisy one soon only if it is at most farBelow.
+	low, farBelow = 0.90, 0.60
+	// A load is steady if its peak is this many times as far from low as from its lowest value.
+	steadyFactor = 8
 	// rounding absorbs the errors of sums, so that 3 × 2,000 sessions need three nodes.
 	rounding = 1 - 1e-9
 )
@@ -102,28 +104,44 @@ func (d *decision) with(k int, size uint32) []uint32 {
 	return sizes
 }
 
-// shrink gives a pool the smallest size that carries its expected load, if its figures have been
-// complete and its size has been the same for the whole wait.
+// waitToShrink returns for how many buckets the load must have been low. A large surplus, as after a
+// burst, is given back soon. A small one is worth two moves only if the load is not likely to return.
+func (p *pool) waitToShrink(size uint32) int64 {
+	h := p.history
+	recent := h.over(bucketsPerWait)
+	peak, lowest := p.share(recent.highMost, size), p.share(recent.lowMost, size)
+	steady := peak+steadyFactor*(peak-lowest) <= low && h.passed(h.reversed, keptBuckets)
+	if peak*rounding <= farBelow || steady {
+		return bucketsPerWait
+	}
+	return keptBuckets
+}
+
+// shrink gives a pool the smallest size that carries the peak of its wait. Its figures must have been
+// complete for shrink_after.
 func (d *decision) shrink(k int) {
 	p, size := &d.pools[k], d.sizes[k]
 	h := p.history
-	if size <= p.GetScale().GetMin() || p.share(h.last.Most, size) > low ||
-		!h.passed(h.complete, h.wait()) || !h.passed(h.grown, h.wait()) || !h.passed(h.shrunk, h.wait()) {
+	if size <= p.GetScale().GetMin() || p.share(h.last.Most, size) > low || !h.passed(h.complete, bucketsPerWait) {
 		return
 	}
-	expected := h.expected()
-	least := max(p.nodesFor(expected), p.GetScale().GetMin())
-	if p.share(expected, size) > low || least >= size {
+	wait := p.waitToShrink(size)
+	if !h.settled(wait) {
+		return
+	}
+	peak := h.over(wait).highMost
+	least := max(p.nodesFor(peak), p.GetScale().GetMin())
+	if p.share(peak, size) > low || least >= size {
 		return
 	}
 	sizeAfter := func(steps int) uint32 { return size - uint32(steps) }
 	steps := sort.Search(int(size-least), func(steps int) bool {
 		after := d.try(d.with(k, sizeAfter(steps+1)))
-		return after.Refusal != nil || p.carries(after.Pools[p.GetName()]) < expected*rounding
+		return after.Refusal != nil || p.carries(after.Pools[p.GetName()]) < peak*rounding
 	})
 	if steps > 0 {
-		window := reasons.Duration(time.Duration(h.wait()) * h.width)
-		d.sizes[k], d.why[k] = sizeAfter(steps), p.figures(reasons.SizeFollowsLoad, Demand{Likely: h.over(h.wait()).highMost}, "window", window)
+		window := reasons.Duration(time.Duration(wait) * h.width)
+		d.sizes[k], d.why[k] = sizeAfter(steps), p.figures(reasons.SizeFollowsLoad, Demand{Likely: peak}, "window", window)
 	}
 }
 

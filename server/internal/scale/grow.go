@@ -148,5 +148,5 @@ func (d *decision) gives(j, k int, step uint32) bool {
 	case from.GetPriority() == to.GetPriority() && from.share(expected, left)*fairness < to.share(to.steadyLoad().Likely, d.sizes[k]+step-1):
 		return true
 	}
-	return from.share(h.over(1).highMost, left) <= spare && h.passed(h.grown, h.wait())
+	return from.share(h.over(1).highMost, left) <= spare && h.passed(h.grown, bucketsPerWait)
 }

@@ -12,13 +12,10 @@ import (
 // Times are counted in buckets. A bucket is a tenth of shrink_after, one minute by default.
 const (
 	bucketsPerWait = 10
-	// longBuckets is how long a past peak can keep a pool large.
+	// longBuckets is how long a past peak can keep a pool from giving nodes to another.
 	longBuckets = 6 * bucketsPerWait
-	// The wait before shrinking doubles at most this often.
-	mostDoublings = 3
-	// After this long without a reversal, the wait is shrink_after again.
-	calmBuckets = 36 * bucketsPerWait
-	keptBuckets = bucketsPerWait<<mostDoublings + 1
+	// keptBuckets is the whole history, and the longest wait before shrinking.
+	keptBuckets = 24 * bucketsPerWait
 )
 
 // bucket has the extremes of the load in one part of the time.
@@ -52,7 +49,6 @@ type history struct {
 	overloaded time.Time
 	// The times of the last growth, the last shrinking, and the last growth that undid a shrinking.
 	grown, shrunk, reversed time.Time
-	doublings               int
 }
 
 // follow returns the history for the rule of a pool. h may be nil. Another figure needs a new
@@ -92,26 +88,24 @@ func (h *history) add(now time.Time, size uint32, target float64, d Demand) {
 	b.lowMost, b.highMost = min(b.lowMost, d.Most), max(b.highMost, d.Most)
 }
 
-// noteSize doubles the wait before shrinking if a pool soon grows back by a little. Such a load
-// moves around a boundary. A large growth is a new wave, which no longer wait would have covered.
 func (h *history) noteSize(size uint32) {
 	switch {
 	case h.size == 0:
 	case size < h.size:
 		h.shrunk = h.now
 	case size > h.size:
-		if h.shrunk.After(h.grown) && !h.passed(h.shrunk, longBuckets) && size <= h.size+max(1, h.size/2) {
-			h.doublings, h.reversed = min(h.doublings+1, mostDoublings), h.now
+		if h.shrunk.After(h.grown) && !h.passed(h.shrunk, keptBuckets) {
+			h.reversed = h.now
 		}
 		h.grown = h.now
-	case h.doublings > 0 && h.passed(h.reversed, calmBuckets):
-		h.doublings = 0
 	}
 	h.size = size
 }
 
-// wait returns how many buckets the load must be low before the pool shrinks.
-func (h *history) wait() int64 { return bucketsPerWait << h.doublings }
+// settled reports whether the history has had the same size for so many buckets.
+func (h *history) settled(buckets int64) bool {
+	return h.passed(h.began, buckets) && h.passed(h.grown, buckets) && h.passed(h.shrunk, buckets)
+}
 
 // passed reports whether the time of so many buckets has passed since a moment.
 func (h *history) passed(since time.Time, buckets int64) bool {
@@ -135,6 +129,6 @@ func (h *history) over(buckets int64) bucket {
 // as much again as the load has varied lately, but no more than the peak of a longer time. So a
 // steady load gets no reserve, and a noisy one does.
 func (h *history) expected() float64 {
-	recent := h.over(h.wait())
-	return min(2*recent.highMost-recent.lowMost, h.over(max(longBuckets, h.wait())).highMost)
+	recent := h.over(bucketsPerWait)
+	return min(2*recent.highMost-recent.lowMost, h.over(longBuckets).highMost)
 }

@@ -48,6 +48,36 @@ func TestAPoolGrowsFastAndShrinksSlowly(t *testing.T) {
 	want(t, w.run(time.Minute), change{"mailbox", 5, 3})
 }
 
+// swing lets the load of imap change each minute between two values.
+func (w *world) swing(length time.Duration, one, other float64) (changes []change) {
+	for range length / time.Minute {
+		w.load["imap"], one, other = one, other, one
+		changes = append(changes, w.run(time.Minute)...)
+	}
+	return changes
+}
+
+func TestEachBurstIsGivenBackSoon(t *testing.T) {
+	w := grown(t, three, 10)
+	for range 5 {
+		want(t, w.swing(12*time.Minute, 1000, 5500), change{"mailbox", 5, 3})
+		w.load["imap"] = 9100
+		want(t, w.run(time.Minute), change{"mailbox", 3, 5})
+	}
+}
+
+func TestASmallSurplusStaysUnlessTheLoadIsSteady(t *testing.T) {
+	w := grown(t, three, 10)
+	want(t, w.swing(4*time.Hour, 7000, 7500))
+	want(t, w.swing(2*time.Minute, 7000, 7500), change{"mailbox", 5, 4})
+
+	w = grown(t, three, 10)
+	want(t, w.swing(11*time.Minute, 7400, 7500), change{"mailbox", 5, 4})
+	w.load["imap"] = 9100
+	want(t, w.run(time.Minute), change{"mailbox", 4, 5})
+	want(t, w.swing(3*time.Hour, 7400, 7500)) // the load has returned once
+}
+
 func TestTheNodesWithTheFewestSessionsLeave(t *testing.T) {
 	w := grown(t, three, 10)
 	nodes := w.with("imap")
