@@ -41,6 +41,24 @@ func expandServices(t *v1.Topology, at *strictyaml.Place) {
 	}
 }
 
+// withOneSMTP returns a copy that can be validated with the paths of the file. In it, `smtp` stands for
+// only one of its services.
+func withOneSMTP(t *v1.Topology) *v1.Topology {
+	t = proto.CloneOf(t)
+	for _, pool := range t.GetPools() {
+		if at := slices.Index(pool.GetServices(), bothSMTP); at >= 0 {
+			pool.Services[at] = smtpServices[0]
+		}
+	}
+	for _, s := range t.GetServices() {
+		if s.GetName() == bothSMTP {
+			s.Name = smtpServices[0]
+		}
+	}
+	declareTasks(t)
+	return t
+}
+
 // declareTasks adds an entry for each background task that a pool names. A file needs none, and
 // the stored topology stays valid under every schema.
 func declareTasks(t *v1.Topology) {

@@ -33,9 +33,23 @@ type path = strictyaml.Path
 func (f *findings) check(rule string, at path, value string, allows func(string) (message, fix string)) bool {
 	message, fix := allows(value)
 	if message != "" {
-		f.Add(rule, at, message, fix)
+		f.Add(rule, at, message, validFix(value, fix, allows))
 	}
 	return message == ""
+}
+
+// validFix corrects a fix whose spelling of a value needs quotes in a file, or has another fault.
+func validFix(value, fix string, allows func(string) (message, fix string)) string {
+	for _, meant := range []string{naming.Latin(strings.ToLower(value)), strings.TrimSpace(value)} {
+		if fix != "write "+meant && fix != fmt.Sprintf("write %q", meant) {
+			continue
+		}
+		if message, next := allows(meant); message != "" {
+			return next
+		}
+		return "write " + strictyaml.Quote(meant)
+	}
+	return fix
 }
 
 func (f *findings) name(name string, at path) bool { return f.check(ruleName, at, name, naming.Plain) }
@@ -87,8 +101,12 @@ func (f *findings) duration(rule string, at path, what string, d *durationpb.Dur
 		return true
 	}
 	f.Add(rule, at, fmt.Sprintf("%s takes %s to %s; %s is out of range", what, duration.Text(least), duration.Text(most), duration.Text(have)),
-		fmt.Sprintf("write one from %s to %s", duration.Text(least), duration.Text(most)))
+		durationFix(least, most))
 	return false
+}
+
+func durationFix(least, most time.Duration) string {
+	return fmt.Sprintf("write one from %s to %s", duration.Text(least), duration.Text(most))
 }
 
 func poolTitle(pool *v1.Pool) string {

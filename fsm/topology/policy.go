@@ -38,10 +38,7 @@ func (f *findings) policy(p *v1.Policy) {
 	share("safe_mode_above", p.GetSafeModeAbove())
 	f.enumValue(p.GetRepair(), at.To("repair"))
 	f.enumValue(p.GetRebalance(), at.To("rebalance"))
-	valid := f.duration(ruleDownAfter, at.To("down_after"), "down_after (at least three heartbeats of 2s)", p.GetDownAfter(), minDownAfter, maxDownAfter)
-	if f.duration(ruleReplaceAfter, at.To("replace_after"), "replace_after", p.GetReplaceAfter(), minDownAfter, maxReplaceAfter) && valid {
-		f.replaceAfterDown(p, at)
-	}
+	f.replaceAfterDown(p, at)
 	f.duration(ruleReturnAfter, at.To("return_after"), "return_after", p.GetReturnAfter(), minReturnAfter, maxReturnAfter)
 	f.duration(ruleSafeModeMax, at.To("safe_mode_max"), "safe_mode_max", p.GetSafeModeMax(), minSafeModeMax, maxSafeModeMax)
 	f.duration(ruleDrainDelay, at.To("drain_delay"), "drain_delay", p.GetDrainDelay(), 0, maxDrainDelay)
@@ -50,14 +47,21 @@ func (f *findings) policy(p *v1.Policy) {
 	}
 }
 
-// replaceAfterDown reports a replace_after that is shorter than down_after,
+// replaceAfterDown checks both times. It reports a replace_after that is shorter than down_after,
 // even if one of them is a default. A node must be down before its slot can go
 // to another node.
 func (f *findings) replaceAfterDown(p *v1.Policy, at path) {
 	whole := &v1.Policy{DownAfter: p.GetDownAfter(), ReplaceAfter: p.GetReplaceAfter()}
 	completePolicy(whole)
 	down, replace := whole.GetDownAfter().AsDuration(), whole.GetReplaceAfter().AsDuration()
-	if replace >= down {
+	before := len(f.Findings)
+	if !f.duration(ruleDownAfter, at.To("down_after"), "down_after (at least three heartbeats of 2s)", p.GetDownAfter(), minDownAfter, maxDownAfter) {
+		f.Findings[before].Fix = durationFix(minDownAfter, min(max(replace, minDownAfter), maxDownAfter)) + ", and not above replace_after"
+	}
+	if !f.duration(ruleReplaceAfter, at.To("replace_after"), "replace_after", p.GetReplaceAfter(), minDownAfter, maxReplaceAfter) {
+		f.Findings[len(f.Findings)-1].Fix = durationFix(min(max(down, minDownAfter), maxDownAfter), maxReplaceAfter) + ", and not below down_after"
+	}
+	if len(f.Findings) > before || replace >= down {
 		return
 	}
 	at, byDefault := at.To("replace_after"), ""

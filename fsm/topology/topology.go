@@ -71,8 +71,9 @@ func ParseFor(fileName string, src []byte, clusterName string) (*v1.Topology, er
 func parse(fileName string, src []byte) (*strictyaml.File, *v1.Topology, error) {
 	t := &v1.Topology{}
 	file := topologyFile.Read(fileName, src, t)
-	if err := file.Err(); err != nil {
-		return nil, nil, err
+	if file.Err() != nil {
+		file.Refine(func() strictyaml.Findings { return validate(0, withOneSMTP(t)).Findings })
+		return nil, nil, file.Err()
 	}
 	expandServices(t, file.Root)
 	declareTasks(t)
@@ -110,8 +111,7 @@ func Placed(t *v1.Topology) []string {
 
 // PoolName returns the name of a pool without a name of its own: its services,
 // sorted and joined by `-`. If the result is too long, it is cut and ends in a
-// hash. The import of a topology and the mirroring of nodes in observe mode use
-// the same names.
+// hash. The mirroring of nodes in observe mode uses these names.
 func PoolName(services []string) string {
 	services = slices.Compact(slices.Sorted(slices.Values(services)))
 	name := strings.Join(services, "-")

@@ -31,7 +31,14 @@ func Parse(text string) (time.Duration, error) {
 	if d, ok := parse(text); ok {
 		return d, nil
 	}
-	return 0, explain(text)
+	fault, _ := explain(text)
+	return 0, fault
+}
+
+// Meant returns the durations that the error of Parse suggests for a text.
+func Meant(text string) []time.Duration {
+	_, meant := explain(text)
+	return meant
 }
 
 // Error says why a text is not a duration.
@@ -50,39 +57,40 @@ func parse(text string) (time.Duration, bool) {
 	return d, err == nil && d <= Max && form.MatchString(text)
 }
 
-func explain(text string) *Error {
-	e := &Error{
+func explain(text string) (e *Error, meant []time.Duration) {
+	e = &Error{
 		Message: english.Quote(text) + " is not a duration",
 		Fix:     "write whole numbers with the units h, m, s and ms, longer ones first, as 90s or 1h30m",
 	}
 	bare := strings.ToLower(strings.ReplaceAll(text, " ", ""))
-	if _, ok := parse(bare); ok {
+	if d, ok := parse(bare); ok {
 		e.Fix = "write " + bare
-		return e
+		return e, []time.Duration{d}
 	}
-	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 && n < 1e9 {
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 && n <= int64(Max/time.Minute) {
 		e.Message = "a duration needs a unit: " + text
 		e.Fix = fmt.Sprintf("write %ds for seconds, or %dm for minutes", n, n)
-		return e
+		return e, []time.Duration{time.Duration(n) * time.Second, time.Duration(n) * time.Minute}
 	}
 	if strings.HasPrefix(text, "-") {
 		e.Fix = "a duration is never negative"
-		return e
+		return e, nil
 	}
 	if days, found := strings.CutSuffix(bare, "d"); found {
 		if n, err := strconv.ParseInt(days, 10, 16); err == nil && n > 0 {
 			e.Fix = fmt.Sprintf("write %dh: days are not read", n*24)
-			return e
+			return e, []time.Duration{time.Duration(n) * 24 * time.Hour}
 		}
 	}
 	for _, u := range units {
 		digits, found := strings.CutSuffix(bare, u.name)
 		if f, err := strconv.ParseFloat(digits, 64); found && err == nil && f > 0 && f < 100_000 && strings.Contains(digits, ".") {
-			e.Fix = fmt.Sprintf("write %s: whole numbers only", Text(time.Duration(f*float64(u.of)).Truncate(time.Millisecond)))
-			return e
+			d := time.Duration(f * float64(u.of)).Truncate(time.Millisecond)
+			e.Fix = fmt.Sprintf("write %s: whole numbers only", Text(d))
+			return e, []time.Duration{d}
 		}
 	}
-	return e
+	return e, nil
 }
 
 // Text returns a duration without units that are zero: `1h30m`, `1s500ms`,

@@ -20,7 +20,9 @@ func (r *reader) message(n ast.Node, m protoreflect.Message, at *Place) {
 	r.mapping(n, "a mapping of keys to values", at, func(key literal, value ast.Node, below *Place) {
 		field := fields.ByName(protoreflect.Name(key.text))
 		if field == nil {
-			r.unknownKey(m.Descriptor(), key, at)
+			if !r.refuseTyped(key.at, r.commaAt) {
+				r.unknownKey(m.Descriptor(), key, at)
+			}
 			return
 		}
 		if one := field.ContainingOneof(); one != nil && !one.IsSynthetic() {
@@ -116,6 +118,8 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 			r.message(entry, v.Message(), below)
 			entries.Append(v)
 		})
+	case field.IsList() && field.Kind() == protoreflect.StringKind && isValue(n):
+		r.valueForList(n, m, field, at)
 	case field.IsList():
 		entries := m.Mutable(field).List()
 		r.list(n, "a list, as [a, b]", at, func(entry ast.Node, below *Place) {
@@ -142,9 +146,31 @@ func (r *reader) oneOrMore(n ast.Node, m protoreflect.Message, at *Place) {
 	m.Mutable(list).List().Append(r.scalar(n, m, list, at))
 }
 
+func isValue(n ast.Node) bool {
+	_, scalar := n.(ast.ScalarNode)
+	return scalar && n.Type() != ast.NullType
+}
+
+// valueForList reports a single value in place of a list of texts.
+func (r *reader) valueForList(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) {
+	at.unread = true
+	if r.refuseTyped(nodePosition(n), r.copiedAt) {
+		return
+	}
+	text, meant := n.GetToken().Value, m.NewField(field)
+	for _, entry := range entriesOf(text) {
+		meant.List().Append(protoreflect.ValueOfString(entry))
+	}
+	r.refuse(RuleKind, nodePosition(n), fmt.Sprintf("found %s, expected a list, as [a, b]", english.Quote(text)), "write "+FormatField(field, meant))
+	r.keep(guess{at: at, in: m, field: field, meant: []protoreflect.Value{meant}})
+}
+
 // wrongKind reports a value of the wrong kind, such as a list in place of a
 // number.
 func (r *reader) wrongKind(n ast.Node, want string) {
+	if want == "text" && r.refuseTyped(nodePosition(n), r.addressAt) {
+		return
+	}
 	fix := fmt.Sprintf("see %s for the shape of the file", r.Doc)
 	var have string
 	switch n := n.(type) {
@@ -155,14 +181,10 @@ func (r *reader) wrongKind(n ast.Node, want string) {
 	case *ast.SequenceNode:
 		have = "a list"
 	default:
-		if fault := r.copiedAt(nodePosition(n).Line); fault != nil {
-			r.refuse(fault.Rule, Position{fault.Line, fault.Column}, fault.Message, fault.Fix)
+		if r.refuseTyped(nodePosition(n), r.copiedAt) {
 			return
 		}
 		have = english.Quote(n.GetToken().Value)
-		if strings.HasPrefix(want, "a list, as") {
-			fix = fmt.Sprintf("write [%s]", n.GetToken().Value)
-		}
 	}
 	r.refuse(RuleKind, nodePosition(n), fmt.Sprintf("found %s, expected %s", have, want), fix)
 }

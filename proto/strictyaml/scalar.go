@@ -6,7 +6,6 @@ import (
 	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -24,9 +23,11 @@ import (
 // value from the YAML library: the library reads 010 as eight and 1_000 as a
 // thousand. If scalar refuses the value, it marks the place as unread.
 func (r *reader) scalar(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) protoreflect.Value {
+	r.meant = nil
 	v, ok := r.one(n, m, field)
 	if !ok {
 		at.unread = true
+		r.keep(guess{at: at, in: m, field: field, meant: r.meant, entry: field.IsList() || field.ContainingMessage().IsMapEntry()})
 	}
 	return v
 }
@@ -35,15 +36,16 @@ func (r *reader) one(n ast.Node, m protoreflect.Message, field protoreflect.Fiel
 	switch field.Kind() {
 	case protoreflect.StringKind:
 		w, ok := r.take(n, "text")
-		return protoreflect.ValueOfString(w.text), ok && r.asText(w)
+		if ok && !r.asText(w) {
+			return protoreflect.ValueOfString(strings.Trim(w.text, typographic)), false
+		}
+		return protoreflect.ValueOfString(w.text), ok
 	case protoreflect.BoolKind:
 		return r.boolean(n)
 	case protoreflect.Uint32Kind:
-		i, ok := r.number(n, 0, math.MaxUint32)
-		return protoreflect.ValueOfUint32(uint32(i)), ok
+		return r.number(n, field.Kind(), 0, math.MaxUint32)
 	case protoreflect.Int32Kind:
-		i, ok := r.number(n, math.MinInt32, math.MaxInt32)
-		return protoreflect.ValueOfInt32(int32(i)), ok
+		return r.number(n, field.Kind(), math.MinInt32, math.MaxInt32)
 	case protoreflect.DoubleKind:
 		return r.decimal(n)
 	case protoreflect.EnumKind:
@@ -86,11 +88,13 @@ func literalOf(n ast.Node, tk *token.Token) literal {
 // boolean, a number, a time or null.
 func (r *reader) asText(w literal) bool {
 	if kind := ambiguousType(w.text); kind != "" && !w.quoted {
+		r.suggest(protoreflect.ValueOfString(w.text))
 		r.refuse(RuleQuote, w.at, fmt.Sprintf("YAML reads %s as %s, but this value is text", w.text, kind), fmt.Sprintf("write it in quotes: %q", w.text))
 		return false
 	}
 	bare := strings.TrimLeft(w.text, typographic)
 	if inner := strings.TrimRight(bare, typographic); !w.quoted && bare != w.text && inner != bare {
+		r.suggest(protoreflect.ValueOfString(inner))
 		r.refuse(RuleQuote, w.at, fmt.Sprintf("%s has typographic quotes, which YAML reads as part of the text", w.text), fmt.Sprintf("write %q", inner))
 		return false
 	}
@@ -141,54 +145,13 @@ func (r *reader) boolean(n ast.Node) (v protoreflect.Value, ok bool) {
 	switch strings.ToLower(w.text) {
 	case "yes", "on", "true", "y":
 		fix = "write true, without quotes"
+		r.suggest(protoreflect.ValueOfBool(true))
 	case "no", "off", "false", "n":
 		fix = "write false, without quotes"
+		r.suggest(protoreflect.ValueOfBool(false))
 	}
 	r.refuse(RuleBool, w.at, fmt.Sprintf("expected true or false, found %s", english.Quote(w.text)), fix)
 	return v, false
-}
-
-var wholeNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]*)$`)
-
-var decimalNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})(\.[0-9]+)?$`)
-
-func (r *reader) decimal(n ast.Node) (protoreflect.Value, bool) {
-	w, ok := r.take(n, "a number")
-	if !ok {
-		return protoreflect.ValueOfFloat64(0), false
-	}
-	f, err := strconv.ParseFloat(w.text, 64)
-	if err != nil || w.quoted || !decimalNumber.MatchString(w.text) {
-		r.refuse(RuleNumber, w.at, "expected a number in decimal digits, found "+english.Quote(w.text), "write it as 2000 or 0.5, without quotes or a unit")
-		return protoreflect.ValueOfFloat64(0), false
-	}
-	return protoreflect.ValueOfFloat64(f), true
-}
-
-func (r *reader) number(n ast.Node, least, most int64) (int64, bool) {
-	w, ok := r.take(n, "a whole number")
-	if !ok {
-		return 0, false
-	}
-	refuse := func(message, fix string) (int64, bool) {
-		r.refuse(RuleNumber, w.at, message, fix)
-		return 0, false
-	}
-	bounds := fmt.Sprintf("write a whole number from %d to %d", least, most)
-	if !wholeNumber.MatchString(w.text) {
-		if f, err := strconv.ParseFloat(w.text, 64); err == nil && f == math.Trunc(f) && f >= float64(least) && f <= float64(most) && !strings.ContainsAny(w.text, "xXpP_") {
-			bounds = fmt.Sprintf("write %d", int64(f))
-		}
-		return refuse(fmt.Sprintf("expected a whole number in decimal digits, found %s", english.Quote(w.text)), bounds)
-	}
-	i, err := strconv.ParseInt(w.text, 10, 64)
-	switch {
-	case err != nil || i < least || i > most:
-		return refuse(strings.Trim(english.Quote(w.text), `"`)+" is out of range", bounds)
-	case w.quoted:
-		return refuse("this value is a number, but it is in quotes", fmt.Sprintf("write %d, without quotes", i))
-	}
-	return i, true
 }
 
 // hyphens returns the word of an enum as files have it. JSON has by_name for by-name.
@@ -226,29 +189,11 @@ func (r *reader) duration(n ast.Node) (v protoreflect.Value, ok bool) {
 	}
 	d, err := duration.Parse(w.text)
 	if fault, ok := errors.AsType[*duration.Error](err); ok {
+		for _, meant := range duration.Meant(w.text) {
+			r.suggest(protoreflect.ValueOfMessage(durationpb.New(meant).ProtoReflect()))
+		}
 		r.refuse(RuleDuration, w.at, fault.Message, fault.Fix)
 		return v, false
 	}
 	return protoreflect.ValueOfMessage(durationpb.New(d).ProtoReflect()), true
-}
-
-func (r *reader) percent(n ast.Node, m protoreflect.Message) (v protoreflect.Value, ok bool) {
-	w, ok := r.take(n, "a percentage, as 25%")
-	if !ok {
-		return v, false
-	}
-	digits, found := strings.CutSuffix(w.text, "%")
-	value, err := strconv.ParseUint(digits, 10, 32)
-	if found && err == nil && value <= 100 && wholeNumber.MatchString(digits) {
-		m.Set(m.Descriptor().Fields().ByName("value"), protoreflect.ValueOfUint32(uint32(value)))
-		return protoreflect.ValueOfMessage(m), true
-	}
-	fix := "write a whole number from 0 to 100 and %, as 25%"
-	if !found && wholeNumber.MatchString(w.text) && err == nil && value <= 100 {
-		fix = fmt.Sprintf("write %d%%", value)
-	} else if f, err := strconv.ParseFloat(w.text, 64); err == nil && f > 0 && f < 1 {
-		fix = fmt.Sprintf("write %d%%", int(math.Ceil(f*100)))
-	}
-	r.refuse(RulePercent, w.at, fmt.Sprintf("expected a percentage such as 25%%, found %s", english.Quote(w.text)), fix)
-	return v, false
 }

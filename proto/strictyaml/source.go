@@ -63,11 +63,11 @@ var copied = []struct{ text, what, fix string }{
 }
 
 // copiedAt returns a fault if a line has such a character, or nil.
-func (s source) copiedAt(line int) *Error {
-	text := s.line(line)
+func (s source) copiedAt(at Position) *Error {
+	text := s.line(at.Line)
 	for _, c := range copied {
 		if before, _, found := strings.Cut(text, c.text); found {
-			return s.fault(RuleSyntax, Position{line, len([]rune(before)) + 1}, "found "+c.what, c.fix)
+			return s.fault(RuleSyntax, Position{at.Line, len([]rune(before)) + 1}, "found "+c.what, c.fix)
 		}
 	}
 	return nil

@@ -16,7 +16,10 @@
 package strictyaml
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // Schema describes one kind of file: its parts, and words for its error
@@ -61,8 +64,8 @@ func (s *Schema) read(text source, into proto.Message) *File {
 	f := &File{source: text, Root: &Place{Key: Position{1, 1}, Value: Position{1, 1}}}
 	tree, fault := s.parseTree(f.source)
 	if fault != nil {
-		if better := f.copiedAt(fault.Line); better != nil && (fault.Rule == RuleSyntax || fault.Rule == RuleOneLine) {
-			fault = better
+		if at := (Position{fault.Line, fault.Column}); fault.Rule == RuleSyntax || fault.Rule == RuleOneLine {
+			fault = cmp.Or(f.copiedAt(at), f.addressAt(at), f.commaAt(at), fault)
 		}
 		f.Root.unread = true
 		f.faults = []*Error{fault}
@@ -78,8 +81,9 @@ func (s *Schema) read(text source, into proto.Message) *File {
 type File struct {
 	source
 	// Root is the place of the whole message.
-	Root   *Place
-	faults []*Error
+	Root    *Place
+	faults  []*Error
+	guesses []guess
 }
 
 // Err returns the syntax faults, or nil.
@@ -101,6 +105,8 @@ func (f *File) Has(at Path) bool {
 type reader struct {
 	*Schema
 	*File
+	// meant has the values that the fix of the present field suggests.
+	meant []protoreflect.Value
 }
 
 func (r *reader) refuse(rule string, at Position, message, fix string) {
