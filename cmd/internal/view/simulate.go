@@ -86,9 +86,9 @@ func (l Look) floorStyle(ready, floor uint32) func(string) string {
 func verdict(s *v1.ServiceLoss) string {
 	switch {
 	case s.GetRecovered() < s.GetFloor():
-		return "fatal"
+		return "stays broken"
 	case interrupted(s) && s.GetPart() == "":
-		return "fatal at once"
+		return "out until failover"
 	default:
 		return ""
 	}
