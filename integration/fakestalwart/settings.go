@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/BurntSushi/toml"
+	"github.com/pelletier/go-toml/v2"
 )
 
 // settings are the keys and values of 0.15, all flat: server.hostname, and
@@ -34,8 +34,12 @@ var defaults = settings{
 }
 
 func readSettings(path string) (settings, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
 	var tree map[string]any
-	if _, err := toml.DecodeFile(path, &tree); err != nil {
+	if err := toml.Unmarshal(text, &tree); err != nil {
 		return nil, err
 	}
 	flat := settings{}
@@ -48,10 +52,6 @@ func (s settings) add(key string, value any) {
 	case map[string]any:
 		for name, inner := range value {
 			s.add(strings.TrimPrefix(key+"."+name, "."), inner)
-		}
-	case []map[string]any:
-		for i, inner := range value {
-			s.add(fmt.Sprintf("%s.%04d", key, i), inner)
 		}
 	case []any:
 		for i, inner := range value {
