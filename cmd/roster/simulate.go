@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -98,6 +99,9 @@ func checkFail(fail []string) error {
 	return nil
 }
 
+// largeLoad is the size from which a file of load decides how much memory the command takes.
+const largeLoad = 8 << 20
+
 // replayLoad runs `roster simulate --load`.
 func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string, wide bool) error {
 	switch other := givenFlags(cmd, "fail", "return"); {
@@ -118,6 +122,9 @@ func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string,
 	name, source, err := readLoad(cmd.Context(), sh, path)
 	if err != nil {
 		return err
+	}
+	if len(source) > largeLoad { // the file and its samples have no pointers, so collecting often costs little
+		defer debug.SetGCPercent(debug.SetGCPercent(20))
 	}
 	progress := screen.StartProgress(sh.err, "reading "+name)
 	result, err := replayFile(cmd, before, name, source, progress)

@@ -41,6 +41,8 @@ const (
 )
 
 var saved = []string{
+	`[{"values":[[1768291200,9100.5],[1768314600,12]],"metric":{"__name__":"imap_sessions"}}]`,
+	"Time,Note,imap sessions\n2026-01-13 08:00,a wave,9100.5\n2026-01-13 14:30,,12\n",
 	answer, matrix, answer + "\n" + answer, utf16(answer, unicode.LittleEndian, unicode.UseBOM),
 	withLegend("imap sessions"), withLegend("IMAP: Sessions"), withLegend("sessions - imap"), withLegend("imap_sessions"), withLegend("mail-1 imap/sessions"),
 	withLegend(`{metric="sessions", service="imap"}`), withLegend(`dovecot_sessions{service="imap"}`),
@@ -134,6 +136,7 @@ func TestAFaultHasItsLine(t *testing.T) {
 		{answer + `{"status":"error","errorType":"bad_data","error":"too many points"}`, 0, false},
 		{`{"status":"success","data":{"resultType":"matrix","result":[]}}`, 0, false},
 		{head + strings.Repeat(",", 2*maxLine), 0, false},
+		{"# a week\n" + answer, 2, false},
 		{head, 0, false}, {"", 1, false}, {"PK\x03\x04", 0, false},
 		{strings.Repeat("\n", MaxBytes+1), 0, false},
 	} {

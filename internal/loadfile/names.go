@@ -45,6 +45,7 @@ var nodeKeys = []string{"node", "node_id", "host", "hostname", "server", "machin
 
 var (
 	label      = regexp.MustCompile(`(\w+) *= *"([^"]*)"`)
+	smtpHalf   = regexp.MustCompile(`smtp[ _](inbound|outbound)`)
 	legendWord = regexp.MustCompile(`[\pL\pN][^\s\pZ:,/|()]*`)
 )
 
@@ -63,7 +64,7 @@ func fromLabels(labels map[string]string) origin {
 
 // fromLegend reads the name of a column: labels in braces, or a service, a metric and perhaps a node.
 func fromLegend(legend string) origin {
-	legend = strings.ToLower(legend)
+	legend = smtpHalf.ReplaceAllString(strings.ToLower(legend), "smtp-$1")
 	if name, rest, found := strings.Cut(legend, "{"); found {
 		labels := map[string]string{"__name__": strings.TrimSpace(name)}
 		for _, match := range label.FindAllStringSubmatch(rest, -1) {

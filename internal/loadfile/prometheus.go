@@ -1,6 +1,7 @@
 package loadfile
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -38,15 +39,15 @@ func readAnswers(text io.Reader, take func(entry) error) (err error) {
 }
 
 // inside reads a list or an object. It calls read for each element, or for each key.
-func (a *answers) inside(read func(key string) error) error {
-	open, err := a.Token()
+func inside(d *json.Decoder, read func(key string) error) error {
+	open, err := d.Token()
 	if _, ok := open.(json.Delim); !ok {
 		return err
 	}
-	for a.More() {
+	for d.More() {
 		var token json.Token
 		if open == json.Delim('{') {
-			if token, err = a.Token(); err != nil {
+			if token, err = d.Token(); err != nil {
 				return err
 			}
 		}
@@ -55,7 +56,7 @@ func (a *answers) inside(read func(key string) error) error {
 			return err
 		}
 	}
-	_, err = a.Token()
+	_, err = d.Token()
 	return err
 }
 
@@ -63,7 +64,8 @@ func (a *answers) inside(read func(key string) error) error {
 func (a *answers) part(depth int) error {
 	const deepest = 4
 	var labels map[string]string
-	return a.inside(func(key string) error {
+	var early json.RawMessage // values that stand before their labels
+	err := inside(a.Decoder, func(key string) error {
 		switch key {
 		case "", "data", "result":
 			if depth < deepest {
@@ -72,29 +74,40 @@ func (a *answers) part(depth int) error {
 		case "metric":
 			return a.Decode(&labels)
 		case "values":
-			return a.values(fromLabels(labels))
+			if labels == nil {
+				return a.Decode(&early)
+			}
+			return a.values(a.Decoder, fromLabels(labels))
 		case "value":
 			return fault(0, queryFix, "the JSON has the values of one moment, not of a range")
 		case "error":
-			var text string
-			if err := a.Decode(&text); err != nil || text == "" {
-				return err
-			}
-			return fault(0, "correct the query, and save its answer again", "Prometheus refused the query: %s", readable.Line(text, 200))
+			return a.refusal()
 		}
 		return a.Decode(new(json.RawMessage))
 	})
+	if err != nil || early == nil {
+		return err
+	}
+	return a.values(json.NewDecoder(bytes.NewReader(early)), fromLabels(labels))
 }
 
-func (a *answers) values(o origin) error {
+func (a *answers) refusal() error {
+	var text string
+	if err := a.Decode(&text); err != nil || text == "" {
+		return err
+	}
+	return fault(0, "correct the query, and save its answer again", "Prometheus refused the query: %s", readable.Line(text, 200))
+}
+
+func (a *answers) values(d *json.Decoder, o origin) error {
 	if o.Service == "" {
-		return fault(0, queryFix, "a series has no label `service` before its values")
+		return fault(0, queryFix, "a series has no label `service`")
 	}
 	a.series++
 	var pair []json.RawMessage
 	at := func(i int) cell { return cell{text: strings.Trim(string(pair[i]), `"`)} }
-	return a.inside(func(string) error {
-		if err := a.Decode(&pair); err != nil {
+	return inside(d, func(string) error {
+		if err := d.Decode(&pair); err != nil {
 			return err
 		}
 		if len(pair) != 2 {

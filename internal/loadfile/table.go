@@ -58,6 +58,9 @@ func findHeader(text *lines) (header, error) {
 	var wide header
 	var nearest *Error
 	for line := 1; line <= maxTitleLines && text.Scan(); line++ {
+		if jsonStart.Match(text.line()) {
+			nearest = cmp.Or(nearest, fault(line, "delete the lines above it", "JSON begins here, after other text"))
+		}
 		for _, separator := range ",;\t|" {
 			h := headerOf(text.line(), line, separator)
 			switch missing := slice.Filter(columns, func(name string) bool { return h.index(name) < 0 }); {
@@ -158,6 +161,9 @@ func (h header) readRow(fields []string, line int, take func(entry) error) error
 	}
 	for _, c := range h.values {
 		o := originOf(cmp.Or(field(h.service), c.Service), cmp.Or(field(h.metric), c.Metric), cmp.Or(field(h.node), c.node))
+		if o.Metric == "" && strings.IndexFunc(field(c.at), unicode.IsLetter) == 0 && !strings.EqualFold(field(c.at), "NaN") {
+			continue // a column of notes
+		}
 		if err := take(entry{o, cell{field(h.time), line}, cell{field(c.at), line}}); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 // maxLine is the length of the longest line of a table.
 const maxLine = 1 << 20
 
-var jsonStart = regexp.MustCompile(`^\s*(\{\s*"|\[\s*[{\]])`)
+var jsonStart = regexp.MustCompile(`^\s*(\{\s*("|$)|\[\s*[{\]])`)
 
 // formatOf finds the encoding and the kind of a file.
 func formatOf(source []byte, stopped func() error) (format, error) {
