@@ -235,7 +235,7 @@ daemons:
 		got = append(got, fmt.Sprintf("%d:%d %s", f.Line, f.Column, fix))
 	}
 	want := []string{
-		"2:1 did you mean dir", "3:1 did you mean members", "4:1 did you mean region", "5:11 write a whole number from 0 to 4294967295",
+		"2:1 did you mean dir", "3:1 did you mean members", "4:1 did you mean region", "5:11 write a whole number; docs/reference/agent-config.md has its range",
 		"8:5 did you mean driver", "9:59 did you mean port", "10:5 did you mean process",
 		"11:11 write smtp", "12:13 did you mean builtin",
 		"13:56 give the address that clients dial, not the one that the daemon binds",
