@@ -33,17 +33,29 @@ var defaults = settings{
 	"queue.virtual.report.threads-per-node": "5",
 }
 
+var tableHeader = regexp.MustCompile(`(?m)^[ \t]*\[\w`)
+
 func readSettings(path string) (settings, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	var tree map[string]any
-	if err := toml.Unmarshal(text, &tree); err != nil {
-		return nil, err
-	}
 	flat := settings{}
-	flat.add("", tree)
+	// Stalwart accepts a table that a dotted key has begun, and TOML does not. So each table is read alone.
+	for table := range strings.SplitSeq(tableHeader.ReplaceAllString(string(text), "\x00$0"), "\x00") {
+		var tree map[string]any
+		if err := toml.Unmarshal([]byte(table), &tree); err != nil {
+			return nil, err
+		}
+		own := settings{}
+		own.add("", tree)
+		for key, value := range own {
+			if _, repeated := flat[key]; repeated {
+				return nil, fmt.Errorf("duplicate key %q", key)
+			}
+			flat[key] = value
+		}
+	}
 	return flat, nil
 }
 
