@@ -116,7 +116,7 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"misspelt key in braces", "port: 143", "prot: 143", 8, 39, "T101", "did you mean port?"},
 		{"misspelt driver", "driver: process", "driver: proces", 5, 13, "no driver", "did you mean process?"},
 		{"misspelt way to speak TLS", "port: 143", "port: 143, tls: startls", 8, 55, "T110", "did you mean starttls?"},
-		{"no list", "[127.0.0.1:7401]", "127.0.0.1:7401", 3, 10, "T104", "[127.0.0.1:7401]"},
+		{"no list", "[127.0.0.1:7401]", "127.0.0.1:7401", 3, 10, "T104", `["127.0.0.1:7401"]`},
 		{"no mapping where one is due", "{argv: [/usr/sbin/dovecot, -F]}", "dovecot", 9, 14, "T104", "docs/reference/agent-config.md"},
 		{"a list for a value", "dir: data", "dir: [data]", 2, 6, "T104", "docs/reference/agent-config.md"},
 		{"a key twice", "dir: data", "node: mail-2", 2, 1, "T103", "one of them"},

@@ -105,7 +105,7 @@ func doubts(load *loadfile.Load, s loadfile.Series) (notices []*v1.Reason) {
 	if s.MostNodes > 1 {
 		args := []string{"service", s.Service, "metric", s.Metric, "count", reasons.Number(s.MostNodes)}
 		if s.FewestNodes < s.MostNodes {
-			args = append(args, "min", reasons.Number(s.FewestNodes))
+			args = append(args, "ready", reasons.Number(s.FewestNodes))
 		}
 		notices = append(notices, reasons.New(reasons.ReplayAddsNodes, args...))
 	}
