@@ -90,6 +90,35 @@ func TestTheGeographicExampleSurvivesAnyNodeButNotBothNodesOfAService(t *testing
 	}
 }
 
+func TestTheGeographicExampleCountsReadyNodesBeforeAndAfterEachFailover(t *testing.T) {
+	type counts struct{ ready, recovered uint32 }
+	got := map[string][]counts{}
+	for _, l := range example(t, "geographic").Survive(SurviveOptions{Pairs: true}).GetLosses() {
+		name := nameOf(l.GetKind().String(), l.GetLost())
+		for _, s := range l.GetServices() {
+			got[name] = append(got[name], counts{s.GetReady(), s.GetRecovered()})
+		}
+	}
+	// The services are imap, jmap, smtp-inbound, smtp-outbound and webdav.
+	for name, want := range map[string][]counts{
+		"node-1":        {{1, 1}, {2, 2}, {3, 3}, {3, 3}, {2, 2}},
+		"node-4":        {{1, 1}, {1, 1}, {3, 3}, {3, 3}, {2, 2}},
+		"node-7":        {{2, 2}, {2, 2}, {3, 3}, {3, 3}, {1, 1}},
+		"node-1 node-4": {{0, 1}, {1, 1}, {3, 3}, {3, 3}, {2, 2}},
+		"node-4 node-9": {{1, 1}, {0, 1}, {3, 3}, {3, 3}, {2, 2}},
+		"node-7 node-8": {{2, 2}, {2, 2}, {3, 3}, {3, 3}, {0, 1}},
+		"zone c1":       {{2, 2}, {2, 2}, {3, 3}, {3, 3}, {0, 1}},
+		"zone c2":       {{2, 2}, {1, 1}, {2, 2}, {2, 2}, {2, 2}},
+		"region a":      {{1, 1}, {2, 2}, {1, 1}, {3, 3}, {2, 2}},
+		"region b":      {{1, 1}, {1, 1}, {3, 3}, {1, 1}, {2, 2}},
+		"region c":      {{2, 2}, {1, 1}, {2, 2}, {2, 2}, {0, 1}},
+	} {
+		if !slices.Equal(got[name], want) {
+			t.Errorf("without %s: got %v, want %v", name, got[name], want)
+		}
+	}
+}
+
 // If the existing nodes cannot share a pool, the fix must propose a new node.
 func TestWhereNothingCanBeSharedAFixNamesOneMoreNode(t *testing.T) {
 	c := offline(t, "name: files\npools:\n  - {name: files, services: [webdav], count: 2}\n", []byte(`
