@@ -50,7 +50,11 @@ func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 			}
 		} else if !strings.HasPrefix(line, "#") {
 			fact = line
-			if !strings.HasPrefix(fact, "docs/") && !strings.Contains(text, fact) {
+			source, quote := text, fact
+			if name, rest, ok := strings.Cut(fact, ".md: "); ok {
+				source, quote = page(t, name+".md"), rest
+			}
+			if !strings.Contains(strings.Join(strings.Fields(source), " "), quote) {
 				t.Errorf("%s: the page does not say %q", list, fact)
 			}
 		}
