@@ -29,3 +29,4 @@ maintenance: null
 planned_work: false
 mail_certificate_warnings: 0
 offline_user_groups: 0
+findings: []

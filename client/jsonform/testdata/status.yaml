@@ -15,6 +15,7 @@ services:
     stand_ins: []
     sessions: null
     queued_messages: null
+    slots: null
   smtp-inbound:
     ready: 1
     floor: 2
@@ -25,6 +26,7 @@ services:
     stand_ins: []
     sessions: null
     queued_messages: null
+    slots: null
 nodes:
   - id: node-1
     region: a
@@ -112,3 +114,4 @@ maintenance: null
 planned_work: false
 mail_certificate_warnings: 0
 offline_user_groups: 0
+findings: []
