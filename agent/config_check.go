@@ -41,6 +41,6 @@ func checkRecord(dir string) string { return filepath.Join(dir, "check") }
 func newProber(d *filev1.DaemonConfig) *probe.Prober {
 	return &probe.Prober{
 		HeaderOptional: softwareOf(d).headerOptional, ServerName: d.GetCertificateName(),
-		NeverAwaitsHeader: d.GetPreset() == "dovecot" || d.GetPreset() == "postfix",
+		NoHeaderHint: d.GetPreset() == "dovecot" || d.GetPreset() == "postfix",
 	}
 }

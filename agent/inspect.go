@@ -105,6 +105,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
 	certificates, prober := mailcert.New(watch), newProber(d)
 	prober.Saw = certificates.Saw
+	prober.NoHeaderHint = prober.NoHeaderHint || a.cfg.ranBefore() // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints())

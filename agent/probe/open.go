@@ -156,7 +156,7 @@ func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 // silence returns the error for a port that accepts connections and says nothing.
 func (p *Prober) silence(e *v1.Endpoint) error {
 	fix := "read the log of the daemon, and restart it if it hangs"
-	if e.GetProxyProtocol() <= 0 && !p.NeverAwaitsHeader && !p.answeredAsConfigured(e) {
+	if e.GetProxyProtocol() <= 0 && !p.NoHeaderHint && !p.answeredAsConfigured(e) {
 		fix = "read the log of the daemon; if it expects the PROXY protocol, write proxy_protocol: v2 for the endpoint in the agent's config"
 	}
 	return fmt.Errorf("%w: it accepts connections and says nothing; fix: %s", ErrTimeout, fix)

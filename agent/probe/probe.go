@@ -101,9 +101,9 @@ type Prober struct {
 	// HeaderOptional is for a server that expects the PROXY header only from the proxies that
 	// it trusts, as Stalwart does. This host may then be none of them.
 	HeaderOptional bool
-	// NeverAwaitsHeader is for a server that closes a connection without the PROXY header that it
-	// expects, as Dovecot and Postfix do. Its silence then has another cause.
-	NeverAwaitsHeader bool
+	// NoHeaderHint means that a silent server does not wait for a PROXY header. Dovecot and Postfix
+	// close the connection instead.
+	NoHeaderHint bool
 	// ServerName is the name that TLS handshakes ask for. Default: the endpoint's host.
 	ServerName string
 	// Saw gets the server's certificate after each handshake. It may be nil.

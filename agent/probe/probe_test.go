@@ -194,7 +194,7 @@ func TestSilenceSuggestsAHeaderOnlyIfTheServerMayWaitForOne(t *testing.T) {
 	e := &v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if err := (&probe.Prober{NeverAwaitsHeader: true}).Check(ctx, e); !errors.Is(err, probe.ErrTimeout) || strings.Contains(err.Error(), "proxy_protocol") {
+	if err := (&probe.Prober{NoHeaderHint: true}).Check(ctx, e); !errors.Is(err, probe.ErrTimeout) || strings.Contains(err.Error(), "proxy_protocol") {
 		t.Errorf("a server that hangs: %v", err)
 	}
 }
