@@ -33,7 +33,7 @@ var findingTexts = map[string]string{
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
 	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
 	EffectMayBeSlow:  `clients may be slow`,
-	EffectUnknown:    `unknown; a silent node may still serve them`,
+	EffectUnknown:    `unknown; nodes keep serving without Roster`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} cannot be delivered{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
 

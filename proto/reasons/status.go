@@ -133,7 +133,7 @@ var statusTexts = map[string]string{
 		`{{if .until}}at {{.until}}` + inLeft + `, if nothing fails{{else}}when nothing has failed{{with .duration}} for {{.}}{{end}}{{end}}`,
 	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take their places{{else}}another node {{if .details}}may take{{else}}takes{{end}} its place{{end}} ` +
 		`in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
-	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only`,
+	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only{{if .down}} (unless only the agent is down){{end}}`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
@@ -160,7 +160,7 @@ var statusTexts = map[string]string{
 	FixAddToPool:      `{{.node}} serves something for which it has no slot; add it to a pool before you activate it, or Roster stops that`,
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
 	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
-	FixUndrainNode:    "to use {{.node}} again, run `roster node undrain {{.node}}`",
+	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",
 	FixUncordonNode:   "to place new services on {{.node}} again, run `roster node uncordon {{.node}}`",
 	FixRetryService:   "when the cause is repaired, run `roster node retry {{.node}}` to try again at once",
 	FixApplyTopology:  "no topology is in force: run `roster topology apply -f FILE`",

@@ -139,7 +139,7 @@ var incidents = []struct {
 	}, reasons.EffectUnknown, reasons.SafeModeSilent, "nc -vz 10.0.0.1 7401"},
 	{"quorum-lost", "stalwart", fiveHosts, func(s *site) {
 		s.in.Leader, s.in.Stale, s.in.Contacts["m2"], s.in.Contacts["m3"] = "", true, Contact{Silent: true}, Contact{Silent: true}
-	}, reasons.EffectNone, reasons.MembersSilent, "systemctl start roster-server"},
+	}, reasons.EffectUnknown, reasons.MembersSilent, "systemctl start roster-server"},
 	{"repair-frozen", "stalwart", fiveHosts, func(s *site) {
 		freezeScope(s.Log, "f-1a2b", "all", 4*time.Hour)
 		s.lose("mail-1")
@@ -158,7 +158,7 @@ var incidents = []struct {
 		s.Apply(strings.Replace(fiveHosts, "count: 2", "count: 3", 1))
 		advance(s.t, s.Log)
 		settleOrder(s.Log)
-	}, reasons.EffectMayBeSlow, reasons.PoolShort, "roster node uncordon mail-5"},
+	}, reasons.EffectNone, reasons.PoolShort, "roster node uncordon mail-5"},
 }
 
 // The command line turns the files that this test writes into its golden screens.
@@ -219,4 +219,18 @@ func TestManyNodesWithOneFaultAreOneFindingAndAnotherFaultIsASecond(t *testing.T
 	if !slices.Equal(sizes, []int{1, 28}) {
 		t.Errorf("the findings name %v nodes: %v", sizes, found[len(found)-1])
 	}
+}
+
+func TestAFaultComesBeforeTheShortageOfADrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: x, pools: [{name: all, services: [imap], count: 5}]}")
+		drain(s.Log, "mail-5", time.Hour)
+		advance(t, s.Log)
+		s.fail("mail-1", true, lostStore)
+		found := of(s.Machine.State()).GetFindings()
+		codes := slice.Map(found, func(f *v1.Finding) string { return f.GetCause().GetCode() })
+		if !slices.Equal(codes, []string{reasons.DaemonFails, reasons.PoolShort, reasons.NodeDrainDone}) || found[1].GetFix().GetCode() == reasons.FixUndrainNode {
+			t.Errorf("the findings are %v", found)
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -40,7 +41,7 @@ func (p *Progress) Lines(m *v1.Maintenance, failure string, now time.Time) (line
 		lines = append(lines, failure)
 	}
 	p.failure = failure
-	for _, e := range m.GetNodes() {
+	for _, e := range current(m) {
 		if line := p.news(m, e, now); line != "" {
 			lines = append(lines, e.GetNode()+": "+line)
 		}
@@ -52,6 +53,19 @@ func (p *Progress) Lines(m *v1.Maintenance, failure string, now time.Time) (line
 		p.spoke = now
 	}
 	return lines
+}
+
+// current returns the nodes, but only the first of those that wait for their turn for one cause.
+func current(m *v1.Maintenance) []*v1.MaintenanceNode {
+	named := map[string]bool{}
+	return slice.Filter(m.GetNodes(), func(e *v1.MaintenanceNode) bool {
+		if e.GetPhase() != maintenance.Pending {
+			return true
+		}
+		first := !named[reasons.Key(e.GetWaiting())]
+		named[reasons.Key(e.GetWaiting())] = true
+		return first
+	})
 }
 
 func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time) string {
@@ -74,7 +88,7 @@ func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time)
 }
 
 func (p *Progress) reminders(m *v1.Maintenance, now time.Time) (lines []string) {
-	for _, e := range m.GetNodes() {
+	for _, e := range current(m) {
 		step, held := view.MaintenanceStep(m, e)
 		if step == "" || e.GetPhase() == maintenance.Done {
 			continue

@@ -4,30 +4,32 @@ import (
 	"fmt"
 	"strings"
 
+	"roster/cmd/internal/table"
 	"roster/internal/slice"
-	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// Findings returns as many findings as fit into some lines, and at least one. Of the notes with one
-// code it has only the first.
+// Findings fits the findings into some lines. The first one is always complete, and the others have at
+// least their cause while there is room. Of the notes with one code it has only the first.
 func Findings(look Look, s *v1.Status, lines int) string {
 	all, noted := findingsOf(s), map[string]bool{}
-	text, left := "", len(all)
-	for _, f := range all {
-		if noted[f.GetCause().GetCode()] {
-			continue
-		}
-		longer := text + look.finding(f)
-		if text != "" && look.height(longer)+min(left-1, 1) > lines {
-			break
-		}
-		text, left = longer, left-1
+	shown := slice.Filter(all, func(f *v1.Finding) bool {
+		first := !noted[f.GetCause().GetCode()]
 		noted[f.GetCause().GetCode()] = len(f.GetEffects()) == 0 && len(s.GetFindings()) > 0
+		return first
+	})
+	text, complete := "", 0
+	for i, f := range shown {
+		faults := slice.Filter(shown[i+1:], func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
+		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
+			text, complete = longer, complete+1
+		} else if look.height(text)+2 <= lines {
+			text += table.Cut("• "+reasons.Text(f.GetCause()), look.forText().Width) + "\n"
+		}
 	}
-	if left > 0 {
-		text += fmt.Sprintf("• %s: `roster status --all`\n", english.Count(left, "more finding"))
+	if complete < len(all) {
+		text += fmt.Sprintf("• all %d findings in full: `roster status --all`\n", len(all))
 	}
 	return text
 }

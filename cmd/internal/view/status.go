@@ -27,7 +27,8 @@ func Status(look Look, s *v1.Status, all bool) string {
 	if line := RolloutLine(look, s.GetRollout()); line != "" && !s.GetSettled() && s.GetRollout().GetPause() == nil {
 		look.text(&rest, look.Paint.Dim("Rollout: "), line)
 	}
-	if line := survival(look, s); line != "" {
+	// A node that is already lost cannot be lost again, so a failure could make this line look better.
+	if line := survival(look, s); line != "" && s.GetState() == v1.StatusState_STATUS_STATE_OK {
 		fmt.Fprintf(&rest, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
 	}
 	if !all {

@@ -80,7 +80,10 @@ func (g *grouping) serviceEffects(l loss) (all []*v1.Reason) {
 	for service, i := range worst {
 		services[harms[i]] = append(services[harms[i]], service)
 	}
-	args := map[string][]string{reasons.EffectUnserved: {"stores", reasons.List(sorted(stores))}, reasons.MailboxesAway: {"nodes", reasons.List(sorted(local))}}
+	args := map[string][]string{
+		reasons.EffectUnserved: {"stores", reasons.List(sorted(stores))},
+		reasons.MailboxesAway:  {"nodes", reasons.List(sorted(local)), "down", reasons.Flag(l.GetCause().GetCode() == reasons.NodeDown)},
+	}
 	for _, effect := range slice.Filter(harms, func(effect string) bool { return services[effect] != nil }) {
 		all = append(all, reasons.New(effect, append(args[effect], "services", reasons.List(sorted(services[effect])))...))
 	}
@@ -132,7 +135,7 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 		return nil
 	}
 	for _, r := range g.take(is(reasons.PoolShort)) {
-		all = append(all, &v1.Finding{Effects: list(reasons.New(reasons.EffectMayBeSlow)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
+		all = append(all, &v1.Finding{Effects: list(reasons.New(reasons.EffectNone)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
 	}
 	floors := g.take(is(reasons.FloorBroken, reasons.FloorNotReached))
 	if len(floors) == 0 {
@@ -159,9 +162,10 @@ func ofServices(code string, services []string) *v1.Reason {
 	return reasons.New(code, "services", reasons.List(services))
 }
 
-// moreNodes returns the command that frees a node which a shortage names, or else another one.
+// moreNodes returns the command that frees a node which a shortage names, or else another one. It never
+// ends a drain, since somebody may work on that host.
 func (g *grouping) moreNodes(shortage, otherwise *v1.Reason) *v1.Reason {
-	for _, kept := range [][2]string{{reasons.NodeCordoned, reasons.FixUncordonNode}, {reasons.NodeDrained, reasons.FixUndrainNode}, {reasons.ServiceInBackoff, reasons.FixRetryService}} {
+	for _, kept := range [][2]string{{reasons.NodeCordoned, reasons.FixUncordonNode}, {reasons.ServiceInBackoff, reasons.FixRetryService}} {
 		if has(is(kept[0]))(shortage) {
 			g.take(is(reasons.NodeCordoned), is(kept[0]))
 			return cmp.Or(g.first(is(kept[1])), otherwise)

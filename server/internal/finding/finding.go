@@ -40,7 +40,8 @@ func Group(in Input) []*v1.Finding {
 	in.Sentences = slices.Clone(in.Sentences)
 	g := &grouping{in, map[mailboxes]bool{}}
 	g.dropRepeats()
-	all := slices.Concat(g.members(), g.losses(), g.offlineUsers(), g.shortages(), g.others())
+	failures, shortages := slices.Concat(g.members(), g.losses(), g.offlineUsers()), g.shortages()
+	all := slices.Concat(failures, g.others(), shortages) // a shortage often follows from another finding
 	slices.SortStableFunc(all, byHarm)
 	return limited(all)
 }

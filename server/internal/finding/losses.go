@@ -54,8 +54,20 @@ func (g *grouping) losses() (all []*v1.Finding) {
 		all[0].Actions = append(all[0].Actions, reasons.New(reasons.NodesStandIn, "none", "true"))
 	}
 	g.take(is(reasons.FloorBroken, reasons.FloorNotReached), explainedBy(all))
+	g.take(is(reasons.UsersWithoutNode), func(r *v1.Reason) bool { // it names the node that would stand in
+		return slices.ContainsFunc(all[0].GetEffects(), sameOutage(r)) && g.Node(r.GetArgs()["node"]).GetSettings().GetDrain() == nil
+	})
 	g.addRestraints(all[0])
 	return all
+}
+
+// sameOutage matches the effect that includes some users without a node.
+func sameOutage(users *v1.Reason) match {
+	return func(effect *v1.Reason) bool {
+		stores := values(list(effect), "stores")
+		return is(reasons.EffectUnserved)(effect) && slices.Equal(values(list(effect), "services"), values(list(effect, users), "services")) &&
+			(len(stores) == 0 || slices.Contains(stores, users.GetArgs()["store"]))
+	}
 }
 
 // explainedBy matches the sentences about a service that one of the findings affects.

@@ -16,6 +16,9 @@ func (g *grouping) members() []*v1.Finding {
 	}
 	g.take(is(reasons.MembersNeeded))
 	f := &v1.Finding{Effects: list(reasons.New(reasons.EffectNone)), Actions: g.take(is(reasons.QuorumAtRisk, reasons.LeaderMissing, reasons.MemberStarted))}
+	if noLeader != nil {
+		f.Effects = list(reasons.New(reasons.EffectUnknown))
+	}
 	if len(silent) == 0 {
 		f.Cause, f.Fix = noLeader, run("roster member list")
 		return []*v1.Finding{f}

@@ -134,6 +134,9 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 	if closed := slice.Filter(f.GetActions(), is(reasons.GetsNoClients)); len(closed) > 0 {
 		f.Effects, f.Actions = list(ofServices(reasons.EffectServed, values(closed, "service"))), nil
 	}
+	if r.GetArgs()["canary"] != "" {
+		f.Fix = cmp.Or(g.abort(), f.GetFix())
+	}
 	if k.fix != "" {
 		f.Fix = cmp.Or(g.first(is(k.fix), about(r)), f.GetFix())
 	}

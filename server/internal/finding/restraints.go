@@ -35,11 +35,17 @@ func (g *grouping) addRestraints(worst *v1.Finding) {
 func (g *grouping) addStoppedWork(l loss) {
 	if has(l.named)(g.Status.GetRollout().GetCanary().GetFailure()) {
 		l.Actions = append(l.Actions, list(bare(g.first(is(reasons.RolloutPaused))))...)
-		if g.first(is(reasons.FixResumeRollout), func(r *v1.Reason) bool { return r.GetArgs()["revision"] != "" }) != nil {
-			l.Fix = run("roster rollout abort")
-		}
+		l.Fix = cmp.Or(g.abort(), l.GetFix())
 	}
 	if stopped := cmp.Or(g.first(is(reasons.MaintenanceStopped), has(l.named)), g.first(is(reasons.MaintenanceOverdue), l.named)); stopped != nil {
 		l.Actions = append(l.Actions, withoutFix(bare(stopped)))
 	}
+}
+
+// abort returns the next step after a failed canary, or nil if there is no revision to go back to.
+func (g *grouping) abort() *v1.Reason {
+	if g.first(is(reasons.FixResumeRollout), func(r *v1.Reason) bool { return r.GetArgs()["revision"] != "" }) == nil {
+		return nil
+	}
+	return run("roster rollout abort")
 }
