@@ -32,7 +32,11 @@ func (c Cluster) Findings() (f Findings) {
 			f.Outages = append(f.Outages, reasons.With(t.share(reasons.UsersOffline, o.groups), o.why))
 		}
 		f.Faults = append(f.Faults, t.faults()...)
-		if why := t.progress(); why != nil && len(outages) == 0 {
+		switch why := t.progress(); {
+		case why == nil, len(outages) > 0:
+		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !record.Live(h.node) }):
+			f.Faults = append(f.Faults, why) // the groups that no agent claims may have no owner
+		default:
 			f.Moves = append(f.Moves, why)
 		}
 		if t.on() && t.wanted() != t.asked() {

@@ -45,12 +45,16 @@ func (t *table) endRecovery() {
 		if !h.open.Empty() && h.report.GetGrouping() != t.GetGrouping() {
 			h.open = usergroup.All()
 		}
-		if t.await(h); t.on() {
+		if t.on() {
 			h.owned = t.claims(h).Without(t.union(owned))
 			h.routed = h.owned
 		} else if !h.GetOff() {
 			h.owned, h.open = usergroup.All(), usergroup.All()
 		}
+		t.await(h) // from here on, its report no longer counts
+	}
+	if t.on() { // a restore may have interrupted their move, and their logins must go on waiting
+		t.Moving = usergroup.All().Without(t.union(owned)).Bytes()
 	}
 }
 

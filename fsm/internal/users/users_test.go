@@ -193,6 +193,9 @@ func TestAnOlderTableLearnsTheOwners(t *testing.T) {
 			if len(s.report(0).GetOwned()) > 0 {
 				t.Fatalf("epoch %d: the old owner got its groups", epoch)
 			}
+			if !s.Tables[0].GetRecovering() {
+				s.wantShares(t, 0, 86, 85, 85)
+			}
 		}
 		s.wantShares(t, 0, 86, 85, 85)
 	}

@@ -43,6 +43,8 @@ var kinds = map[string]kind{
 	reasons.MailCertificate:     {effect: reasons.EffectMayFail, command: agentCheck, with: []string{reasons.GetsNoClients}},
 	reasons.MailCertificateName: {effect: reasons.EffectMayFail, command: agentCheck},
 	reasons.PeerUnreached:       {effect: reasons.EffectMayFail, command: agentCheck},
+	reasons.OwnersUnknown:       {effect: reasons.EffectMayFail, command: "roster node list"},
+	reasons.UserHostSilent:      {effect: reasons.EffectUnknown},
 	reasons.PushMissing:         {effect: reasons.EffectMayFail, command: "roster node list"},
 	reasons.RendererFailing:     {effect: reasons.EffectMayFail, command: "journalctl -u roster-render -n 20"},
 	reasons.RendererSilent:      {effect: reasons.EffectMayFail},
