@@ -67,7 +67,8 @@ func (c *checker) users() {
 		case u.Login == LoginLoops:
 			c.breaks(RuleUsers, "loop", "the routes of %s form a loop", u.Name)
 		case u.Login == LoginFails, u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait:
-			if _, failed := c.periods[fails(key)]; !failed && c.plannedOnly() {
+			waitsSinceFault := u.Login == LoginWaits && c.periods[waits(key)].Before(c.noticed)
+			if _, failed := c.periods[fails(key)]; !failed && !waitsSinceFault && c.plannedOnly() {
 				c.breaks(RuleUsers, "planned-failure", "a login of %s fails, although nothing has failed", u.Name)
 			}
 			c.noteFailure(fails(key), "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store))
