@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -52,6 +53,9 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 		planned, err := call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, &v1.PlanTopologyRequest{Source: made, FileName: called})
 		if err != nil {
 			return fmt.Errorf("plan what was drafted: %w", err)
+		}
+		if plan := planned.GetPlan(); plan != nil {
+			plan.Waves = slices.DeleteFunc(plan.GetWaves(), onlyNamesPools)
 		}
 		err = sh.writeDraft(path, replace, made, planned)
 		return exitIfChanged(err, detailed && !isEmpty(planned.GetPlan()))
@@ -125,3 +129,8 @@ func (sh *shell) writeDraft(path string, replace bool, source []byte, planned *v
 
 // isEmpty reports whether a plan changes nothing.
 func isEmpty(plan *v1.Plan) bool { return len(plan.GetWaves()) == 0 && len(plan.GetShortages()) == 0 }
+
+// onlyNamesPools reports whether a wave just replaces the names that members gave the pools of observing nodes.
+func onlyNamesPools(w *v1.Wave) bool {
+	return len(w.GetMoves()) == 0 && !slices.ContainsFunc(w.GetPoolChanges(), (*v1.Move).GetStandIn)
+}
