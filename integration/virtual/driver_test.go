@@ -108,7 +108,8 @@ func (d *mailDaemon) drain() error {
 }
 
 func (d *mailDaemon) remove() error {
-	if d.barred && usergroup.On(d.grouping) {
+	// The agent takes the groups for off only once Dovecot must have read its files.
+	if d.barred && (usergroup.On(d.grouping) || time.Now().Before(d.readBy.Add(rereadsWithin))) {
 		d.end(judge.Fails)
 		return nil
 	}

@@ -35,7 +35,7 @@ func (w *world) observeUsers(look *judge.Observation) {
 		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })
 		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
 		for _, name := range mailUsers {
-			u := judge.User{Name: name, Store: store}
+			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0}
 			for _, h := range doors {
 				u.Login = max(u.Login, h.daemon("imap").login(name))
 			}

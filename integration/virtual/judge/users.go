@@ -15,6 +15,8 @@ type User struct {
 	Open []Opening
 	// Login is the worst result among the hosts that take clients.
 	Login Login
+	// NoHost is true if no host takes clients, so that no login was tried.
+	NoHost bool
 }
 
 // Opening is a host that has a mailbox open. Alone is false if it let the user in with the groups off.
@@ -68,7 +70,7 @@ func (c *checker) users() {
 			c.breaks(RuleUsers, "loop", "the routes of %s form a loop", u.Name)
 		case u.Login == LoginFails, u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait:
 			waitsSinceFault := u.Login == LoginWaits && c.periods[waits(key)].Before(c.noticed)
-			if _, failed := c.periods[fails(key)]; !failed && !waitsSinceFault && c.plannedOnly() {
+			if _, failed := c.periods[fails(key)]; !failed && !waitsSinceFault && c.plannedOnly(u.Store) {
 				c.breaks(RuleUsers, "planned-failure", "a login of %s fails, although nothing has failed", u.Name)
 			}
 			c.noteFailure(fails(key), "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store))
@@ -79,8 +81,8 @@ func (c *checker) users() {
 }
 
 // plannedOnly reports whether all users could log in a moment ago, and no fault explains a change.
-func (c *checker) plannedOnly() bool {
-	return c.calm() && !c.look.Faults && !slices.ContainsFunc(c.before.Users, func(u User) bool { return u.Login == LoginFails })
+func (c *checker) plannedOnly(store string) bool {
+	return c.calm() && !c.look.Faults && !slices.ContainsFunc(c.before.Users, func(u User) bool { return u.Login == LoginFails || u.NoHost && u.Store == store })
 }
 
 func (c *checker) dovecots() {
