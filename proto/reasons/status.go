@@ -161,7 +161,7 @@ var statusTexts = map[string]string{
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
 	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",
-	FixUncordonNode:   "to place new services on {{.node}} again, run `roster node uncordon {{.node}}`",
+	FixUncordonNode:   "when the work on {{.node}} is done{{with .details}} ({{join . \"; \"}}){{end}}, run `roster node uncordon {{.node}}`",
 	FixRetryService:   "when the cause is repaired, run `roster node retry {{.node}}` to try again at once",
 	FixApplyTopology:  "no topology is in force: run `roster topology apply -f FILE`",
 	FixImportTopology: "no topology is in force: run `roster topology import -f FILE` to write one that matches what runs now, then `roster topology apply -f FILE`",

@@ -29,7 +29,8 @@ const (
 
 const (
 	userShare   = `{{.percent}} % of the users of store {{.store}}`
-	fenceByHand = "power its host off, and then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`"
+	fenceByHand = "power the host off, and only then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`; " +
+		"that command corrupts mailboxes unless the host is off"
 )
 
 var userTexts = map[string]string{
@@ -46,12 +47,11 @@ var userTexts = map[string]string{
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
 	UserHostLost: `{{.node}} {{if .details}}is lost and not fenced, because {{join .details "; "}}{{else}}does not answer{{end}}` +
-		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: repair it, or ` + fenceByHand +
-		`; that command corrupts mailboxes unless the host is off{{end}}`,
-	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent, or ` + fenceByHand,
+		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: bring {{.node}} back; if you cannot, ` + fenceByHand + `{{end}}`,
+	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent; if you cannot, ` + fenceByHand,
 	UserHostFails:  `Dovecot fails on {{.node}}`,
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
-		`{{if .nodes}}; fix: start the agent, or ` + fenceByHand + `{{end}}`,
+		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
 	NoNodeForUsers: `no ready node can take them`,
 	NoUserGuard: `{{nodes .}} cannot get users{{with .details}}: {{join . "; "}}{{else}}; ` +
 		"fix: run `roster agent check` there; it needs a current agent, `preset: dovecot` and a shared `storage`{{end}}",

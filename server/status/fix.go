@@ -41,7 +41,9 @@ func (t *sentenceWriter) addFixes() {
 		t.addFirstNode(reasons.FixActivateNode, func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
 	}
 	t.addFirstNode(reasons.FixUndrainNode, func(n *v1.Node) bool { return isDrained(n) && !t.inMaintenance(n) && !t.leftOpen(n) })
-	t.addFirstNode(reasons.FixUncordonNode, isCordoned)
+	if cordoned := slice.Filter(t.f.nodes, isCordoned); len(cordoned) > 0 {
+		t.add(reasons.With(reasons.New(reasons.FixUncordonNode, "node", cordoned[0].GetId()), cordoned[0].GetSettings().GetCordonReason()))
+	}
 	if backoffs := t.backoffs(); len(backoffs) > 0 {
 		t.addNew(reasons.FixRetryService, "node", backoffs[0].node)
 	}

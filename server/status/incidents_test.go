@@ -154,7 +154,7 @@ var incidents = []struct {
 	}, reasons.EffectServed, reasons.DaemonFails, "roster rollout abort"},
 	{"users-offline", "dovecot", dovecotHosts, (*site).loseUsers, reasons.UsersOffline, reasons.NodeDown, "roster node fenced mail-2"},
 	{"pool-lacks-a-node", "stalwart", fiveHosts, func(s *site) {
-		s.Must(fsm.Command(&storev1.CordonNode{Id: "mail-5", Cordoned: true}))
+		s.Must(fsm.Command(&storev1.CordonNode{Id: "mail-5", Cordoned: true, Reason: "new disk"}))
 		s.Apply(strings.Replace(fiveHosts, "count: 2", "count: 3", 1))
 		advance(s.t, s.Log)
 		settleOrder(s.Log)
