@@ -131,8 +131,8 @@ var statusTexts = map[string]string{
 	CanaryBegins:    `revision {{.revision}} begins with a canary: a few nodes of each pool`,
 	CanaryRuns: `revision {{.revision}} runs on {{list .nodes}} first; the other nodes follow ` +
 		`{{if .until}}at {{.until}}` + inLeft + `, if nothing fails{{else}}when nothing has failed{{with .duration}} for {{.}}{{end}}{{end}}`,
-	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take their places{{else}}another node {{if .details}}may take{{else}}takes{{end}} its place{{end}} ` +
-		`in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
+	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take the places{{else}}another node {{if .details}}may take{{else}}takes{{end}} the place{{end}} ` +
+		`of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
 	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only{{if .down}} (unless only the agent is down){{end}}`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
@@ -154,14 +154,14 @@ var statusTexts = map[string]string{
 	FixShowPlan:       "policy.{{.policy}} is off; `roster plan show {{.plan}}` shows {{plural .moves \"move\"}} that Roster would make",
 	FixResumeRollout:  "{{with .revision}}to go back to revision {{.}}, run `roster rollout abort`; {{end}}to continue the rollout, run `roster rollout resume`",
 	FixExitSafeMode:   "if these nodes have really failed, run `roster safe-mode exit --for 1h --reason TEXT`",
-	FixUnfreeze:       "if its owner agrees, end the freeze of {{scope .scope}}: run `roster unfreeze {{.freeze}}`",
+	FixUnfreeze:       "if its owner agrees{{if .urgent}} or cannot be reached{{end}}, end the freeze of {{scope .scope}}: run `roster unfreeze {{.freeze}}`",
 	FixAdoptNode:      "if the cluster was restored on purpose, run `roster node adopt {{.node}}`, so that its agent follows the cluster again",
 	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the right to act`,
 	FixAddToPool:      `{{.node}} serves something for which it has no slot; add it to a pool before you activate it, or Roster stops that`,
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
 	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",
-	FixUncordonNode:   "when the work on {{.node}} is done{{with .details}} ({{join . \"; \"}}){{end}}, run `roster node uncordon {{.node}}`",
+	FixUncordonNode:   "{{if .urgent}}run `roster event list --node {{.node}}` to see whom to ask; {{end}}when the work on {{.node}} is done{{with .details}} ({{join . \"; \"}}){{end}}, run `roster node uncordon {{.node}}`",
 	FixRetryService:   "when the cause is repaired, run `roster node retry {{.node}}` to try again at once",
 	FixApplyTopology:  "no topology is in force: run `roster topology apply -f FILE`",
 	FixImportTopology: "no topology is in force: run `roster topology import -f FILE` to write one that matches what runs now, then `roster topology apply -f FILE`",

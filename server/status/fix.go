@@ -32,7 +32,7 @@ func (t *sentenceWriter) addFixes() {
 		}
 	}
 	addEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
-		return reasons.New(reasons.FixUnfreeze, "freeze", f.GetId(), "scope", f.GetScope())
+		return reasons.New(reasons.FixUnfreeze, "freeze", f.GetId(), "scope", f.GetScope(), "urgent", reasons.Flag(t.s.GetState() == v1.StatusState_STATUS_STATE_FLOOR_BROKEN))
 	})
 	t.addFirstNode(reasons.FixAdoptNode, isAhead)
 	t.addNodes(reasons.FixFreezeFile, isFrozen)
@@ -42,7 +42,8 @@ func (t *sentenceWriter) addFixes() {
 	}
 	t.addFirstNode(reasons.FixUndrainNode, func(n *v1.Node) bool { return isDrained(n) && !t.inMaintenance(n) && !t.leftOpen(n) })
 	if cordoned := slice.Filter(t.f.nodes, isCordoned); len(cordoned) > 0 {
-		t.add(reasons.With(reasons.New(reasons.FixUncordonNode, "node", cordoned[0].GetId()), cordoned[0].GetSettings().GetCordonReason()))
+		fix := reasons.New(reasons.FixUncordonNode, "node", cordoned[0].GetId(), "urgent", reasons.Flag(len(t.s.GetShortages()) > 0))
+		t.add(reasons.With(fix, cordoned[0].GetSettings().GetCordonReason()))
 	}
 	if backoffs := t.backoffs(); len(backoffs) > 0 {
 		t.addNew(reasons.FixRetryService, "node", backoffs[0].node)

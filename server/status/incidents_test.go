@@ -158,7 +158,7 @@ var incidents = []struct {
 		s.Apply(strings.Replace(fiveHosts, "count: 2", "count: 3", 1))
 		advance(s.t, s.Log)
 		settleOrder(s.Log)
-	}, reasons.EffectNone, reasons.PoolShort, "roster node uncordon mail-5"},
+	}, reasons.EffectNone, reasons.PoolShort, "roster event list --node mail-5"},
 }
 
 // The command line turns the files that this test writes into its golden screens.
