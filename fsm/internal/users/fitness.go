@@ -14,11 +14,19 @@ import (
 
 // able reports whether a host can take groups now.
 func (t *table) able(h *host) bool {
-	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && t.reached(h) &&
-		slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-			state := record.Report(h.node, a.GetService()).GetState()
-			return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
-		})
+	return t.sound(h) && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		state := record.Report(h.node, a.GetService()).GetState()
+		return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
+	})
+}
+
+// completes reports whether a host can open the groups that are routed to it. It does that also after
+// its services have stopped, since other hosts already pass sessions to it.
+func (t *table) completes(h *host) bool { return t.able(h) || t.sound(h) && len(h.assignments()) == 0 }
+
+// sound reports whether the Dovecot of a host runs with its guard, and members and peers reach it.
+func (t *table) sound(h *host) bool {
+	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && t.reached(h)
 }
 
 // fault returns why a host must get no groups under a grouping, or nil.

@@ -54,7 +54,7 @@ func (t *table) grant() {
 		switch {
 		case everything && !h.GetSilent():
 			gains = usergroup.All()
-		case h.routed != h.owned && t.able(h):
+		case h.routed != h.owned && t.completes(h):
 			gains = h.routed.Without(t.openBesides(h))
 		}
 		if !gains.Without(h.owned).Empty() {

@@ -89,7 +89,7 @@ func (t *table) plan() (m moves) {
 	to, well := t.receivers(pools)
 	for _, h := range t.hosts {
 		groups := h.routed.Without(arriving)
-		if !t.able(h) {
+		if !t.completes(h) {
 			groups = groups.And(h.owned)
 		}
 		placed = placed.Or(groups)

@@ -112,6 +112,22 @@ func TestADrainMovesSmallBatches(t *testing.T) {
 	s.wantShares(t, 0, 86, 85, 85)
 }
 
+// Otherwise its Dovecot would stop, or its host be switched off, while other hosts still route to it.
+func TestAHostWhoseServicesStopOpensTheGroupsThatAreRoutedToIt(t *testing.T) {
+	s := newSite(byName)
+	n, services := s.Nodes[0], s.Nodes[0].GetAssignments()
+	n.Assignments = nil
+	s.settle()
+	for n.Assignments = services; len(s.Tables[0].GetHosts()[0].GetRouted()) == 0 && s.step(); {
+	}
+	s.wantShares(t, 0, 82, 83, 83)
+	n.Assignments = nil
+	s.step()
+	s.wantShares(t, returnBatch, 82, 83, 83)
+	s.settle()
+	s.wantShares(t, 0, 86, 85, 85)
+}
+
 func TestWhatForbidsAFence(t *testing.T) {
 	for want, change := range map[string]func(*site){
 		reasons.SafeModeHolds: func(s *site) { s.SafeMode = &v1.SafeMode{} },
