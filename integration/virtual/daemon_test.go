@@ -267,6 +267,9 @@ func (d *mailDaemon) check(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
+	if d.unchecked == "start" && ctx.Err() != nil && d.answered.After(d.assigned) {
+		w.disturb(0) // it came back with a hung store, and only this check shows that it is sick
+	}
 	d.unchecked, d.checkFailed = "", d.checkFails()
 	if d.passed {
 		d.flaps.note(d.checkFailed, ctx.Err() != nil)
