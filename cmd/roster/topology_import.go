@@ -78,7 +78,7 @@ func (sh *shell) draft(ctx context.Context, link *connect.Link, name string) ([]
 				"  fix: add pools for the new nodes to the file that `roster topology get` prints, with their ids under `nodes:`", s.GetTopology().GetName(), n.GetId())
 		}
 	}
-	made, err := draft.From(name, s.GetCluster(), response.GetNodes())
+	made, err := draft.From(name, s, response.GetNodes())
 	if errors.Is(err, draft.ErrNothing) {
 		return nil, fmt.Errorf("%w: there is nothing to import\n  fix: write `mode: observe` into an agent's config; `roster node list` shows which agents observe", err)
 	}

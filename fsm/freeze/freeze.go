@@ -19,6 +19,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/fsm/topology"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -120,7 +121,7 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 // agent carries out no assignments, or the move would end a service that must never
 // stop.
 func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
-	if record.Unplaced(n, m.GetService()) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
+	if m.GetAction() == v1.Action_ACTION_CHANGE_POOL && (record.Unplaced(n, m.GetService()) || getsFirstPool(n, m)) {
 		return nil // it asks nothing of the agent
 	}
 	if why := eligible.AgentBlocks(n); why != eligible.Yes {
@@ -136,6 +137,13 @@ func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
 		}
 	}
 	return nil
+}
+
+// getsFirstPool reports whether a change of pool replaces the pool that the members have named after
+// the services of an observing node.
+func getsFirstPool(n *v1.Node, m *v1.Move) bool {
+	return record.Observes(n) && !n.GetUnconfirmed() && n.GetAhead() == nil && !m.GetStandIn() &&
+		record.Assignment(n, m.GetService()).GetPool() == topology.PoolName(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService))
 }
 
 // FrozenPlaces returns a func that reports whether a node, its zone or its region is frozen.

@@ -137,6 +137,7 @@ func (s *hostSite) adopt() map[string]int {
 	s.CLI("topology", "import", "-f", file, "--detailed-exitcode").OK(s.t) // its plan is empty
 	s.CLI("topology", "apply", "-f", file, "--yes").OK(s.t)
 	s.serves("the imported topology is in force", ready)
+	s.Settled(bound, "imported")
 	s.untouched("imported")
 	for _, h := range s.hosts {
 		s.activate(h)

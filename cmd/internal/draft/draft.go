@@ -28,7 +28,7 @@ type set struct {
 
 // From returns a topology file that matches the running services. It is for clusters
 // that have no topology yet. Nodes without a service are not in any pool.
-func From(name, cluster string, nodes []*v1.Node) ([]byte, error) {
+func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	sets := map[string]*set{}
 	var remarks []string
@@ -54,12 +54,15 @@ func From(name, cluster string, nodes []*v1.Node) ([]byte, error) {
 	if len(sets) == 0 {
 		return nil, ErrNothing
 	}
-	t := &v1.Topology{Cluster: cluster, Name: name}
+	t := &v1.Topology{Cluster: status.GetCluster(), Name: name}
 	ready := map[string]int{}
 	for _, pool := range slices.Sorted(maps.Keys(sets)) {
 		s := sets[pool]
+		if status.GetSchema() >= shortNamesSince {
+			pool = shortName(s.services, t.GetPools())
+		}
 		t.Pools = append(t.Pools, &v1.Pool{
-			Name: shortName(s.services, t.GetPools()), Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
+			Name: pool, Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
 		})
 		for _, service := range s.services {
 			ready[service] += len(s.nodes)

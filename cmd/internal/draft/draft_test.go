@@ -34,7 +34,7 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	silent.Claims.Services = []*v1.ServiceClaim{{Name: "imap"}}
 	half := observing("mail-9", "imap")
 	half.Claims.Services = append(half.Claims.Services, &v1.ServiceClaim{Name: "jmap"})
-	d, err := draft.From("what-runs", "example-mail", []*v1.Node{
+	d, err := draft.From("what-runs", &v1.Status{Cluster: "example-mail", Schema: 3}, []*v1.Node{
 		observing("mail-10", "imap", "jmap"), observing("mail-1", "jmap", "imap"), observing("mail-2", "imap", "jmap"), observing("mail-3", "imap", "jmap"),
 		observing("mx-b", "smtp-inbound", "spam-trap"), observing("mx-a", "smtp-inbound", "spam-trap"), acting, free, silent, half,
 	})
@@ -53,12 +53,24 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	}
 }
 
+// Older members would wait to change the pool of each node until it acts.
+func TestOlderMembersGetTheNamesThatTheyGaveThePools(t *testing.T) {
+	services := []string{"imap", "managesieve", "pop3"}
+	d, err := draft.From("x", &v1.Status{Schema: 2}, []*v1.Node{observing("mail-1", services...)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if read, err := topology.Parse("draft.yaml", d); err != nil || read.GetPools()[0].GetName() != topology.PoolName(services) {
+		t.Errorf("the pools are %v: %v", read.GetPools(), err)
+	}
+}
+
 func TestWithoutANodeThatServesThereIsNothingToImport(t *testing.T) {
 	acting := observing("a")
 	acting.Mode = v1.AgentMode_AGENT_MODE_UNSPECIFIED
 	leaving := observing("b", "imap")
 	leaving.Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
-	if _, err := draft.From("x", "", []*v1.Node{acting, leaving, observing("c")}); !errors.Is(err, draft.ErrNothing) {
+	if _, err := draft.From("x", nil, []*v1.Node{acting, leaving, observing("c")}); !errors.Is(err, draft.ErrNothing) {
 		t.Errorf("it ended with %v", err)
 	}
 }
