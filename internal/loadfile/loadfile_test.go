@@ -51,6 +51,8 @@ var saved = []string{
 	// Two members have led, and both have the last total.
 	`Time;roster_service_load{instance="m1",metric="sessions",service="imap"};roster_service_load{instance="m2",metric="sessions",service="imap"}` +
 		"\n1768291200000;9100.5;\n1768314600000;12;12",
+	"Time,Metric,Value\n2026-01-13 14:30,\"{metric=\"\"sessions\"\", service=\"\"imap\"\"}\",12\n2026-01-13 08:00,imap sessions,9100.5\n",
+	"Series;Time;Value\nimap sessions;2026-01-13T08:00:00Z;9100.5\nimap sessions;2026-01-13T14:30:00Z;12\n",
 	"Time,UTC\n" + exported + "2026-01-13T09:00:00Z,imap,sessions,\n",
 	exported,
 	"\ufeff" + strings.ReplaceAll(exported, "\n", "\r\n"),

@@ -12,6 +12,8 @@ type Series struct {
 	Samples []Sample
 	// The fewest and the most nodes that were added up for a sample. Both are 0 if the file has totals.
 	FewestNodes, MostNodes int
+	// Rounds is 0, unless the totals repeat after that many rows, as the rows of so many nodes would.
+	Rounds int
 	// blanks is true if the file has cells without a value.
 	blanks bool
 }

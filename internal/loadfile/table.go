@@ -31,6 +31,8 @@ type header struct {
 	// The field of each of these columns, or -1.
 	time, service, metric, node int
 	values                      []valueColumn
+	// legends is nil unless the field metric has the names of whole series. It then caches their origins.
+	legends map[string]origin
 }
 
 // valueColumn is a field with values. The other cells of a row complete its origin.
@@ -67,6 +69,9 @@ func findHeader(text *lines) (header, error) {
 			case len(missing) == 0:
 				h.values = []valueColumn{{at: h.index("value")}}
 				return h, h.checkNames()
+			case h.time >= 0 && h.service < 0 && h.index("value") >= 0 && h.index("metric", "series") >= 0 && wide.legends == nil:
+				h.metric, h.values, h.legends = h.index("metric", "series"), []valueColumn{{at: h.index("value")}}, map[string]origin{}
+				wide = h
 			case len(missing) <= 2:
 				nearest = cmp.Or(nearest, fault(line, headerFix, "the header has no column %s", english.Or(missing)))
 			case h.time >= 0 && wide.values == nil:
@@ -161,6 +166,9 @@ func (h header) readRow(fields []string, line int, take func(entry) error) error
 	}
 	for _, c := range h.values {
 		o := originOf(cmp.Or(field(h.service), c.Service), cmp.Or(field(h.metric), c.Metric), cmp.Or(field(h.node), c.node))
+		if h.legends != nil {
+			o = h.fromLegend(field(h.metric), o.node)
+		}
 		if o.Metric == "" && strings.IndexFunc(field(c.at), unicode.IsLetter) == 0 && !strings.EqualFold(field(c.at), "NaN") {
 			continue // a column of notes
 		}
@@ -169,6 +177,17 @@ func (h header) readRow(fields []string, line int, take func(entry) error) error
 		}
 	}
 	return nil
+}
+
+// fromLegend returns the origin of a row of Grafana's "Series to rows".
+func (h header) fromLegend(legend, node string) origin {
+	o, known := h.legends[legend]
+	if !known {
+		o = fromLegend(legend)
+		h.legends[legend] = o
+	}
+	o.node = cmp.Or(node, o.node)
+	return o
 }
 
 func (h header) checkLength(fields []string, line int) error {

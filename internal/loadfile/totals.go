@@ -16,15 +16,16 @@ const (
 func (s *survey) totals(samples map[origin][]Sample) (all []Series, err error) {
 	nodes := map[Name][][]Sample{}
 	for _, o := range slices.SortedFunc(maps.Keys(samples), origin.compare) {
+		rows := countValues(samples[o])
 		own, err := s.inOrder(o.Name, samples[o])
 		if err != nil {
 			return nil, err
 		}
 		if o.node == "" {
-			if size := bunchSize(own); size > 0 {
+			if size := roundsInTimes(own); size > 0 {
 				return nil, ambiguous(s.lineOf(o.Name, own[1]), totalFix, "%s comes in groups of %d rows that are seconds apart, so each row may be one node and not the total", o.Name, size)
 			}
-			all = append(all, Series{Name: o.Name, Samples: own})
+			all = append(all, Series{Name: o.Name, Samples: own, Rounds: roundsInValues(own, rows)})
 		} else if samples[origin{Name: o.Name}] != nil {
 			return nil, ambiguous(s.lineOf(o.Name, own[0]), "keep only one of the two kinds", "%s has totals, and also values of node %s", o.Name, quote(o.node))
 		} else if own = slices.DeleteFunc(own, Sample.blank); len(own) > 0 {
@@ -45,35 +46,10 @@ func (s *survey) inOrder(name Name, samples []Sample) ([]Sample, error) {
 	})
 	for i, next := range samples[1:] {
 		if next.Milli == samples[i].Milli && next.Value != samples[i].Value && !next.blank() {
-			return nil, ambiguous(s.lineOf(name, next), totalFix+"; write times with their seconds, and in UTC if clocks were set back", "%s has two values at %s", name, next.when())
+			return nil, ambiguous(s.lineOf(name, next), totalFix+"; select one cluster; write times with their seconds, and in UTC if clocks were set back", "%s has two values at %s", name, next.when())
 		}
 	}
 	return slices.CompactFunc(samples, func(a, b Sample) bool { return a.Milli == b.Milli }), nil
-}
-
-// bunchSize returns the size of the groups, if most samples come in equal groups of less than a
-// minute. A script that asks one node after the other writes such rows. Otherwise it returns 0.
-func bunchSize(samples []Sample) (size int) {
-	const fewestBunches = 4
-	mean := (samples[len(samples)-1].Milli - samples[0].Milli) / int64(len(samples))
-	pause := max(min(mean*5/4, minute), usualStep(samples)*5/2)
-	all, alike, begin, before := 0, 0, 0, 0
-	for i := 1; i < len(samples); i++ {
-		first, last := samples[begin], samples[i-1]
-		if samples[i].Milli-last.Milli <= pause {
-			continue
-		}
-		// People draw a step with two rows: the old value, and a second later the new one.
-		isStep := last.Value == samples[i].Value && last.Value != first.Value
-		if i-begin == before && before > 1 && last.Milli-first.Milli < minute && !isStep {
-			alike, size = alike+1, before
-		}
-		all, begin, before = all+1, i, i-begin
-	}
-	if alike < fewestBunches || 2*alike <= all {
-		return 0
-	}
-	return size
 }
 
 // addUp adds the samples of nodes in rounds, because nodes are not asked in the same second. A node

@@ -33,6 +33,7 @@ func TestRowsOfNodesAreAddedUpOrRefused(t *testing.T) {
 	for name, second := range map[string]func(m, n int) int{
 		"in turn":      func(_, n int) int { return 3 * n },
 		"with jitter":  func(_, n int) int { return 3*n + random.IntN(3) },
+		"all minute":   func(_, n int) int { return []int{0, 17, 31, 3, 44, 8, 50, 25, 36, 56}[n] },
 		"in any order": func(m, n int) int { return (m + n) % 11 },
 		"with holes": func(m, n int) int {
 			if m%20 == 5 && n == 0 {
@@ -76,8 +77,8 @@ func TestUnevenTotalsAreNotTakenForNodes(t *testing.T) {
 		uneven += fmt.Sprintf("%d,imap,sessions,%d\n", at, i)
 	}
 	for _, source := range []string{steps, uneven} {
-		if _, err := read(source); err != nil {
-			t.Error(err)
+		if load, err := read(source); err != nil || load.Series[0].Rounds != 0 {
+			t.Error(load, err)
 		}
 	}
 }

@@ -11,8 +11,10 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/internal/loadfile"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // elastic has the pools of the manual. times multiplies their max.
@@ -146,10 +148,27 @@ func TestAGapIsNamed(t *testing.T) {
 	}
 }
 
+func TestRowsThatMayBeNodesAreNamed(t *testing.T) {
+	for name, row := range map[string]func(minute, node int) (second, value int){
+		"at even steps": func(m, n int) (int, int) { return 60*m + 20*n, 1000 + m + 200*n },
+		"equal rows":    func(m, _ int) (int, int) { return 60 * m, 1000 + m },
+	} {
+		file := "time,imap sessions,smtp-inbound connections\n"
+		for i := range 300 {
+			second, value := row(i/3, i%3)
+			file += fmt.Sprintf("%d,%d,\n", 1768291200+second, value)
+		}
+		r, err := replayOf(t, elastic(1), 10, file)
+		if err != nil || slice.Find(r.GetNotices(), (*v1.Reason).GetCode, reasons.ReplayRepeats).GetArgs()["count"] != "3" {
+			t.Errorf("%s: %v, %v", name, r.GetNotices(), err)
+		}
+	}
+}
+
 func TestANameThatChangesHalfwayIsNeverSilent(t *testing.T) {
 	for name, refused := range map[[2]string]bool{
 		{"imap", "session"}: true, {"imap", "imap_sessions"}: true, {"imaps", "sessions"}: true,
-		{"imap", "clients"}: false, {"jmap", "sessions"}: false,
+		{"imap", "clients"}: true, {"imap", "cpu"}: false, {"jmap", "sessions"}: false,
 	} {
 		for _, from := range []int{0, 60} {
 			rows := rowsOf(59, 1, flat(5000), flat(25))

@@ -80,7 +80,7 @@ func withMetrics(all []loadfile.Series, pools []*v1.Pool) ([]loadfile.Series, []
 	}
 }
 
-// respelled reports whether other has nearly the name of s, and comes only before or after it.
+// respelled reports whether other has nearly the name of s or an unknown metric, and comes only before or after it.
 func respelled(top *v1.Topology, s, other loadfile.Series) bool {
 	near := func(a, b string) bool {
 		_, typo := spelling.Nearest(b, []string{a})
@@ -90,7 +90,7 @@ func respelled(top *v1.Topology, s, other loadfile.Series) bool {
 		return false
 	}
 	if other.Service == s.Service {
-		return near(s.Metric, other.Metric)
+		return near(s.Metric, other.Metric) || !metric.IsBuiltin(other.Metric)
 	}
 	// imap and jmap differ in one letter, so a typing error in a service gives only notices.
 	return other.Metric == s.Metric && !hasService(top, other.Service) && strings.Contains(other.Service, s.Service)
@@ -108,6 +108,9 @@ func doubts(load *loadfile.Load, s loadfile.Series) (notices []*v1.Reason) {
 			args = append(args, "ready", reasons.Number(s.FewestNodes))
 		}
 		notices = append(notices, reasons.New(reasons.ReplayAddsNodes, args...))
+	}
+	if s.Rounds > 0 {
+		notices = append(notices, reasons.New(reasons.ReplayRepeats, "service", s.Service, "metric", s.Metric, "count", reasons.Number(s.Rounds)))
 	}
 	if count, longest := load.Gaps(s); count > 0 {
 		notices = append(notices, reasons.New(reasons.ReplayGap, "service", s.Service, "metric", s.Metric,
