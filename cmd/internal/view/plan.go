@@ -29,7 +29,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 		out.WriteString(look.Paint.Bold("Topology") + "\n")
 		out.WriteString(Changes(look, response.GetChanges()) + "\n")
 	}
-	waves(out, look, "", plan.GetWaves(), wide)
+	waves(out, look, "", plan.GetWaves(), plan.GetSlots(), wide)
 	conflicts(out, look, plan.GetConflicts())
 	for _, shortage := range plan.GetShortages() {
 		lead := "Short: "

@@ -27,14 +27,19 @@ type nodeChange struct {
 	// waves has the numbers of the waves with its moves.
 	waves []int
 	moves []*v1.Move
+	// slots has the pools that the node is in at the end, if they are known.
+	slots []string
 }
 
-func nodeChanges(out *strings.Builder, look Look, indent string, waves []*v1.Wave) {
-	byNode := map[string]nodeChange{}
+func nodeChanges(out *strings.Builder, look Look, indent string, waves []*v1.Wave, slots []*v1.Slot) {
+	byNode, pools := map[string]nodeChange{}, map[string][]string{}
+	for _, s := range slots {
+		pools[s.GetNode()] = append(pools[s.GetNode()], s.GetPool())
+	}
 	for i, wave := range waves {
 		for _, m := range rollout.WaveMoves(wave) {
 			c := byNode[m.GetNode()]
-			byNode[m.GetNode()] = nodeChange{m.GetNode(), append(c.waves, i+1), append(c.moves, m)}
+			byNode[m.GetNode()] = nodeChange{m.GetNode(), append(c.waves, i+1), append(c.moves, m), pools[m.GetNode()]}
 		}
 	}
 	all := slices.SortedFunc(maps.Values(byNode), func(a, b nodeChange) int { return placement.Compare(a.node, b.node) })
@@ -61,10 +66,10 @@ func ends(m *v1.Move) bool {
 	return m.GetAction() == v1.Action_ACTION_DRAIN || m.GetAction() == v1.Action_ACTION_STOP
 }
 
-// pools returns the pools for which the node gets or keeps a service.
+// pools returns the pools that the node is in, or for which it gets a service.
 func (c nodeChange) pools() string {
 	pools := slice.Map(slices.DeleteFunc(slices.Clone(c.moves), ends), (*v1.Move).GetPool)
-	return word.List(slices.Compact(slices.Sorted(slices.Values(pools))))
+	return word.List(slices.Compact(slices.Sorted(slices.Values(append(pools, c.slots...)))))
 }
 
 // text names the services for each kind of move. It leaves out a drain that a stop follows.

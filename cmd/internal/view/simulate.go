@@ -24,7 +24,7 @@ func Simulate(look Look, r *v1.SimulateResponse, wide bool) string {
 			title += ", " + duration.Text(d.AsDuration()) + " after the loss"
 		}
 		fmt.Fprintf(&out, "\n%s\n", look.Paint.Bold(fmt.Sprintf("%d. %s", i+1, title)))
-		waves(&out, look, "  ", stage.GetWaves(), wide)
+		waves(&out, look, "  ", stage.GetWaves(), nil, wide)
 		if longest := stage.GetMaxDuration(); longest != nil {
 			look.sentences(&out, "  ", []string{takesAtMost(longest)})
 		}

@@ -17,9 +17,9 @@ import (
 
 // waves writes one row for each node that a plan changes. If wide is true, it writes the moves of
 // each wave instead.
-func waves(out *strings.Builder, look Look, indent string, all []*v1.Wave, wide bool) {
+func waves(out *strings.Builder, look Look, indent string, all []*v1.Wave, slots []*v1.Slot, wide bool) {
 	if !wide {
-		nodeChanges(out, look.forText(), indent, all)
+		nodeChanges(out, look.forText(), indent, all, slots)
 		return
 	}
 	for i, wave := range all {
