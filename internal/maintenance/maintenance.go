@@ -170,7 +170,9 @@ func Summary(m *v1.Maintenance) *v1.Reason {
 	r := reasons.New(reasons.MaintenanceRuns, "actor", m.GetActor(), "done", reasons.Number(len(In(m, Done))), "total", reasons.Number(len(m.GetNodes())),
 		"nodes", reasons.List(Taken(m)), "reason", m.GetReason().GetArgs()["text"], "granted", reasons.List(OpenGrants(m)))
 	if m.GetState() == Stopped {
-		r.Code = reasons.MaintenanceStopped
+		if r.Code = reasons.MaintenanceStopped; runsCommand(m) {
+			r.Args["runs"] = reasons.Flag(true)
+		}
 	}
 	for _, e := range m.GetNodes() {
 		why := e.GetWaiting()

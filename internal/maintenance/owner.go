@@ -55,5 +55,8 @@ func NoCaller(m *v1.Maintenance) *v1.Reason {
 	if m.GetState() != Running || m.GetConnected() {
 		return nil
 	}
-	return reasons.New(reasons.MaintenanceNoCaller, "actor", m.GetActor(), "granted", reasons.List(OpenGrants(m)))
+	return reasons.New(reasons.MaintenanceNoCaller, "actor", m.GetActor(), "granted", reasons.List(OpenGrants(m)), "runs", reasons.Flag(runsCommand(m)))
 }
+
+// runsCommand reports whether a caller must give a command to resume a maintenance.
+func runsCommand(m *v1.Maintenance) bool { return m.GetSettings().GetWork() != Restart }

@@ -52,13 +52,13 @@ const (
 
 const (
 	afterColon     = `{{with .details}}: {{join . "; "}}{{end}}`
-	resumeOrAbort  = "`roster maintenance resume` or `roster maintenance abort`"
+	resumeOrAbort  = "`roster maintenance resume{{if .runs}} -- COMMAND{{end}}` or `roster maintenance abort`"
 	mayStillRun    = `the command of {{.actor}} may still run on {{list .granted}}`
 	maintenanceFar = `{{.done}} of {{plural .total "node"}} done`
 )
 
 var maintenanceTexts = map[string]string{
-	MaintenanceActive:  "the maintenance of {{.actor}} has not ended; fix: `roster maintenance status` says what it waits for",
+	MaintenanceActive:  "the maintenance by {{.actor}} has not ended; fix: `roster maintenance status` says what it waits for",
 	MaintenanceBlocked: `the maintenance cannot start` + afterColon,
 	NoMaintenance: "{{if .run}}the cluster does not know run {{.run}} of a maintenance; if it was restored, it has also lost the drains of that run; " +
 		"fix: use `roster node drain` for each node whose work has not ended" +
@@ -97,9 +97,9 @@ var maintenanceTexts = map[string]string{
 	PlannedWork:         `this is planned work; nothing has failed`,
 	PlannedOutage:       `{{nodes . "is" "are"}} away for planned work`,
 	PlannedMemberOutage: `member {{list .members}} is away for planned work`,
-	MaintenanceRuns: `a maintenance of {{.actor}} runs{{with .reason}} ({{.}}){{end}}: ` + maintenanceFar +
+	MaintenanceRuns: `a maintenance by {{.actor}} runs{{with .reason}} ({{.}}){{end}}: ` + maintenanceFar +
 		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
-	MaintenanceStopped: `the maintenance of {{.actor}} has stopped with ` + maintenanceFar + afterColon +
+	MaintenanceStopped: `the maintenance by {{.actor}} has stopped with ` + maintenanceFar + afterColon +
 		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
 		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
@@ -230,6 +231,28 @@ func TestAFaultComesBeforeTheShortageOfADrain(t *testing.T) {
 		found := of(s.Machine.State()).GetFindings()
 		codes := slice.Map(found, func(f *v1.Finding) string { return f.GetCause().GetCode() })
 		if !slices.Equal(codes, []string{reasons.DaemonFails, reasons.PoolShort, reasons.NodeDrainDone}) || found[1].GetFix().GetCode() == reasons.FixUndrainNode {
+			t.Errorf("the findings are %v", found)
+		}
+	})
+}
+
+// maintain begins a maintenance of mail-5 with a command, and takes it to a phase.
+func (s *site) maintain(until v1.MaintenancePhase) (run uint64) {
+	run = s.Must(fsm.Command(&storev1.StartMaintenance{Nodes: []string{"mail-5"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Reboot}})).GetIndex()
+	for phase := maintenance.Pending; phase < until; phase++ {
+		s.Must(fsm.Command(&storev1.AskMaintenance{Run: run}))
+		s.Must(fsm.Command(&storev1.AdvanceMaintenance{Run: run, Node: "mail-5", Phase: phase, NextPhase: phase + 1, Facts: &storev1.MemberFacts{Voters: s.in.Voters}}))
+		advance(s.t, s.Log)
+	}
+	return run
+}
+
+func TestAFailedMaintenanceIsTheOnlyCauseOfItsShortage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: x, pools: [{name: all, services: [imap], count: 5}]}")
+		s.Must(fsm.Command(&storev1.ReportMaintenance{Run: s.maintain(maintenance.Working), Node: "mail-5", Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED}))
+		found := of(s.Machine.State()).GetFindings()
+		if len(found) != 1 || found[0].GetCause().GetCode() != reasons.MaintenanceStopped || !strings.Contains(reasons.Text(found[0].GetFix()), "resume -- COMMAND`") {
 			t.Errorf("the findings are %v", found)
 		}
 	})

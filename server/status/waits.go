@@ -66,10 +66,10 @@ func (t *sentenceWriter) drain(n *v1.Node) *v1.Reason {
 	}
 	var serving, draining []string
 	for _, a := range n.GetAssignments() {
-		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
-			draining = append(draining, a.GetService())
-		} else {
+		if a.GetWanted() != v1.Wanted_WANTED_DRAINING {
 			serving = append(serving, a.GetService())
+		} else if record.Report(n, a.GetService()).GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
+			draining = append(draining, a.GetService())
 		}
 	}
 	late := d.GetDeadlineTime() != nil && !d.GetDeadlineTime().AsTime().After(t.in.Now)

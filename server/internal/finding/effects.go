@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -133,6 +134,9 @@ func (g *grouping) offlineUsers() (all []*v1.Finding) {
 func (g *grouping) shortages() (all []*v1.Finding) {
 	if g.Status.GetPlannedWork() {
 		return nil
+	}
+	if g.Status.GetMaintenance().GetState() == maintenance.Stopped {
+		g.take(is(reasons.PoolShort), has(is(reasons.NodeDrained))) // its own finding has the cause and the next step
 	}
 	for _, r := range g.take(is(reasons.PoolShort)) {
 		all = append(all, &v1.Finding{Effects: list(reasons.New(reasons.EffectNone)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})

@@ -106,8 +106,8 @@ func (g *grouping) others() (all []*v1.Finding) {
 	for len(g.Sentences) > 0 {
 		r := g.Sentences[0]
 		g.Sentences = g.Sentences[1:]
-		if is(reasons.MaintenanceRuns)(r) && has(is(reasons.NodeDown, reasons.NodeSuspect))(r) {
-			r = bare(r) // another finding says whether that is planned
+		if is(reasons.MaintenanceRuns)(r) && has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds))(r) {
+			r = bare(r) // another finding names that, and says whether it is planned
 		}
 		all = append(all, g.other(r, kinds[r.GetCode()]))
 	}
