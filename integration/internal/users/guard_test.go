@@ -31,8 +31,9 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 		})
 		s.planned("without the guard", func() {
 			s.refuses(h, foreign)
-			if out := s.CLI("status").Stdout; !strings.Contains(out, "result_success") {
-				s.t.Errorf("status does not name the fix:\n%s", out)
+			next := "`roster agent check` on " + h.name
+			if out := s.CLI("status").Stdout + h.sh("! roster agent check 2>&1"); !strings.Contains(out, next) || !strings.Contains(out, "result_success") {
+				s.t.Errorf("status and its next step do not name the fix:\n%s", out)
 			}
 			s.serve(20)
 		})
