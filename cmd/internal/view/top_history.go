@@ -52,7 +52,8 @@ func pointsOf(s *v1.Series) iter.Seq[point] {
 }
 
 // draw returns the history of a series as a line of bars. Each has the largest value of its time,
-// and the last one also the present value. A dot marks a time without a value.
+// and the last one also the present value. A dot marks a time without a value, or with only an
+// average over more than a quarter of the chart.
 func (c Chart) draw(s *v1.Series, now time.Time, width int) string {
 	if s == nil {
 		return ""
@@ -62,7 +63,7 @@ func (c Chart) draw(s *v1.Series, now time.Time, width int) string {
 	}
 	values := slices.Repeat([]float64{-1}, width)
 	for p := range pointsOf(s) {
-		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)); x++ {
+		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)) && p.step <= c.Length/4; x++ {
 			values[x] = max(values[x], p.value)
 		}
 	}
