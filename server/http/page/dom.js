@@ -30,7 +30,7 @@ function wholeNames(child) {
   return child.split(/(\s+)/).map((word) => {
     if (!/\w-\w/.test(word)) return word;
     const name = document.createElement("span");
-    name.className = word.length <= 32 ? "whole" : "whole long";
+    name.className = word.length <= 24 ? "whole" : "whole long";
     name.textContent = word;
     return name;
   });
