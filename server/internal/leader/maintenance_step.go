@@ -312,5 +312,5 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 			return notReady(c.GetName()), false
 		}
 	}
-	return nil, false
+	return stop.Unfit(n, v.cluster.Topology, target.Shortages), false
 }

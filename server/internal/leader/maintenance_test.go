@@ -169,6 +169,27 @@ func TestAHostWhoseMemberStaysAwayIsNotBack(t *testing.T) {
 	})
 }
 
+// Such a node gets no services, so none of them fails.
+func TestWorkThatMakesANodeUnfitStopsTheMaintenance(t *testing.T) {
+	const senders = "name: t\npools: [{name: mail, services: [imap, smtp-outbound], count: 5}]\nservices: [{name: smtp-outbound, domains: [example.org]}]\n"
+	for _, d := range []*v1.DaemonReport{
+		{Name: "d", Users: &v1.UserReport{Store: "nfs", Ticket: "t", Grouping: v1.Grouping_GROUPING_BY_NAME, Guard: &v1.UserGuard{Fault: "a line is missing"}}},
+		{Name: "d", Sender: &v1.Sender{Domains: []string{"example.org"}, Faults: []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_PTR}}}},
+	} {
+		inSiteServing(t, fsm.Schema, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
+			s.work = func(id string) v1.MaintenanceOutcome {
+				h := s.hosts[id]
+				h.daemons = []*v1.DaemonReport{d}
+				s.Must(fsm.Command(&storev1.ReportNode{Id: id, Instance: fixture.Instance(id), ReportedGeneration: h.generation, Reports: h.reports(), Daemons: h.daemons}))
+				return succeeded
+			}
+			s.start(settingsOf(maintenance.Command, 1))
+			s.stopsAt("n1", reasons.BakeFailed)
+			s.hasWorked("n1")
+		})
+	}
+}
+
 func TestAHostThatDiesAsItsCommandEndsIsNotBack(t *testing.T) {
 	for _, after := range []time.Duration{0, outlivesBy - time.Second} {
 		inSite(t, 5, 0, fiveOfWhichFour, func(s *site) {

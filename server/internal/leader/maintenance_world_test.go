@@ -36,7 +36,7 @@ const (
 // runs a maintenance. Each member has the id of its node.
 type site struct {
 	*world
-	voters []string
+	voters, services []string
 
 	mu sync.Mutex
 	// leader is the member that leads. away has when each stopped member has caught up again.
@@ -62,9 +62,14 @@ func inSite(t *testing.T, nodes, members int, file string, f func(*site)) {
 
 func inSiteWithSchema(t *testing.T, schema uint32, nodes, members int, file string, f func(*site)) {
 	t.Helper()
+	inSiteServing(t, schema, nodes, members, file, []string{"imap"}, f)
+}
+
+func inSiteServing(t *testing.T, schema uint32, nodes, members int, file string, services []string, f func(*site)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{Log: fixture.NewWithSchema(t, schema), t: t, view: NewLiveness(2*time.Second, time.Now()), hosts: map[string]*host{}}
-		s := &site{world: w, leader: "n1", away: map[string]time.Time{}, boots: map[string]time.Time{}}
+		s := &site{world: w, services: services, leader: "n1", away: map[string]time.Time{}, boots: map[string]time.Time{}}
 		s.work = s.reboot
 		for i := range nodes {
 			id := fmt.Sprintf("n%d", i+1)
@@ -119,7 +124,7 @@ func (s *site) stopMember(id string, d time.Duration) {
 func (s *site) boot(id string) {
 	s.restore(id)
 	s.Must(fsm.Command(&storev1.RegisterNode{
-		Id: id, Instance: fixture.Instance(id), Claims: fixture.Claims("imap"), Capability: 3, BootId: time.Now().String(), ReportedGeneration: s.hosts[id].generation,
+		Id: id, Instance: fixture.Instance(id), Claims: fixture.Claims(s.services...), Capability: 3, BootId: time.Now().String(), ReportedGeneration: s.hosts[id].generation,
 	}))
 }
 

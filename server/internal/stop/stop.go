@@ -128,18 +128,6 @@ func (s Site) answers(n *v1.Node) bool {
 	return record.Live(n) || slices.ContainsFunc(s.Cluster.Nodes, func(o *v1.Node) bool { return record.Users(o).GetAnswers()[record.Users(n).GetTicket()] })
 }
 
-// WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
-func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
-	why := Only(record.CertificateProblems(n), reasons.MailCertificateFile)
-	if fault := record.SendsAlthoughRefused(n, record.SenderDomains(t)); fault != nil {
-		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
-	}
-	if len(why) == 0 || len(n.GetAssignments()) == 0 {
-		return nil
-	}
-	return reasons.With(reasons.New(reasons.NodeWouldNotReturn, "node", n.GetId()), why[0])
-}
-
 func (a *Answer) add(ok bool, why ...*v1.Reason) {
 	if why = slice.Filter(why, func(r *v1.Reason) bool { return r != nil }); ok {
 		a.Notes = append(a.Notes, why...)

@@ -1,0 +1,38 @@
+package stop
+
+import (
+	"slices"
+
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
+func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
+	why := Only(record.CertificateProblems(n), reasons.MailCertificateFile)
+	if fault := record.SendsAlthoughRefused(n, record.SenderDomains(t)); fault != nil {
+		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
+	}
+	if len(why) == 0 || len(n.GetAssignments()) == 0 {
+		return nil
+	}
+	return reasons.With(reasons.New(reasons.NodeWouldNotReturn, "node", n.GetId()), why[0])
+}
+
+// Unfit returns the fault for which a node gets no services after a drain, or nil. A node that receivers
+// refuse may never have sent, so that counts only while a pool lacks it.
+func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {
+	if fault := record.GuardFault(n, record.Users(n).GetGrouping()); fault != "" {
+		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.Quote(fault))
+	}
+	refused := func(service string) bool { return eligible.SendingBlocks(n, service, record.SenderDomains(t)) != nil }
+	for _, p := range t.GetPools() {
+		if slice.Find(shortages, (*v1.Shortage).GetPool, p.GetName()) != nil && eligible.Selects(p)(n) && slices.ContainsFunc(p.GetServices(), refused) {
+			return reasons.OfSenderFault(record.SenderRefused(n, record.SenderDomains(t)), n.GetId())
+		}
+	}
+	return nil
+}
