@@ -76,7 +76,10 @@ func (s *Server) routesText(routes usergroup.Routes, owned string) string {
 					client, peer = s.route(i, routes.To[group], routes.Wait.Has(group), isOwned)
 				}
 				line(p.name+".client", client)
-				line(p.name+".peer", peer)
+				if i < lmtp { // the others always count as clients
+					line(p.name+".peer.self", peer)
+					line(p.name+".peer", s.fromOthers(routes.By, peer))
+				}
 			}
 		}
 	}
@@ -97,11 +100,24 @@ func (s *Server) route(protocol int, to string, wait, owned bool) (client, peer 
 		client = proxy(own, own, protocol) // only a login that is passed on is tried again
 	}
 	if !owned && protocol == sieve {
-		// The first node would report a refusal by the userdb as a wrong password. A port that
-		// never greets gives TRYLATER. So would a route without a host, but that crashes 2.3.
-		peer = fmt.Sprintf(" proxy=y host=%s port=%d proxy_timeout=200ms", own.Addr(), own.Port()+doveadm)
+		peer = tryLater(own) // the first node would report a refusal by the userdb as a wrong password
 	}
 	return client, peer
+}
+
+// fromOthers returns the fields for a login from another host. With the groups off, that is one which has
+// waited since they were on. It must fail, because the user's next session is not passed to this host.
+func (s *Server) fromOthers(by v1.Grouping, peer string) string {
+	if own, err := parseAddress(s.cfg.Address); err == nil && by == v1.Grouping_GROUPING_OFF {
+		return tryLater(own)
+	}
+	return peer
+}
+
+// tryLater returns the fields that fail a login temporarily, at a port that never greets. A route
+// without a host would do that too, but it crashes 2.3.
+func tryLater(own netip.AddrPort) string {
+	return fmt.Sprintf(" proxy=y host=%s port=%d proxy_timeout=200ms", own.Addr(), own.Port()+doveadm)
 }
 
 // proxy returns the fields that pass a session on.

@@ -72,12 +72,13 @@ func passesOn(t *testing.T, first, owner *node) {
 	}
 }
 
+var temporary = regexp.MustCompile(`^$|UNAVAILABLE|SYS/TEMP|TRYLATER|Internal error|^4|` + refusal)
+
 func TestAfterABootUsersAreRefusedOnlyTemporarily(t *testing.T) {
 	t.Parallel()
 	booted := newNode(t, correct()).start()
 	must(t, os.RemoveAll(booted.cfg.Dir))
 	other := newNode(t, correct()+"login_proxy_max_reconnects = 1\n").start().routeTo(booted, none)
-	temporary := regexp.MustCompile(`^$|UNAVAILABLE|SYS/TEMP|TRYLATER|Internal error|^4|` + refusal)
 	for _, n := range []*node{booted, other} {
 		for protocol := range ports {
 			if c := n.login(protocol, ann, "pw"); !temporary.MatchString(c.answer) {
@@ -139,8 +140,7 @@ func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
 			}
 		}
 	}
-	must(t, n.Own(t.Context(), v1.Grouping_GROUPING_OFF, all))
-	must(t, n.Route(t.Context(), usergroup.Routes{By: v1.Grouping_GROUPING_OFF}))
+	n.own(all).routeTo(n, none)
 	first, routes := newNode(t, correct()).start(), usergroup.Routes{By: v1.Grouping_GROUPING_BY_DOMAIN}
 	for _, user := range users {
 		routes.To[usergroup.Of(routes.By, user)] = n.cfg.Address
@@ -148,6 +148,30 @@ func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
 	must(t, first.Route(t.Context(), routes))
 	for _, user := range users {
 		first.mustLogin("imap", user)
+	}
+}
+
+func TestWithTheGroupsOffOnlyANodesOwnLoginsEndTheirWait(t *testing.T) {
+	t.Parallel()
+	const off = v1.Grouping_GROUPING_OFF
+	n := newNode(t, correct()).start()
+	late := newNode(t, correct()+"login_proxy_max_reconnects = 1\n").start().routeTo(n, none)
+	must(t, errors.Join(n.Own(t.Context(), off, none), n.Route(t.Context(), usergroup.Routes{By: off, Wait: all})))
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	for _, protocol := range logins {
+		waiting.Go(func() {
+			if c := n.login(protocol, bob, "pw"); !c.ok() {
+				t.Errorf("%s has waited, and gets %q", protocol, c.answer)
+			}
+		})
+	}
+	must(t, errors.Join(n.Own(t.Context(), off, all), n.Route(t.Context(), usergroup.Routes{By: off})))
+	for _, protocol := range logins {
+		if c := late.login(protocol, ann, "pw"); !temporary.MatchString(c.answer) {
+			t.Errorf("%s through a node with old routes: %q", protocol, c.answer)
+		}
+		n.mustLogin(protocol, ann)
 	}
 }
 

@@ -31,12 +31,13 @@ type database struct {
 // the operator's databases have not accepted.
 func (s *Server) databases(series string, own netip.AddrPort) []database {
 	p := own.Port()
-	peerPorts := fmt.Sprintf("^(%d|%d|%d|%d)$", p, p+1, p+2, p+3)
+	peerPorts := fmt.Sprintf("(%d|%d|%d|%d)", p, p+1, p+2, p+3)
 	name, domain := "%{user | md5 | hexlify(2)}", "%{user | domain | md5 | hexlify(2)}"
-	entry := ".%{protocol}.%{real_local_port | if('~', '" + peerPorts + "', 'peer', 'client')}"
+	entry := ".%{protocol}.%{real_local_port | if('~', '^" + peerPorts + "$', 'peer', 'client')}" +
+		"%{real_local_port | concat('/', real_remote_ip) | if('~', '^" + peerPorts + "/" + own.Addr().String() + "$', '.self', '')}"
 	refuse := settings{"static_allow_all_users": "yes", "userdb_fields/tempfail": "yes", "userdb_fields/reason": refusal}
 	if series == series23 {
-		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;"+peerPorts+";peer;client}"
+		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;^"+peerPorts+"$;%{if;%{real_rip};eq;%{real_lip};peer.self;peer};client}"
 		refuse = settings{"args": "tempfail allow_all_users=yes reason=" + refusal}
 	}
 	lookup := func(file, key string) settings {
