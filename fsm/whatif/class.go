@@ -144,7 +144,7 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 		}
 	}
 	if u := record.Users(n); u != nil {
-		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), record.GuardFault(n, v1.Grouping_GROUPING_BY_NAME))
+		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), record.GuardFault(n, v1.Grouping_GROUPING_BY_NAME), n.GetHostMembers())
 	}
 	fmt.Fprint(b, n.GetUserGroups() > 0)
 	if len(r.domains) > 0 {

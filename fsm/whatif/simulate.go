@@ -103,7 +103,8 @@ func (s *simulation) conclude() {
 	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
 	s.answer.Loss.Services = s.begin.serviceLosses(s.keys, s.before, s.ready, recovered)
 	lost := slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return !s.subject.nodes[n.GetId()] })
-	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), s.begin.stranded(lost), undelivered(lost))
+	stranded := s.begin.stranded(lost, slices.Collect(maps.Keys(s.subject.members))...)
+	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), stranded, undelivered(lost))
 }
 
 // comeBack adds the stage in which the lost nodes return and become stable.

@@ -115,9 +115,11 @@ func (s *lossAnalysis) listLosses(groups []*lossGroup, concrete bool) []*v1.Loss
 }
 
 // lostMembers returns the losses of one voter, two voters, and so on. The nodes continue to
-// serve, but without a quorum nothing is repaired.
+// serve, but without a quorum nothing is repaired. A voter that is already lost comes last.
 func (s *lossAnalysis) lostMembers() []*v1.Loss {
 	e := votersOf(s.c.Members)
+	answers := func(m *v1.Member) bool { return Available(m.GetState()) }
+	e.voters = append(slice.Filter(e.voters, answers), slices.DeleteFunc(slices.Clone(e.voters), answers)...)
 	var losses []*v1.Loss
 	for n := 1; n <= len(e.voters); n++ {
 		lost, loss := map[string]bool{}, &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Alike: choose(len(e.voters), n)}

@@ -21,7 +21,7 @@ type (
 )
 
 // ErrUsers says that some node of a store cannot keep to its own users.
-var ErrUsers = errors.New("`users` cannot be put in force")
+var ErrUsers = errors.New("`users` cannot change now")
 
 // Users returns the rules for the users of the cluster.
 func (c *Cluster) Users() Users {
@@ -38,16 +38,26 @@ func (c *Cluster) checkUsers(effective *v1.Topology, target *placement.Target) (
 	return c.refuseNew(effective, ErrUsers, against, notices)
 }
 
-// stranded says which users stay offline after the loss of some of the cluster's nodes.
-func (c *Cluster) stranded(lost []*v1.Node) []*v1.Reason {
+// stranded says which users stay offline after the loss of some nodes and members. A fence also ends
+// the members on a node's host.
+func (c *Cluster) stranded(lost []*v1.Node, members ...string) []*v1.Reason {
 	if !slices.ContainsFunc(lost, func(n *v1.Node) bool { return users.MayOwn(c.Topology, n) }) {
 		return nil
 	}
-	ids := map[string]bool{}
+	ids, gone := map[string]bool{}, map[string]bool{}
 	for _, n := range lost {
-		ids[n.GetId()] = true
+		ids[n.GetId()], members = true, append(members, n.GetHostMembers()...)
 	}
-	return c.Users().Stranded(lost, c.withNodesDown(ids).Restraints.SafeMode != nil)
+	for _, id := range members {
+		gone[id] = true
+	}
+	var halted *v1.Reason
+	if left, quorum := votersOf(c.Members).without(gone); !quorum {
+		halted = votersOf(c.Members).quorumLostReason(left)
+	} else if c.withNodesDown(ids).Restraints.SafeMode != nil {
+		halted = reasons.New(reasons.SafeModeHolds)
+	}
+	return c.Users().Stranded(lost, halted)
 }
 
 // assumesFence returns a note if a pool has `users`, and no agent says whether it can fence.

@@ -58,6 +58,30 @@ func TestSurviveKnowsWhetherAgentsCanFence(t *testing.T) {
 	}
 }
 
+func TestWithASilentMemberTheHostOfAnotherOneCannotBeFenced(t *testing.T) {
+	c, err := dovecots(t, func(string) *v1.UserReport { return &v1.UserReport{Store: "nfs", CanFence: true} }).Under(mailboxPool(t, "count: 2, users: by-name"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Members = []*v1.Member{{Id: "m1", State: v1.MemberState_MEMBER_STATE_SILENT}, {Id: "m2"}, {Id: "m3"}}
+	c.Nodes[1].HostMembers = []string{"m2"}
+	stranded := func(l *v1.Loss) bool {
+		return len(l.GetUnreachable()) == 1 && l.GetUnreachable()[0].GetDetails()[0].GetCode() == reasons.QuorumLost
+	}
+	answer := c.Survive(whatif.SurviveOptions{})
+	if fatal := answer.GetFatal(); len(fatal) != 1 || !slices.Equal(fatal[0].GetLost(), []string{"b"}) || !stranded(fatal[0]) {
+		t.Errorf("the fatal losses are %v", fatal)
+	}
+	for _, l := range answer.GetLosses() {
+		if l.GetKind() == v1.LossKind_LOSS_KIND_MEMBERS && l.GetQuorum() {
+			t.Errorf("the quorum survives the loss of %v", l.GetLost())
+		}
+	}
+	if simulated, err := c.Simulate([]string{"a", "member:m3"}, false); err != nil || !stranded(simulated.GetLoss()) {
+		t.Errorf("got %v, %v", simulated.GetLoss(), err)
+	}
+}
+
 func TestANodeWithoutTheGuardGetsNoSlot(t *testing.T) {
 	for name, odd := range map[string]*v1.UserReport{"old agent": nil, "fault": {Store: "nfs", Guard: &v1.UserGuard{Fault: "a line"}}} {
 		c := dovecots(t, func(node string) *v1.UserReport {

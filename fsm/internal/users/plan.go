@@ -80,11 +80,11 @@ func (t *table) preview() (all []*v1.Reason) {
 }
 
 // Stranded says which users stay offline after the loss of some nodes, until an operator acts.
-// safeMode means that the loss begins safe mode.
-func (c Cluster) Stranded(lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
+// halted says why Roster fences nothing after that loss, and may be nil.
+func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason) {
 	failed := func(h *v1.UserHost) bool { return h.GetFenceFailures() > 0 && !h.GetOff() }
 	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(c.Topology, n) }) {
-		store, why := record.Users(n).GetStore(), reasons.New(reasons.SafeModeHolds)
+		store, why := record.Users(n).GetStore(), halted
 		fences := func(o *v1.Node) bool {
 			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
 		}
@@ -97,7 +97,7 @@ func (c Cluster) Stranded(lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
 			why = reasons.New(reasons.OwnersUnknown, "store", store)
 		case slices.ContainsFunc(t.GetHosts(), failed):
 			why = reasons.New(reasons.FenceFailed)
-		case !safeMode:
+		case halted == nil:
 			continue
 		}
 		all = append(all, reasons.With(reasons.New(reasons.UsersStranded, "nodes", n.GetId()), why))

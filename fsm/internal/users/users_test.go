@@ -263,12 +263,12 @@ func TestAPlanSaysWhichShareMoves(t *testing.T) {
 
 func TestALossWithoutAFenceStrandsUsers(t *testing.T) {
 	s := newSite(byName)
-	wantReasons(t, s.Stranded(s.Nodes[:2], false))
-	wantReasons(t, s.Stranded(s.Nodes[:3], true), "USERS_STRANDED nodes=n0,n1,n2 (SAFE_MODE_HOLDS")
+	wantReasons(t, s.Stranded(s.Nodes[:2], nil))
+	wantReasons(t, s.Stranded(s.Nodes[:3], reasons.New(reasons.SafeModeHolds)), "USERS_STRANDED nodes=n0,n1,n2 (SAFE_MODE_HOLDS")
 	s.Tables[0].Hosts[3].FenceFailures = 1
-	wantReasons(t, s.Stranded(s.Nodes[:1], false), "USERS_STRANDED nodes=n0 (FENCE_FAILED")
+	wantReasons(t, s.Stranded(s.Nodes[:1], nil), "USERS_STRANDED nodes=n0 (FENCE_FAILED")
 	s.report(2).CanFence, s.report(3).CanFence = false, false
-	wantReasons(t, s.Stranded(s.Nodes[:2], false), "USERS_STRANDED nodes=n0,n1 (NO_FENCE")
+	wantReasons(t, s.Stranded(s.Nodes[:2], nil), "USERS_STRANDED nodes=n0,n1 (NO_FENCE")
 }
 
 // Dovecot 2.3 and 2.4 compute 8b for this name.
