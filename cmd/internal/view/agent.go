@@ -80,6 +80,9 @@ func daemonSentences(d *filev1.DaemonCheck) []string {
 	if slices.ContainsFunc(d.GetNotices(), func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_UNIT }) {
 		state = "Whether it runs is unknown."
 	}
+	if d.GetUserGuard().GetFault() != "" && slices.Contains(d.GetFaults(), d.GetUserGuard().GetFault()) {
+		state = "It does not run. The agent starts it only with the guard."
+	}
 	if d.GetRunning() {
 		state = "It runs. The agent takes it over as it is."
 	}
