@@ -202,7 +202,7 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 	s.inbox.accept("")
 	cluster.Until(t, bound, "the target delivers everything", func() error {
 		if list := s.tool("out-2", "postqueue", "-j"); list != "" {
-			return fmt.Errorf("%d messages are queued", strings.Count(list, "\n"))
+			return fmt.Errorf("these messages are queued:\n%s", list)
 		}
 		return s.inbox.missing(recipients)
 	})
