@@ -38,9 +38,12 @@ func unreached(s *v1.Status) []*v1.StatusMember {
 }
 
 // runsUnheard reports whether a member runs, but the leader does not reach its Raft port. A
-// new member with a wrong address never gets a vote, so voteMissing does not cover it.
+// new member with a wrong address never gets a vote, so voteMissing does not cover it. One that
+// returns from planned work runs for a moment before it is heard.
 func runsUnheard(s *v1.Status, in Input) bool {
-	return in.Runs != nil && slices.ContainsFunc(membersIn(s, v1.MemberState_MEMBER_STATE_SILENT), func(m *v1.StatusMember) bool { return in.Runs(m.GetId()) })
+	return in.Runs != nil && slices.ContainsFunc(membersIn(s, v1.MemberState_MEMBER_STATE_SILENT), func(m *v1.StatusMember) bool {
+		return !m.GetPlannedOutage() && in.Runs(m.GetId())
+	})
 }
 
 // addUnreachable reports which members cannot be reached at their addresses, and by which

@@ -41,8 +41,9 @@ func TestAHostUnderAGrantIsPlannedWorkUntilSomethingElseIsWrong(t *testing.T) {
 		do               func(*fixture.Log)
 		planned, overdue bool
 	}{
-		"it reboots":    {time.Minute, func(*fixture.Log) {}, true, false},
-		"it stays away": {maintenance.DefaultReturn, func(*fixture.Log) {}, false, true},
+		"it reboots":        {time.Minute, func(*fixture.Log) {}, true, false},
+		"its member starts": {time.Minute, func(*fixture.Log) {}, true, false},
+		"it stays away":     {maintenance.DefaultReturn, func(*fixture.Log) {}, false, true},
 		"the command has failed": {time.Minute, func(l *fixture.Log) {
 			l.Must(fsm.Command(&storev1.ReportMaintenance{Run: l.Machine.State().Maintenance().GetRun(), Node: "n-3", Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED}))
 		}, false, true},
@@ -55,7 +56,7 @@ func TestAHostUnderAGrantIsPlannedWorkUntilSomethingElseIsWrong(t *testing.T) {
 				c.do(log)
 				s := new(Cache).Compute(Input{
 					State: log.Machine.State(), Now: time.Now().Add(c.after), Leader: "m1", AnsweredBy: "m1", Voters: []string{"m1", "m2", "m3"},
-					Contacts: map[string]Contact{"m1": {}, "m2": {}, "m3": {Silent: true, For: c.after}},
+					Contacts: map[string]Contact{"m1": {}, "m2": {}, "m3": {Silent: true, For: c.after}}, Runs: func(string) bool { return name == "its member starts" },
 				})
 				says := func(code string) bool {
 					return slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool { return r.GetCode() == code })
