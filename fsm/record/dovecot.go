@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"roster/internal/usergroup"
@@ -78,13 +79,18 @@ func CanFence(n *v1.Node) bool {
 	return Users(n).GetCanFence() && !Observes(n) && n.GetHostFreeze() == ""
 }
 
-// Groupings returns the grouping of each store for which a live node has the groups on.
+// Groupings returns the grouping of each store that has the groups on. Nodes that are down may be out of
+// date, so they count only if no live node knows.
 func Groupings(nodes []*v1.Node) map[string]v1.Grouping {
-	all := map[string]v1.Grouping{}
+	all, live := map[string]v1.Grouping{}, map[string]v1.Grouping{}
 	for _, n := range nodes {
-		if r := Users(n); usergroup.On(r.GetGrouping()) && Live(n) {
-			all[r.GetStore()] = max(all[r.GetStore()], r.GetGrouping())
+		if r := Users(n); r.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED {
+			if all[r.GetStore()] = max(all[r.GetStore()], r.GetGrouping()); Live(n) {
+				live[r.GetStore()] = max(live[r.GetStore()], r.GetGrouping())
+			}
 		}
 	}
+	maps.Copy(all, live)
+	maps.DeleteFunc(all, func(_ string, by v1.Grouping) bool { return !usergroup.On(by) })
 	return all
 }

@@ -16,7 +16,9 @@ func opensEveryUser(w *wave) rule[change] {
 	}
 	return rule[change]{check: func(c change) *refusal {
 		n, pool := c.task.host.Node, slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, c.task.pool)
-		if c.kind != v1.Action_ACTION_START || !usergroup.On(pool.GetUsers()) || !record.HasUsers(n, c.task.service) || usergroup.On(record.Users(n).GetGrouping()) {
+		unreported := n.GetInstance() != "" && len(n.GetReports()) == 0 // its daemon may be a Dovecot
+		mayOpen := unreported || record.HasUsers(n, c.task.service)
+		if c.kind != v1.Action_ACTION_START || !usergroup.On(pool.GetUsers()) || !mayOpen || usergroup.On(record.Users(n).GetGrouping()) {
 			return nil
 		}
 		return &refusal{why: reasons.New(reasons.UsersNotBegun, "service", c.task.service, "node", n.GetId()), temporary: true}

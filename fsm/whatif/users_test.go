@@ -99,6 +99,23 @@ func TestANodeWithoutTheGuardGetsNoSlot(t *testing.T) {
 	}
 }
 
+func TestNodesThatAreDownStillKeepAnUnguardedNodeFromStandingIn(t *testing.T) {
+	c := dovecots(t, func(node string) *v1.UserReport {
+		if node > "b" {
+			return nil
+		}
+		return &v1.UserReport{Store: "nfs", Grouping: v1.Grouping_GROUPING_BY_NAME}
+	})
+	c, err := c.Under(mailboxPool(t, "count: 2"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	simulated, err := c.Simulate([]string{"a", "b"}, false)
+	if err != nil || slices.ContainsFunc(simulated.GetStages(), func(s *v1.Stage) bool { return len(s.GetWaves()) > 0 }) {
+		t.Errorf("got %v, %v", simulated.GetStages(), err)
+	}
+}
+
 func TestUsersAreRefusedOnNodesWithOldAgents(t *testing.T) {
 	c := dovecots(t, func(string) *v1.UserReport { return nil })
 	if _, err := c.Plan(mailboxPool(t, "count: 2, users: by-name")); !errors.Is(err, whatif.ErrUsers) {
