@@ -75,21 +75,23 @@ func shortConfig(d *filev1.DaemonConfig) *filev1.DaemonConfig {
 	return d
 }
 
+// runsSentence says whether a daemon runs, and what the agent does about that.
+func runsSentence(d *filev1.DaemonCheck) string {
+	switch {
+	case d.GetRunning() && d.GetPid() != 0:
+		return fmt.Sprintf("It runs as process %d. The agent takes it over as it is.", d.GetPid())
+	case d.GetRunning():
+		return "It runs. The agent takes it over as it is."
+	case slices.ContainsFunc(d.GetNotices(), func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_UNIT }):
+		return "Whether it runs is unknown."
+	case slices.Contains(d.GetFaults(), d.GetUserGuard().GetFault()):
+		return "It does not run. The agent starts it only with the guard."
+	}
+	return "It does not run. The agent starts it when the node is to serve any of its services."
+}
+
 func daemonSentences(d *filev1.DaemonCheck) []string {
-	state := "It does not run. The agent starts it when the node is to serve any of its services."
-	if slices.ContainsFunc(d.GetNotices(), func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_UNIT }) {
-		state = "Whether it runs is unknown."
-	}
-	if d.GetUserGuard().GetFault() != "" && slices.Contains(d.GetFaults(), d.GetUserGuard().GetFault()) {
-		state = "It does not run. The agent starts it only with the guard."
-	}
-	if d.GetRunning() {
-		state = "It runs. The agent takes it over as it is."
-	}
-	if d.GetRunning() && d.GetPid() != 0 {
-		state = fmt.Sprintf("It runs as process %d. The agent takes it over as it is.", d.GetPid())
-	}
-	all := []string{state, fmt.Sprintf("Services change by %s: %s.", word.Of(d.GetChangeMode()), d.GetChangeModeReason())}
+	all := []string{runsSentence(d), fmt.Sprintf("Services change by %s: %s.", word.Of(d.GetChangeMode()), d.GetChangeModeReason())}
 	if d.QueuedMessages != nil {
 		all = append(all, english.Count(d.GetQueuedMessages(), "message")+" in its queue on this host.")
 	}
