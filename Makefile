@@ -22,8 +22,9 @@ release: ## build a release of this commit in dist/, with checksums and an SBOM
 vulncheck: ## look for known vulnerabilities; GOVULNDB names another database
 	@scripts/vulncheck.sh
 
-setup: ## as root: install the Debian packages for tests with real daemons
+setup: ## download what tests need; as root, also install Debian's packages of real daemons
 	@scripts/install-test-daemons.sh
+	@scripts/download-release-modules.sh
 
 test: setup ## run all but the long tests, with real daemons if they are installed
 	@scripts/test.sh -short
