@@ -31,7 +31,9 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.Daemon
 			found.warned++
 		}
 		found.fail = found.fail || isRefused(n, domains) || slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() == reasons.MailCertificateFile })
-		certificates, closed = append(certificates, own...), append(closed, closedForCertificate(n, rule)...)
+		if len(own) > 0 {
+			certificates, closed = append(certificates, own...), append(closed, closedForCertificate(n, rule)...)
+		}
 		for _, d := range n.GetDaemons() {
 			if names := slices.Compact(lacking[d]); len(names) > 0 {
 				certificates = append(certificates, reasons.New(reasons.MailCertificateName, "nodes", n.GetId(), "daemon", d.GetName(), "names", reasons.List(names)))
@@ -48,9 +50,10 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.Daemon
 	return found
 }
 
-// isRefused reports whether a node has an expired certificate, or sends although receivers refuse it.
+// isRefused reports whether a node has an expired certificate, or sends although receivers refuse it. After
+// a renewal, the reports of its services follow that of the certificate a moment later.
 func isRefused(n *v1.Node, domains []string) bool {
-	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) || record.SendsAlthoughRefused(n, domains) != nil
+	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) && len(record.CertificateProblems(n)) > 0 || record.SendsAlthoughRefused(n, domains) != nil
 }
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {

@@ -257,3 +257,17 @@ func TestAFailedMaintenanceIsTheOnlyCauseOfItsShortage(t *testing.T) {
 		}
 	})
 }
+
+func TestARenewedCertificateDegradesNothingWhileItsServicesFollow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", fiveHosts)
+		for id, is := range map[string]v1.Validity{"mail-1": v1.Validity_VALIDITY_EXPIRED, "mail-2": v1.Validity_VALIDITY_VALID} {
+			report(s.Log, id, func(r *storev1.ReportNode) {
+				slice.Find(r.GetReports(), (*v1.ServiceReport).GetService, "imap").Certificate = is
+			})
+		}
+		if got := of(s.Machine.State()); got.GetState() != v1.StatusState_STATUS_STATE_OK || len(got.GetFindings()) > 0 {
+			t.Errorf("the state is %v, with %v", got.GetState(), got.GetFindings())
+		}
+	})
+}
