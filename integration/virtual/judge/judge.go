@@ -47,11 +47,19 @@ type Violation struct {
 // proves nothing.
 type Tally map[Rule]int
 
+// rank orders the facts of one moment. A service can fail and answer again in it, so those keep their order.
+func rank(k Kind) Kind {
+	if k == Fails {
+		return Answers
+	}
+	return k
+}
+
 // Verdict returns the first violation with each signature.
 func Verdict(h History) ([]Violation, Tally) {
 	facts := slices.Clone(h.Facts)
 	slices.SortStableFunc(facts, func(a, b Fact) int {
-		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind))
+		return cmp.Or(a.At.Compare(b.At), cmp.Compare(rank(a.Kind), rank(b.Kind)))
 	})
 	c := newChecker(h)
 	for len(facts) > 0 {

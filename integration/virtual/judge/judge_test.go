@@ -205,6 +205,11 @@ func TestAStoreKeepsItsLastNodeAlthoughTheFloorIsKept(t *testing.T) {
 	stores("b").at(20, drained).breaks(t, "floor/last-of-store/maintenance")
 }
 
+func TestAServiceThatFailsAndAnswersInOneMomentStillCounts(t *testing.T) {
+	fails, answers := Fact{Kind: Fails, Node: "n1", Service: "imap"}, Fact{Kind: Answers, Node: "n1", Service: "imap"}
+	newBuilder().serve("n1", "n2").floor(1, 1).at(20, fails).at(20, answers).set(50, "n2", 2, nothing).breaks(t)
+}
+
 func TestAFailureThatOnlyACheckFindsCountsUntilThatCheckHasEnded(t *testing.T) {
 	slow := Fact{Kind: Fails, Node: "n1", Service: "imap", Unnoticed: 27 * time.Second}
 	newBuilder().serve("n1", "n2").floor(1, 2).at(20, slow).set(50, "n2", 2, nothing).breaks(t)
