@@ -95,6 +95,8 @@ func again(t *testing.T) {
 		t.Fatalf("in its own network: %v", err)
 	case err != nil:
 		t.Fatalf("in its own network: %v\n%s", err, text)
+	case strings.Contains(text, "--- SKIP: "+t.Name()+" "):
+		t.Skip(text)
 	case !strings.Contains(text, "--- PASS: "+t.Name()):
 		t.Fatalf("in its own network it did not run:\n%s", text)
 	case !printed:
