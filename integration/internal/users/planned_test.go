@@ -77,6 +77,7 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 	if seen := s.draining("a drain", func() { s.drain(s.nodes[0], s.nodes[1:]...) }); seen.goodbyes == 0 {
 		t.Error("no session got a goodbye")
 	}
+	s.await("the agents have opened the last groups", func(st status) bool { return st.Settled })
 	seen := s.planned("no members", func() {
 		s.Members[0].Kill()
 		s.nodes[1].sh("systemctl restart roster-agent")
