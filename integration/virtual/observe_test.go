@@ -103,6 +103,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Registered: n != nil, Unconfirmed: unconfirmed(n),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
+	seen.MissesMember = slices.ContainsFunc(w.members, func(m *member) bool { return w.net.IsCut(h.ID, m.name) })
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	seen.Outage = outageAccepted(w.state().Maintenance(), n)
 	seen.Off, seen.Move = w.crew.leftOff(h.ID), w.moveOf(n.GetQueueMove())

@@ -41,12 +41,14 @@ func (c *checker) down() {
 const safeModeFrom = 3
 
 func (c *checker) safeMode() {
+	type misses string
 	cause := "no-cause"
 	for node, h := range c.look.Hosts {
+		reconnects := h.MissesMember && c.lasted(misses(node)) < c.h.DownAfter
 		switch empty, told := summary(h); {
 		case h.Drain != "" && empty && !h.Heard:
 			cause = "drained-hosts"
-		case !h.Heard || told:
+		case !h.Heard || told || reconnects:
 			c.troubled[node] = c.now
 		}
 	}

@@ -47,6 +47,8 @@ type Host struct {
 	Registered bool
 	// Heard is true if its agent runs and reaches the members.
 	Heard bool
+	// MissesMember is true if packets to some member are dropped. Its agent may still wait for that one.
+	MissesMember bool
 	// Down is true if the cluster has marked it down.
 	Down bool
 	// Unconfirmed is true if the cluster does not know yet what it serves, as after a restore.
