@@ -174,6 +174,19 @@ func TestNothingIsTakenAwayInSafeMode(t *testing.T) {
 	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).at(21, inSafeMode(nothing)).breaks(t)
 }
 
+func TestASilentMemberExplainsSafeModeOnlyWhileAgentsReconnect(t *testing.T) {
+	misses := func(safeMode bool) func(*Observation) {
+		return func(l *Observation) {
+			l.SafeMode, l.Hosts = safeMode, map[string]Host{}
+			for _, id := range []string{"n1", "n2", "n3"} {
+				l.Hosts[id] = Host{Heard: true, MissesMember: true}
+			}
+		}
+	}
+	newBuilder().looks(1, 5, 0, misses(false)).look(6, 0, misses(true)).breaks(t)
+	newBuilder().looks(1, 30, 0, misses(false)).look(31, 0, misses(true)).breaks(t, "safe-mode/begins/no-cause")
+}
+
 func TestNoAgentGoesBack(t *testing.T) {
 	held := func(epoch, generation uint64) Fact {
 		return Fact{Kind: Held, Node: "n1", Version: Version{epoch, generation}}
