@@ -45,7 +45,7 @@ func (t *sentenceWriter) addFixes() {
 		fix := reasons.New(reasons.FixUncordonNode, "node", cordoned[0].GetId(), "urgent", reasons.Flag(len(t.s.GetShortages()) > 0))
 		t.add(reasons.With(fix, cordoned[0].GetSettings().GetCordonReason()))
 	}
-	if backoffs := t.backoffs(); len(backoffs) > 0 {
+	if backoffs := t.f.backoffs(t.in.Now); len(backoffs) > 0 {
 		t.addNew(reasons.FixRetryService, "node", backoffs[0].node)
 	}
 	switch {

@@ -75,8 +75,8 @@ func onlyPlanned(s *v1.Status, in Input, f facts, at cachedPlacement) bool {
 	return !slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool {
 		return !whatif.Available(m.GetState()) && m.GetVoter() && !m.GetPlannedOutage()
 	}) && !slices.ContainsFunc(f.nodes, func(n *v1.Node) bool {
-		return !f.away[n.GetId()] && (f.unwell(n) || len(n.GetBackoffs()) > 0 && !isDrained(n))
-	})
+		return !f.away[n.GetId()] && f.unwell(n)
+	}) && !slices.ContainsFunc(f.backoffs(in.Now), func(b nodeBackoff) bool { return !isDrained(in.State.Node(b.node)) })
 }
 
 // shortUndrained reports whether the placement would have a shortage even if no node were drained.

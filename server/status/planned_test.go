@@ -72,6 +72,25 @@ func TestAHostUnderAGrantIsPlannedWorkUntilSomethingElseIsWrong(t *testing.T) {
 	}
 }
 
+func TestABackoffBesidePlannedWorkIsTheFindingUntilItEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: x, pools: [{name: all, services: [imap], count: 2}]}")
+		s.Move("mail-3", v1.Action_ACTION_START, "all", "test", "imap")
+		s.fail("mail-3", false, "no greeting")
+		time.Sleep(5 * time.Minute)
+		advance(t, s.Log)
+		drain(s.Log, "mail-5", time.Hour)
+		s.lose("mail-5")
+		if got := of(s.Machine.State()); got.GetPlannedWork() || len(got.GetFindings()[0].GetEffects()) == 0 || got.GetFindings()[0].GetFix().GetCode() != reasons.FixRetryService {
+			t.Errorf("the findings are %v", got.GetFindings())
+		}
+		time.Sleep(6 * time.Minute)
+		if got := of(s.Machine.State()); !got.GetPlannedWork() {
+			t.Errorf("after the backoff, the findings are %v", got.GetFindings())
+		}
+	})
+}
+
 func TestADrainThatLeavesAPoolShortIsPlannedWork(t *testing.T) {
 	log := serving(t)
 	log.Register("n-3", "imap")

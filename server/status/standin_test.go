@@ -161,7 +161,7 @@ func TestABackoffIsNotReportedWhereTheServiceIsNotWanted(t *testing.T) {
 		want    int
 	}{{[]string{"imap", "webdav"}, 1}, {[]string{"imap"}, 0}} {
 		w := &sentenceWriter{in: Input{Now: minutes(1).AsTime()}, f: facts{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
-		if got := len(w.backoffs()); got != c.want {
+		if got := len(w.f.backoffs(w.in.Now)); got != c.want {
 			t.Errorf("the pool has %q: %d backoffs are reported, want %d", c.mailbox, got, c.want)
 		}
 	}

@@ -25,7 +25,7 @@ func (t *sentenceWriter) addWaits() {
 	addEach(t, slice.Filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(record.Drained(n) && t.inMaintenance(n)) }), t.drain)
 	t.addQueues()
 	addEach(t, t.mailboxes(record.Drained), itself)
-	for _, r := range limitedReasons(t.backoffs(), t.inBackoff) {
+	for _, r := range limitedReasons(t.f.backoffs(t.in.Now), t.inBackoff) {
 		if !t.f.alreadyReported(r) {
 			t.add(r)
 		}
@@ -87,10 +87,10 @@ type nodeBackoff struct {
 	until   time.Time
 }
 
-func (t *sentenceWriter) backoffs() (all []nodeBackoff) {
-	for _, n := range t.f.nodes {
+func (f *facts) backoffs(now time.Time) (all []nodeBackoff) {
+	for _, n := range f.nodes {
 		for _, backoff := range n.GetBackoffs() {
-			if until, ok := record.BackoffUntil(n, backoff.GetService(), t.in.Now); ok && t.f.suits(n, backoff.GetService()) {
+			if until, ok := record.BackoffUntil(n, backoff.GetService(), now); ok && f.suits(n, backoff.GetService()) {
 				all = append(all, nodeBackoff{n.GetId(), backoff, until})
 			}
 		}

@@ -43,7 +43,7 @@ func Group(in Input) []*v1.Finding {
 	failures, shortages := slices.Concat(g.members(), g.losses(), g.offlineUsers()), g.shortages()
 	all := slices.Concat(failures, g.others(), shortages) // a shortage often follows from another finding
 	slices.SortStableFunc(all, byHarm)
-	return limited(g.withStandInAsCause(all))
+	return limited(g.withNoteAsCause(all))
 }
 
 // dropRepeats removes the sentences that another one covers.

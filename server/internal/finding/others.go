@@ -179,13 +179,14 @@ func (k kind) run(r *v1.Reason) *v1.Reason {
 	return run(strings.NewReplacer("NODE", node, "POOL", r.GetArgs()["pool"]).Replace(k.command))
 }
 
-// withStandInAsCause makes a stand-in the first finding, if nothing else explains why the cluster is degraded.
-func (g *grouping) withStandInAsCause(all []*v1.Finding) []*v1.Finding {
-	i := slices.IndexFunc(all, func(f *v1.Finding) bool { return is(reasons.StandInServes)(f.GetCause()) })
+// withNoteAsCause makes a backoff or a stand-in the first finding, if nothing else explains why the cluster is degraded.
+func (g *grouping) withNoteAsCause(all []*v1.Finding) []*v1.Finding {
+	i := slices.IndexFunc(all, func(f *v1.Finding) bool { return is(reasons.ServiceInBackoff, reasons.StandInServes)(f.GetCause()) })
 	if i < 0 || len(all[0].GetEffects()) > 0 {
 		return all
 	}
-	all[i] = g.other(all[i].GetCause(), kind{effect: reasons.EffectNone, command: "roster node list"})
+	promoted := g.other(all[i].GetCause(), kind{effect: reasons.EffectNone, command: "roster node list"})
+	promoted.Fix, all[i] = cmp.Or(all[i].GetFix(), promoted.GetFix()), promoted
 	slices.SortStableFunc(all, byHarm)
 	return all
 }
