@@ -14,6 +14,8 @@ const (
 	// ends no backoff, it is settlesAloneWithin.
 	settlesWithin      = 6 * time.Minute
 	settlesAloneWithin = time.Hour
+	// usersReturnWithin is how long the manual lets a node take to get half of the groups back.
+	usersReturnWithin = 128 / 8 * 12 * time.Second
 	// givesUpAfter is how long the operator watches a maintenance that says what it waits for.
 	givesUpAfter = 20 * time.Second
 )
@@ -28,7 +30,9 @@ func (w *world) settle() {
 	if w.story.Cluster.Patient {
 		limit = settlesAloneWithin
 	}
-	limit += w.longestHold()
+	if limit += w.longestHold(); w.story.Cluster.Users != "" {
+		limit += usersReturnWithin
+	}
 	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
 	began := time.Now()
 	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
