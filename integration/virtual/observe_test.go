@@ -172,13 +172,15 @@ func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
 // observeAssigned notes whether a service answers, starts, or has failed to start.
 func (w *world) observeAssigned(look *judge.Observation, n *v1.Node, d *mailDaemon) {
 	fresh := d.answered.Before(d.assigned)
+	// A process that its own agent has started, as after a boot, is ready only after its first check.
+	restarts := d.running && (!d.listens() || d.lacksStore()) && time.Since(d.started) < startBound
 	switch {
 	case d.answers && w.heard(d.h):
 		look.Sure[d.service]++
 	case d.answers:
 	case (d.checkFailed || d.flaps.holds()) && d.listens() && time.Since(d.failedAt) < startBound+max(d.noticeWithin, d.unnoticed()): // Roster waits for the other checks of the store
 		look.Failed[d.service] = "its check fails"
-	case fresh && time.Since(d.assigned) < startBound, d.running && !d.listens() && time.Since(d.started) < startBound: // in the second case, its own agent restarts it
+	case fresh && time.Since(d.assigned) < startBound, restarts:
 		look.Starting[d.service] = true
 	case fresh && record.Report(n, d.service).GetDetail() != "":
 		look.Failed[d.service] = record.Report(n, d.service).GetDetail()
