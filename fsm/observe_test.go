@@ -87,13 +87,23 @@ func TestNothingIsMovedOnANodeThatObserves(t *testing.T) {
 	b.topology(withFloor(unified("imap", "jmap", "webdav"), "imap", 0))
 	for name, m := range map[string]*v1.Move{
 		"start": start("node-1", "webdav"), "drain": drain("node-1", "imap"), "stop": stop("node-1", "jmap"),
-		"pool change": {Node: "node-1", Service: "imap", Pool: "all", Action: v1.Action_ACTION_CHANGE_POOL},
+		"loss of a slot": {Node: "node-1", Service: "imap", Pool: "all", Action: v1.Action_ACTION_CHANGE_POOL, StandIn: true},
 	} {
 		t.Log(name)
 		if r := b.part(b.wave(m), reasons.NodeObserves); r.GetChanged() {
 			t.Errorf("%s was done: %v", name, r)
 		}
 	}
+}
+
+func TestANodeThatObservesLeavesOnlyThePoolThatMembersHaveNamed(t *testing.T) {
+	b := withObserver(t, "imap", "jmap")
+	b.topology(unified("imap", "jmap", "webdav"))
+	change := &v1.Move{Node: "node-1", Service: "imap", Pool: "all", Action: v1.Action_ACTION_CHANGE_POOL}
+	if b.mustDo(b.wave(change)); record.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
+		t.Error("it has no slot in the topology's pool")
+	}
+	b.part(b.wave(change), reasons.NodeObserves)
 }
 
 func TestActivationChangesWhatTheAgentMayDoAndNotItsSet(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/eligible"
+	"roster/fsm/internal/schema"
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/fsm/topology"
@@ -26,7 +27,7 @@ import (
 )
 
 // Forbidden returns why a move on a node is forbidden now, or nil. Plans and approvals
-// cannot override the result. The state machine repeats this check for every move.
+// cannot override the result.
 func Forbidden(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
 	if f := Covering(freezes, n, m, now); f != nil {
 		return Reason(f)
@@ -121,7 +122,7 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 // agent carries out no assignments, or the move would end a service that must never
 // stop.
 func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
-	if m.GetAction() == v1.Action_ACTION_CHANGE_POOL && (record.Unplaced(n, m.GetService()) || getsFirstPool(n, m)) {
+	if record.Unplaced(n, m.GetService()) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
 		return nil // it asks nothing of the agent
 	}
 	if why := eligible.AgentBlocks(n); why != eligible.Yes {
@@ -139,11 +140,15 @@ func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
 	return nil
 }
 
-// getsFirstPool reports whether a change of pool replaces the pool that the members have named after
-// the services of an observing node.
-func getsFirstPool(n *v1.Node, m *v1.Move) bool {
-	return record.Observes(n) && !n.GetUnconfirmed() && n.GetAhead() == nil && !m.GetStandIn() &&
-		record.Assignment(n, m.GetService()).GetPool() == topology.PoolName(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService))
+// ForbiddenByNodeUnder is like ForbiddenByNode, with the rules of a schema. Since the third, an observing
+// node may leave the pool that the members have named after its services.
+func ForbiddenByNodeUnder(rules schema.Number, n *v1.Node, m *v1.Move) *v1.Reason {
+	getsSlot := m.GetAction() == v1.Action_ACTION_CHANGE_POOL && !m.GetStandIn()
+	if getsSlot && rules.Since(schema.Third) && record.Observes(n) && !n.GetUnconfirmed() && n.GetAhead() == nil &&
+		record.Assignment(n, m.GetService()).GetPool() == topology.PoolName(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)) {
+		return nil
+	}
+	return ForbiddenByNode(n, m)
 }
 
 // FrozenPlaces returns a func that reports whether a node, its zone or its region is frozen.

@@ -1,6 +1,9 @@
 package rollout
 
-import "roster/fsm/freeze"
+import (
+	"roster/fsm/freeze"
+	"roster/fsm/internal/schema"
+)
 
 // frozen holds back moves in the scope of a freeze.
 func frozen(w *wave, m move) *refusal {
@@ -11,8 +14,8 @@ func frozen(w *wave, m move) *refusal {
 }
 
 // forbiddenByNode holds back moves that the host or its agent does not allow.
-func forbiddenByNode(_ *wave, m move) *refusal {
-	if why := freeze.ForbiddenByNode(m.task.host.Node, m.Move); why != nil {
+func forbiddenByNode(w *wave, m move) *refusal {
+	if why := freeze.ForbiddenByNodeUnder(schema.Number(w.Schema), m.task.host.Node, m.Move); why != nil {
 		return &refusal{why: why}
 	}
 	return nil

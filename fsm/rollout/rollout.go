@@ -41,6 +41,8 @@ type View struct {
 	// Revision of the topology in force; 0 for a topology that is only planned. No
 	// wave waits for a drain that another revision began.
 	Revision uint64
+	// The cluster's schema; 0 for the newest.
+	Schema uint32
 	// The topology with every default filled in.
 	Topology *v1.Topology
 	// The placement to reach: which nodes should have which services.

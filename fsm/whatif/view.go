@@ -49,7 +49,7 @@ func (c *Cluster) place(effective *v1.Topology) (*placement.Target, error) {
 func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) rollout.View {
 	nodes := c.nodesWith(func(n *v1.Node, service string) bool { return target.Wanted(effective)[n.GetId()][service] != "" })
 	v := rollout.View{
-		Now: c.Now, Topology: effective, Target: target, Nodes: nodes, Floors: c.floorsUnder(effective), Restraints: c.Restraints,
+		Now: c.Now, Schema: c.Schema, Topology: effective, Target: target, Nodes: nodes, Floors: c.floorsUnder(effective), Restraints: c.Restraints,
 	}
 	v.Kept = func(revision uint64) *v1.Topology {
 		if revision == c.Revision || c.Kept == nil {

@@ -57,6 +57,8 @@ type Cluster struct {
 	Revision uint64
 	// RolledBack is true if that revision repeats an older one.
 	RolledBack bool
+	// Schema is that of the cluster. 0 stands for the newest.
+	Schema uint32
 	// Kept returns an older topology with every default filled in, or nil if that
 	// revision was not kept. Kept itself may be nil.
 	Kept func(revision uint64) *v1.Topology
