@@ -42,6 +42,10 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 		if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
 			return d.run()
 		}
+		if d.idle && d.wants == judge.Draining && want[daemon.Idle] != daemon.Closed && want[d.service] == daemon.Absent {
+			d.end(judge.Stops) // it crashed in its drain, and has run only for its users since
+			return nil
+		}
 		if d.idle = want[daemon.Idle] == daemon.Closed; d.idle {
 			d.sessions = nil
 			return d.drain()
