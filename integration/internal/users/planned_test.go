@@ -74,10 +74,13 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 	s.addNodes("/", 3)
 	s.turnOn()
 	s.start(netns.Hub)
-	if seen := s.draining("a drain", func() { s.drain(s.nodes[0], s.nodes[1:]...) }); seen.goodbyes == 0 {
+	drained := s.draining("a drain", func() {
+		s.drain(s.nodes[0], s.nodes[1:]...)
+		s.await("the agents have opened the last groups", func(st status) bool { return st.Settled })
+	})
+	if drained.goodbyes == 0 {
 		t.Error("no session got a goodbye")
 	}
-	s.await("the agents have opened the last groups", func(st status) bool { return st.Settled })
 	seen := s.planned("no members", func() {
 		s.Members[0].Kill()
 		s.nodes[1].sh("systemctl restart roster-agent")
