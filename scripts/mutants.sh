@@ -41,6 +41,8 @@ check_mutant() {
     echo "BROKEN  $name: it must begin with '# claim:' and '# test: ./pkg -run NAME'"
     return
   fi
+  # Goroutines run in random order, so a story may need several runs. The first failure ends them.
+  if [[ "$args" == *TestStories/* ]]; then args+=" -test.count=10"; fi
   (cd "$tree" && git apply "$patch")
   rm -f "$tree.test"
   # Linking takes most of the time, so the program has no debug information.
