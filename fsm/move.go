@@ -18,10 +18,7 @@ func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
 	if d.frozen == nil {
 		d.frozen = append([]*v1.Freeze{}, d.freezes.list()...) // not nil, also without freezes
 	}
-	if f := freeze.Covering(d.frozen, n, m, d.now()); f != nil {
-		return freeze.Reason(f)
-	}
-	return freeze.ForbiddenByNodeUnder(d.rules(), n, m)
+	return freeze.ForbiddenUnder(d.rules(), d.frozen, n, m, d.now())
 }
 
 // impossible returns the reason why a move is impossible in the node's current

@@ -29,10 +29,15 @@ import (
 // Forbidden returns why a move on a node is forbidden now, or nil. Plans and approvals
 // cannot override the result.
 func Forbidden(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
+	return ForbiddenUnder(schema.Second, freezes, n, m, now)
+}
+
+// ForbiddenUnder is like Forbidden, with the rules of a schema. The state machine calls it for every move.
+func ForbiddenUnder(rules schema.Number, freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
 	if f := Covering(freezes, n, m, now); f != nil {
 		return Reason(f)
 	}
-	return ForbiddenByNode(n, m)
+	return ForbiddenByNodeUnder(rules, n, m)
 }
 
 // Covering returns a freeze in force that covers a move on a node, or nil. If m is nil,

@@ -52,8 +52,9 @@ func (c *Cluster) stranded(lost []*v1.Node, members ...string) []*v1.Reason {
 		gone[id] = true
 	}
 	var halted *v1.Reason
-	if left, quorum := votersOf(c.Members).without(gone); !quorum {
-		halted = votersOf(c.Members).quorumLostReason(left)
+	voters := votersOf(c.Members)
+	if left, quorum := voters.without(gone); !quorum {
+		halted = voters.quorumLostReason(left)
 	} else if c.withNodesDown(ids).Restraints.SafeMode != nil {
 		halted = reasons.New(reasons.SafeModeHolds)
 	}

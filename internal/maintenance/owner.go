@@ -13,7 +13,7 @@ import (
 // no result. An abort stops no command, so it leaves them open. m may be nil.
 func OpenGrants(m *v1.Maintenance) (ids []string) {
 	for _, e := range m.GetNodes() {
-		if e.GetPhase() == Working && e.GetFailure() == nil && m.GetSettings().GetWork() != Restart {
+		if e.GetPhase() == Working && e.GetFailure() == nil && runsCommand(m) {
 			ids = append(ids, e.GetNode())
 		}
 	}
@@ -58,5 +58,5 @@ func NoCaller(m *v1.Maintenance) *v1.Reason {
 	return reasons.New(reasons.MaintenanceNoCaller, "actor", m.GetActor(), "granted", reasons.List(OpenGrants(m)), "runs", reasons.Flag(runsCommand(m)))
 }
 
-// runsCommand reports whether a caller must give a command to resume a maintenance.
+// runsCommand reports whether the work of a maintenance is its caller's command.
 func runsCommand(m *v1.Maintenance) bool { return m.GetSettings().GetWork() != Restart }

@@ -63,7 +63,10 @@ func (c Chart) draw(s *v1.Series, now time.Time, width int) string {
 	}
 	values := slices.Repeat([]float64{-1}, width)
 	for p := range pointsOf(s) {
-		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)) && p.step <= c.Length/4; x++ {
+		if p.step > c.Length/4 {
+			continue
+		}
+		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)); x++ {
 			values[x] = max(values[x], p.value)
 		}
 	}
