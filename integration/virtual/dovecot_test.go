@@ -154,6 +154,9 @@ func (d *mailDaemon) login(user string) judge.Login {
 		switch how, opens := d.opens(user); {
 		case !d.greetsPeers():
 			return judge.LoginFails
+		case d.grouping == 0 && !d.lacksStore(): // the agent writes the guard only after the first files
+			d.processes[user] = &mailProcess{Opening: how}
+			return judge.LoginWorks
 		case routes.To[group] != "":
 			d = d.h.w.dovecotAt(routes.To[group])
 		case opens && !d.lacksStore():
