@@ -282,6 +282,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	judged := withHealth(probed, health, !s.answered.IsZero())
 	judged.Certificate = s.certificate
 	s.daemon.closeForUsers(judged)
+	judged.Unchecked = isReady(judged) && health.Began.IsZero()
 	if s.probed = probed; s.drainsSick() {
 		judged.CheckFailed = health.Status == check.Fails
 	}

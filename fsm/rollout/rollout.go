@@ -55,7 +55,7 @@ type View struct {
 	Floors map[string]*storev1.FloorInForce
 	// Heard reports whether a node was heard within two heartbeats. Nothing is
 	// drained or stopped on a node that was not heard. nil means that every node was
-	// heard.
+	// heard, and that the first check of each agent passes.
 	Heard func(node string) bool
 	// Kept returns an older topology with every default filled in, or nil if that
 	// revision was not kept. It gives the drain timeout of a service that the

@@ -18,6 +18,7 @@ var conditions = []func(*wave) rule[change]{
 	stateless(heldRepair),
 	lastOfStore,
 	standbyTakesOver,
+	awaitsFirstCheck,
 	keepsHalf,
 	noSpareNode,
 	maxMoving,

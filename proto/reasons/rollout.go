@@ -41,6 +41,7 @@ const (
 	MoveHeld           = "MOVE_HELD"
 	NodeNotHeard       = "NODE_NOT_HEARD"
 	ServiceStarting    = "SERVICE_STARTING"
+	ServiceUnchecked   = "SERVICE_UNCHECKED"
 	ServiceFails       = "SERVICE_FAILS"
 	ServiceCheckFails  = "SERVICE_CHECK_FAILS"
 	ServiceStartLate   = "SERVICE_START_LATE"
@@ -127,6 +128,7 @@ var rolloutTexts = map[string]string{
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,
 	NodeNotHeard:       `{{.node}} missed two heartbeats, so nothing is drained or stopped there`,
 	ServiceStarting:    `{{.service}} on {{.node}} is not ready yet`,
+	ServiceUnchecked:   `the agent of {{.node}} has just started, and still checks {{.service}}`,
 	ServiceFails:       `{{.service}} fails on {{.node}}`,
 	ServiceCheckFails:  `{{.service}} answers on {{.node}}, but the check of its daemon fails`,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,

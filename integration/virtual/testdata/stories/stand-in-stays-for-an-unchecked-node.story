@@ -1,6 +1,5 @@
 # The agent of mail-4 ends before it notices that its store hangs. The next one reports the old verdict until its
-# first check ends. With a return_after below the check's time limit, the stand-in leaves meanwhile.
-breaks floor/broken/unchecked-node
+# first check ends. The stand-in stays until then, although return_after is shorter.
 cluster imap jmap webdav smtp-inbound smtp-outbound round-trip=200 seed=1798511187009
 host mail-1 region=a store=a zone=a2
 host mail-2 region=b store=a zone=b1
