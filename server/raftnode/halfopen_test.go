@@ -82,7 +82,7 @@ func TestOneSilentConnectionEndsAllThatAreAsOld(t *testing.T) {
 		ask := func() error {
 			return w.RequestPreVote("m", "m", &raft.RequestPreVoteRequest{Term: 1}, &raft.RequestPreVoteResponse{})
 		}
-		answer := func(rpc raft.RPC) { rpc.Respond(&raft.RequestPreVoteResponse{Term: 1}, nil) }
+		answer := func(rpc raft.RPC) { rpc.Respond(&raft.RequestPreVoteResponse{Term: 1, Granted: true}, nil) }
 		w.allowVoting()
 
 		// The pool is full of connections.

@@ -165,63 +165,6 @@ func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAd
 	return w.withinElection("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
 }
 
-// RequestPreVote implements raft.WithPreVote.
-func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	t, ok := w.Transport.(raft.WithPreVote)
-	if !ok {
-		return errors.New("the transport does not support pre-vote")
-	}
-	if !w.waitUntilVotingAllowed() {
-		return errPeersNotQueried
-	}
-	if w.mayRequestVotes != nil && !w.mayRequestVotes() {
-		resp.Term, resp.Granted = args.Term, false
-		return nil
-	}
-	ask := func() error {
-		w.restartWait(id)
-		return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
-	}
-	err := ask()
-	if err == nil && !resp.Granted && resp.Term <= args.Term && w.askAgain() {
-		err = ask()
-	}
-	return err
-}
-
-// RequestVote implements raft.Transport.
-func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if !w.waitUntilVotingAllowed() {
-		return errPeersNotQueried
-	}
-	return w.askForVote(id, args.Term, func() error { return w.Transport.RequestVote(id, target, args, resp) })
-}
-
-// askForVote sends a vote request or a pre-vote request.
-func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
-	since := w.recordRequest(id, term)
-	if err := w.halfOpen.call(id, send); err != nil {
-		w.restartWait(id)
-		return err
-	}
-	w.recordAnswer(id)
-	w.answered(id, since)
-	return nil
-}
-
-func (w *ackTrackingTransport) allowVoting() { w.allowOnce.Do(func() { close(w.votingAllowed) }) }
-
-// waitUntilVotingAllowed waits for allowVoting. It returns false if the transport is
-// closed first.
-func (w *ackTrackingTransport) waitUntilVotingAllowed() bool {
-	select {
-	case <-w.votingAllowed:
-		return true
-	case <-w.closed:
-		return false
-	}
-}
-
 // Close implements raft.WithClose.
 func (w *ackTrackingTransport) Close() error {
 	w.stopTelling()
@@ -234,5 +177,3 @@ func (w *ackTrackingTransport) Close() error {
 }
 
 var errDiskSlow = errors.New("the disk of this member is too slow to lead")
-
-var errPeersNotQueried = errors.New("this member has not contacted the other members yet")
