@@ -13,6 +13,7 @@ import (
 // pools have their size.
 func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 	var out strings.Builder
+	look = look.forText()
 	if node == "" {
 		look.sentences(&out, "", reasons.Texts(r.GetSizes()))
 		return out.String()
@@ -27,7 +28,7 @@ func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 	fmt.Fprintf(&out, "%s %s\n", look.Paint.Bold(service+" on "+node+":"), head)
 	for _, line := range []struct{ lead, text string }{{"Why: ", reasons.Text(r.GetReason())}, {"Now: ", reasons.Text(r.GetPresent())}} {
 		if line.text != "" {
-			look.flow(&out, "  "+look.Paint.Dim(line.lead), strings.Fields(line.text), " ")
+			look.text(&out, "  "+look.Paint.Dim(line.lead), line.text)
 		}
 	}
 	look.sentences(&out, "  ", reasons.Texts(r.GetSizes()))

@@ -12,6 +12,7 @@ import (
 	"roster/cmd/internal/golden"
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/view"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,18 +32,26 @@ func TestEachIncidentFitsOneScreen(t *testing.T) {
 			t.Fatal(err)
 		}
 		all = append(all, s.GetFindings()...)
-		golden.Compare(t, "testdata/incidents/"+strings.TrimSuffix(filepath.Base(file), "pb"), oneScreen(t, s))
+		golden.Compare(t, "testdata/incidents/"+strings.TrimSuffix(filepath.Base(file), "pb"), oneScreen(t, view.Status(view.Look{}, s, false)))
 	}
 	s.Findings = all
-	oneScreen(t, s)
+	oneScreen(t, view.Status(view.Look{}, s, false))
 	if shown := strings.Count(view.Status(view.Look{}, s, true), "\nCause: "); shown != len(all) {
 		t.Errorf("--all shows %d of %d findings", shown, len(all))
 	}
 }
 
-func oneScreen(t *testing.T, s *v1.Status) string {
+func TestLongSentencesAreWrappedAlsoInAPipe(t *testing.T) {
+	long := reasons.Quote(strings.Repeat("a long cause ", 12))
+	members := &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Lost: []string{"m1"}, Quorum: true}
+	oneScreen(t, view.Survive(view.Look{}, &v1.SurviveResponse{Losses: []*v1.Loss{members}, LeftOut: []*v1.Reason{long}}))
+	oneScreen(t, view.Explain(view.Look{}, "imap", "mail-1", &v1.ExplainResponse{Reason: long}))
+	oneScreen(t, view.UserPlaces(view.Look{}, "ann", []*v1.UserPlace{{Offline: long}}))
+	oneScreen(t, view.Maintenance(view.Look{}, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}))
+}
+
+func oneScreen(t *testing.T, screen string) string {
 	t.Helper()
-	screen := view.Status(view.Look{}, s, false)
 	if strings.Count(screen, "\n") > 24 || slices.ContainsFunc(strings.Split(screen, "\n"), func(line string) bool { return table.Width(line) > 100 }) {
 		t.Errorf("this does not fit 24 lines of 100 columns:\n%s", screen)
 	}

@@ -55,6 +55,7 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 		return "There has been no maintenance. `roster maintenance run` starts one.\n"
 	}
 	var out strings.Builder
+	look = look.forText()
 	fmt.Fprintf(&out, "Maintenance %s: %d of %s done. Started %s, run by %s.\n", word.Of(m.GetState()), len(maintenance.In(m, maintenance.Done)),
 		english.Count(len(m.GetNodes()), "node"), word.Time(m.GetCreateTime()), word.Who(m.GetActor()))
 	notes := []string{maintenanceSteps(m.GetSettings())}

@@ -20,7 +20,8 @@ const mostLosses = 24
 // service, with a fix for each.
 func Survive(look Look, r *v1.SurviveResponse) string {
 	var out strings.Builder
-	verdict := look.Paint.Good("Every loss that was looked at leaves each service a ready node at once, and its floor after failover.")
+	look = look.forText()
+	verdict := look.Paint.Good("Every loss below leaves each service a ready node at once, and its floor after failover.")
 	switch {
 	case len(r.GetUnkept()) > 0:
 		verdict = look.Paint.Bad("What `survives` promises is not kept.")
@@ -33,7 +34,7 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 	out.WriteByte('\n')
 	out.WriteString(lossCounts(look, r).String())
 	if n, known := toleratedMembers(r.GetLosses()); known {
-		fmt.Fprintf(&out, "Without a quorum, nodes keep serving, and nothing is repaired. The quorum survives the loss of %s.\n", english.Count(n, "member"))
+		fmt.Fprintf(&out, "Without a quorum, nodes keep serving, and nothing is repaired.\nThe quorum survives the loss of %s.\n", english.Count(n, "member"))
 	}
 	look.sentences(&out, "", reasons.Texts(r.GetLeftOut()))
 	losses(&out, look, "Out until failover: a service has no ready node until another one has started it", r.GetFatalAtOnce(), true)

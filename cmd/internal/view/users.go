@@ -23,7 +23,7 @@ func UserPlaces(look Look, user string, places []*v1.UserPlace) string {
 		if p.GetOffline() != nil {
 			text += ". Its users are offline: " + reasons.Text(p.GetOffline())
 		}
-		look.sentences(&out, "", []string{text + "."})
+		look.forText().sentences(&out, "", []string{text + "."})
 	}
 	return out.String()
 }

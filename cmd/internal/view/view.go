@@ -57,7 +57,7 @@ func (l Look) sentences(out *strings.Builder, indent string, sentences []string)
 	}
 }
 
-// textWidth is the longest line of a status or a plan, also in a file or a pipe.
+// textWidth is the longest line of a view with sentences, also in a file or a pipe.
 const textWidth = 100
 
 func (l Look) forText() Look {
