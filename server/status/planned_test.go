@@ -91,6 +91,19 @@ func TestABackoffBesidePlannedWorkIsTheFindingUntilItEnds(t *testing.T) {
 	})
 }
 
+func TestAMaintenanceThatWaitsForADownNodeSaysSoWithoutTheCause(t *testing.T) {
+	log := serving(t)
+	run := log.Must(fsm.Command(&storev1.StartMaintenance{Nodes: []string{"n-2"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Reboot}})).GetIndex()
+	log.SetState("n-2", v1.NodeState_NODE_STATE_DOWN)
+	log.Must(fsm.Command(&storev1.AdvanceMaintenance{
+		Run: run, Node: "n-2", Phase: maintenance.Pending, NextPhase: maintenance.Pending, Waiting: reasons.New(reasons.NodeDown, "node", "n-2"),
+	}))
+	causes := slice.Map(of(log.Machine.State()).GetFindings(), (*v1.Finding).GetCause)
+	if r := slice.Find(causes, (*v1.Reason).GetCode, reasons.MaintenanceRuns); r.GetArgs()["waiting"] != "n-2" || len(r.GetDetails()) > 0 {
+		t.Errorf("the causes are %v", causes)
+	}
+}
+
 func TestADrainThatLeavesAPoolShortIsPlannedWork(t *testing.T) {
 	log := serving(t)
 	log.Register("n-3", "imap")

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -107,11 +108,23 @@ func (g *grouping) others() (all []*v1.Finding) {
 		r := g.Sentences[0]
 		g.Sentences = g.Sentences[1:]
 		if is(reasons.MaintenanceRuns)(r) && has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds))(r) {
-			r = bare(r) // another finding names that, and says whether it is planned
+			r = g.withoutCause(r) // another finding names that, and says whether it is planned
 		}
 		all = append(all, g.other(r, kinds[r.GetCode()]))
 	}
 	return all
+}
+
+// withoutCause returns the sentence of a maintenance with the nodes that it waits to take, instead of the reasons.
+func (g *grouping) withoutCause(runs *v1.Reason) *v1.Reason {
+	held := slice.Filter(g.Status.GetMaintenance().GetNodes(), func(e *v1.MaintenanceNode) bool {
+		return e.GetPhase() == maintenance.Pending && e.GetWaiting() != nil
+	})
+	runs = proto.CloneOf(bare(runs))
+	if len(held) > 0 {
+		runs.Args["waiting"] = reasons.List(slice.Map(held, (*v1.MaintenanceNode).GetNode))
+	}
+	return runs
 }
 
 // notices takes the notices of agents, and merges the equal ones of different nodes.
