@@ -60,6 +60,8 @@ type Keeper struct {
 	// newest is the newest table that names this host. A member with a leader last sent it at heard.
 	newest *v1.UserTable
 	heard  time.Time
+	// applied is the table that the server last got.
+	applied *v1.UserTable
 	// confirmed is true once the server has had routes since the boot.
 	confirmed bool
 	// decided is the last state of the guard that was not unknown.
@@ -164,7 +166,7 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 func (k *Keeper) publish(err error) {
 	s := &k.state
 	k.update(func(r *v1.UserReport) {
-		k.confirmed = s.Confirmed
+		k.confirmed, k.applied = s.Confirmed, s.Table
 		r.Epoch, r.Version, r.Grouping, r.Peers = s.Epoch, s.Version, s.Grouping, s.Peers
 		if r.Owned, r.Open, r.Error = s.Owned.Bytes(), s.Open.Bytes(), ""; err != nil {
 			r.Error = err.Error()
@@ -190,6 +192,10 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
 	}
 	has := usergroup.On(k.report.GetGrouping()) && len(k.report.GetOwned()) > 0
-	gets := usergroup.On(k.newest.GetGrouping()) && !usergroup.Local(k.own(k.newest)).Empty()
-	k.cfg.Report(proto.CloneOf(k.report), closed, has || gets)
+	k.cfg.Report(proto.CloneOf(k.report), closed, has || k.getsUsers(k.newest) || k.getsUsers(k.applied))
+}
+
+// getsUsers reports whether hosts that follow a table may pass sessions to this one.
+func (k *Keeper) getsUsers(t *v1.UserTable) bool {
+	return usergroup.On(t.GetGrouping()) && !usergroup.Local(k.own(t)).Empty()
 }

@@ -27,12 +27,20 @@ type host struct {
 	closed       error
 	disconnected []string
 	fences       int
+	hangs        bool
 }
 
 func (h *host) with(do func()) { h.Lock(); defer h.Unlock(); do() }
 
-func (*host) Route(context.Context, usergroup.Routes) error { return nil }
-func (*host) Answers(context.Context, string) bool          { return false }
+func (*host) Answers(context.Context, string) bool { return false }
+
+func (h *host) Route(ctx context.Context, _ usergroup.Routes) error {
+	var hangs bool
+	if h.with(func() { hangs = h.hangs }); hangs {
+		<-ctx.Done()
+	}
+	return nil
+}
 
 func (h *host) Own(_ context.Context, _ v1.Grouping, groups usergroup.Set) error {
 	h.with(func() { h.owned = groups })
@@ -165,6 +173,20 @@ func TestALostPeerIsReportedFencedOnceAndDisconnected(t *testing.T) {
 		h.after(done, func() {
 			if len(h.disconnected) != 1 {
 				t.Errorf("disconnected %v", h.disconnected)
+			}
+		})
+	})
+}
+
+func TestAServerIsNeededUntilItsNewRoutesAreInForce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "first")
+		routed := h.table(1, 8)
+		routed.Hosts[0].Owned = nil
+		h.after(routed, func() { h.hangs = true })
+		h.after(h.table(2, 0), func() {
+			if !h.needed {
+				t.Error("it may stop while sessions are still routed to it")
 			}
 		})
 	})
