@@ -116,6 +116,8 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	case usergroup.On(t.GetGrouping()):
 		owned := usergroup.Union(slice.Map(t.GetHosts(), func(o *v1.UserHost) usergroup.Set { return usergroup.From(o.GetOwned()) }))
 		after.UserGroups = uint32(usergroup.From(h.GetOpen()).Without(owned).Or(usergroup.Local(h)).Len())
+	case len(t.GetMoving()) > 0 && len(h.GetOwned()) == 0: // the groups end, and all hosts wait until this one has closed its users
+		after.UserGroups = min(before.GetUserGroups(), uint32(usergroup.From(h.GetOpen()).Len()))
 	default:
 		after.UserGroups = 0
 	}

@@ -40,6 +40,7 @@ func (w *world) empty(h *host) bool {
 			return false
 		}
 		h.giveAway("host-called-empty")
+		h.mustOwnNoUsers()
 		return true
 	})
 }

@@ -51,6 +51,15 @@ func (w *world) observeUsers(look *judge.Observation) {
 	}
 }
 
+// mustOwnNoUsers notes a host that Roster calls empty while its Dovecot has groups.
+func (h *host) mustOwnNoUsers() {
+	for _, d := range h.daemons {
+		if usergroup.On(d.files.by) && !d.files.owned.Empty() {
+			h.w.log.breaks("users/host-called-empty", "%s still owns %d groups", h.ID, d.files.owned.Len())
+		}
+	}
+}
+
 var errFence = errors.New("the power switch does not answer")
 
 // Fence powers a host off. With the fault `late`, the host has booted again before the command ends.
