@@ -21,8 +21,11 @@ func (t *table) able(h *host) bool {
 }
 
 // completes reports whether a host can open the groups that are routed to it. It does that also after
-// its services have stopped, since other hosts already pass sessions to it.
-func (t *table) completes(h *host) bool { return t.able(h) || t.sound(h) && len(h.assignments()) == 0 }
+// its services have drained or stopped, since other hosts already pass sessions to it.
+func (t *table) completes(h *host) bool {
+	stays := slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING })
+	return t.able(h) || t.sound(h) && !stays
+}
 
 // sound reports whether the Dovecot of a host runs with its guard, and members and peers reach it.
 func (t *table) sound(h *host) bool {

@@ -62,6 +62,8 @@ func (t *table) awaitsOwners(h *host) bool {
 // failure returns the groups that may be offline because of a host, and why.
 func (t *table) failure(h *host) (set, *v1.Reason) {
 	switch {
+	case !t.on() && !h.owned.Empty(): // it keeps no group from the others
+	case h.GetSilent() && record.Live(h.node) && !t.works(h).Empty(): // its agent may only restart, and the logins of a move wait
 	case h.GetSilent():
 		return h.open, t.silence(h)
 	case h.fails():

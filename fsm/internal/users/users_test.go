@@ -121,11 +121,33 @@ func TestAHostWhoseServicesStopOpensTheGroupsThatAreRoutedToIt(t *testing.T) {
 	for n.Assignments = services; len(s.Tables[0].GetHosts()[0].GetRouted()) == 0 && s.step(); {
 	}
 	s.wantShares(t, 0, 82, 83, 83)
-	n.Assignments = nil
+	n.Assignments[0].Wanted, n.Reports[0].State = v1.Wanted_WANTED_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED
 	s.step()
+	n.Assignments = nil
 	s.wantShares(t, returnBatch, 82, 83, 83)
 	s.settle()
 	s.wantShares(t, 0, 86, 85, 85)
+}
+
+func TestTheRestartOfAnAgentInAMoveIsNoOutageUntilItsNodeIsDown(t *testing.T) {
+	s := newSite(byName)
+	s.Nodes[0].Assignments[0].Wanted, s.answers = v1.Wanted_WANTED_DRAINING, true
+	s.step()
+	s.Nodes[0].State = v1.NodeState_NODE_STATE_SUSPECT
+	s.step()
+	wantReasons(t, s.Findings().Outages)
+	s.lose(0)
+	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=6 store=nfs (USER_HOST_SILENT nodes=n0")
+}
+
+func TestAStoppedDovecotCausesNoOutageWhileTheGroupsEnd(t *testing.T) {
+	s := newSite(byName)
+	s.Topology, s.Revision = poolWith(off), 2
+	s.step()
+	s.Nodes[0].Assignments, s.report(0).Guard = nil, nil
+	s.Tables = []*v1.UserTable{s.Next(Fencing{})}
+	s.wantShares(t, 256, 256, 256, 256)
+	wantReasons(t, s.Findings().Outages)
 }
 
 func TestWhatForbidsAFence(t *testing.T) {
