@@ -32,7 +32,7 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	}
 	// Shortages are slots that the current nodes cannot fill, and unregistered nodes that the
 	// topology names. An operator may apply the topology before the first node registers.
-	if len(c.Nodes) > 0 && len(target.Shortages)+len(placement.Unknown(effective, c.Nodes)) > 0 {
+	if len(c.Nodes) > 0 && (len(placement.Unknown(effective, c.Nodes)) > 0 || len(target.Shortages) > 0 && !c.filledByActivation(effective)) {
 		needs = append(needs, NeedAllowShortage)
 	}
 	if c.StopsMuch(effective, target) || len(c.AbandonedMailboxes(effective, target)) > 0 {
@@ -42,6 +42,22 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 		needs = append(needs, NeedAllowBelowFloor)
 	}
 	return needs
+}
+
+// filledByActivation reports whether a topology has no shortage once the unplaced nodes are activated.
+// An activation needs a free slot, so that slot must come first.
+func (c *Cluster) filledByActivation(effective *v1.Topology) bool {
+	unplaced := map[string]bool{}
+	for _, n := range c.Nodes {
+		if len(record.UnplacedServices(n)) > 0 {
+			unplaced[n.GetId()] = true
+		}
+	}
+	if len(unplaced) == 0 {
+		return false
+	}
+	target, err := c.editNodes(unplaced, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_ACT }).place(effective)
+	return err == nil && len(target.Shortages) == 0
 }
 
 // Removes lists the services that a topology no longer places, sorted.

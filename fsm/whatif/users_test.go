@@ -122,3 +122,17 @@ func TestUsersAreRefusedOnNodesWithOldAgents(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestAPoolMayGrowForANodeThatAwaitsItsActivation(t *testing.T) {
+	c := dovecots(t, nil)
+	joined := slice.Find(c.Nodes, (*v1.Node).GetId, "d")
+	joined.Mode, joined.NeedsPool = v1.AgentMode_AGENT_MODE_OBSERVE, true
+	joined.Assignments = []*v1.Assignment{{Service: "imap", Node: "d", Wanted: v1.Wanted_WANTED_SERVING}}
+	joined.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}}
+	for keys, short := range map[string]bool{"count: 4": false, "count: 5": true} {
+		plan, err := c.Plan(mailboxPool(t, keys))
+		if err != nil || slices.Contains(plan.GetNeeds(), whatif.NeedAllowShortage) != short {
+			t.Errorf("%s needs %v: %v", keys, plan.GetNeeds(), err)
+		}
+	}
+}
