@@ -21,8 +21,9 @@ import (
 // Left returns one sentence for each thing that is left on a draining node,
 // with the reason. If s is nil, the reasons do not include floors and freezes.
 func Left(node *v1.Node, s *v1.Status) (left []string) {
+	queues := reasons.Texts(record.AwaitedQueues(node, time.Time{})) // an age would change the line all the time
 	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		left = append(left, node.GetId()+" is down: what it does about its set is not known")
+		return append([]string{node.GetId() + " is down, and the drain waits for its agent"}, queues...)
 	}
 	for _, a := range node.GetAssignments() {
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
@@ -41,7 +42,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 			left = append(left, reasons.Text(why))
 		}
 	}
-	return append(left, reasons.Texts(record.AwaitedQueues(node, time.Time{}))...) // an age would change the line all the time
+	return append(left, queues...)
 }
 
 // Runs reports whether a service still runs.
