@@ -20,7 +20,7 @@ test -n "$d" || d=$(find_path '^(mail_home = |.*[ =]home ?= ?)')
 test -n "$d" || d=$(find_path '^(mail_location = .*INBOX=)')
 d=${d%/*}
 test -n "$d" || pass
-for m in $(findmnt --fstab -rno TARGET -O nonoauto); do
+for m in $(test ! -e /etc/fstab || findmnt --fstab -rno TARGET -O nonoauto); do
   case $d/ in "$m"/*) mountpoint -q "$m" || fail "its mail store $m is not mounted";; esac
 done
 seen=/run/roster-mail-store$(printf %s "$d" | tr / -)
