@@ -21,6 +21,7 @@ const (
 	DaemonFails    = "DAEMON_FAILS"
 	MembersSilent  = "MEMBERS_SILENT"
 	NodesStandIn   = "NODES_STAND_IN"
+	HostsFenced    = "HOSTS_FENCED"
 	RepairHeld     = "REPAIR_HELD"
 	FixRun         = "FIX_RUN"
 	FixSharedStore = "FIX_SHARED_STORE"
@@ -41,6 +42,7 @@ var findingTexts = map[string]string{
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,
+	HostsFenced:    `{{nodes . "was" "were"}} fenced; fix: power {{list .nodes}} on, which is safe at any time`,
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 }
@@ -53,5 +55,5 @@ func CutFix(r *v1.Reason) (cause, fix *v1.Reason) {
 	if !found {
 		return r, nil
 	}
-	return &v1.Reason{Code: r.GetCode(), Args: r.GetArgs(), Details: filled.GetDetails(), Text: before}, Quote(after)
+	return &v1.Reason{Code: r.GetCode(), Args: r.GetArgs(), Details: filled.GetDetails(), Text: before}, Quote(strings.ReplaceAll(after, "; fix: ", "; "))
 }

@@ -98,7 +98,8 @@ var maintenanceTexts = map[string]string{
 	PlannedOutage:       `{{nodes . "is" "are"}} away for planned work`,
 	PlannedMemberOutage: `member {{list .members}} is away for planned work`,
 	MaintenanceRuns: `a maintenance by {{.actor}} runs{{with .reason}} ({{.}}){{end}}: ` + maintenanceFar +
-		`{{with .nodes}}, now on {{list .}}{{end}}{{with .waiting}}; it waits until it can take {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
+		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
+		"{{with .waiting}}; it cannot go on with {{list .}} now; `roster maintenance abort` ends it{{end}}",
 	MaintenanceStopped: `the maintenance by {{.actor}} has stopped with ` + maintenanceFar + afterColon +
 		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +

@@ -157,7 +157,7 @@ var statusTexts = map[string]string{
 	FixUnfreeze:       "if its owner agrees{{if .urgent}} or cannot be reached{{end}}, end the freeze of {{scope .scope}}: run `roster unfreeze {{.freeze}}`",
 	FixAdoptNode:      "if the cluster was restored on purpose, run `roster node adopt {{.node}}`, so that its agent follows the cluster again",
 	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the right to act`,
-	FixAddToPool:      `{{.node}} serves something for which it has no slot; add it to a pool before you activate it, or Roster stops that`,
+	FixAddToPool:      "once a pool has a slot for it, run `roster node activate {{.node}}`; without one, Roster would stop its services",
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
 	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",

@@ -38,7 +38,7 @@ var userTexts = map[string]string{
 		"fix: give its pool `users: by-name`, or, if your own proxy prevents that, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
 	UsersOffline: userShare + ` are offline`,
 	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
-	UsersArrive:  `other nodes are taking them over`,
+	UsersArrive:  `other nodes are taking these users over`,
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
@@ -53,8 +53,8 @@ var userTexts = map[string]string{
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
 		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
 	NoNodeForUsers: `no ready node can take them`,
-	NoUserGuard: `{{nodes .}} cannot get users{{with .details}}: {{join . "; "}}{{else}}; ` +
-		"fix: run `roster agent check` there; it needs a current agent, `preset: dovecot` and a shared `storage`{{end}}",
+	NoUserGuard: `{{nodes .}} {{if .runs}}can open the users of other nodes{{else}}cannot get users{{end}}{{with .details}}: {{join . "; "}}{{else}}; ` +
+		"fix: run `roster agent check` there; it needs the guard, a current agent, `preset: dovecot` and a shared `storage`{{end}}",
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}its name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",

@@ -86,15 +86,15 @@ func (s *site) safeMode(mode *v1.SafeMode) {
 	s.Must(fsm.Command(&storev1.SetNodeStates{SafeMode: &storev1.SafeModeChange{SafeMode: mode}}))
 }
 
-// loseUsers gives half of the users to mail-1 and to mail-2, and loses the second one.
-func (s *site) loseUsers() {
+// shareUsers gives half of the users to mail-1 and to mail-2. No agent can fence.
+func (s *site) shareUsers() {
 	for _, spare := range []string{"mail-3", "mail-4", "mail-5"} {
 		s.Remove(spare)
 	}
 	table, half := &v1.UserTable{Store: "main", Epoch: 1, Version: 1, Grouping: v1.Grouping_GROUPING_BY_NAME}, usergroup.All().First(128)
 	for i, own := range [][]byte{half.Bytes(), usergroup.All().Without(half).Bytes()} {
 		id := fmt.Sprint("mail-", i+1)
-		table.Hosts = append(table.Hosts, &v1.UserHost{Node: id, Ticket: id, Address: id, Routed: own, Owned: own, Open: own})
+		table.Hosts = append(table.Hosts, &v1.UserHost{Node: id, Instance: fixture.Instance(id), Ticket: id, Address: id, Routed: own, Owned: own, Open: own})
 		report(s.Log, id, func(r *storev1.ReportNode) {
 			r.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{
 				Store: "main", Ticket: id, Epoch: 1, Version: 1, Grouping: table.GetGrouping(), Owned: own, Open: own, Guard: &v1.UserGuard{Proven: true},
@@ -105,7 +105,27 @@ func (s *site) loseUsers() {
 	settleOrder(s.Log)
 	table.Hosts[1].NotFenced = reasons.New(reasons.NoFence, "cause", "no_command")
 	s.Must(fsm.Command(&storev1.PutUserTable{Table: table}))
-	s.lose("mail-2")
+}
+
+// addUnguarded adds a node whose Dovecot runs without its guard.
+func (s *site) addUnguarded(id string) {
+	s.RegisterAs(id, fixture.Instance(id), proto.CloneOf(s.Machine.State().Node("mail-1").GetClaims()))
+	table := proto.CloneOf(s.Machine.State().UserTable("main"))
+	table.Version, table.Hosts = 2, append(table.Hosts, &v1.UserHost{Node: id, Ticket: id, Address: id})
+	report(s.Log, id, func(r *storev1.ReportNode) {
+		r.Daemons = []*v1.DaemonReport{{Name: "dovecot", Running: true, Users: &v1.UserReport{
+			Store: "main", Ticket: id, Grouping: table.GetGrouping(), Guard: &v1.UserGuard{Fault: "a line is missing; fix: add it"},
+		}}}
+	})
+	s.Must(fsm.Command(&storev1.PutUserTable{Table: table, ExpectedVersion: 1}))
+}
+
+// reportAgain repeats the last report of a node with a change.
+func (s *site) reportAgain(id string, change func(*storev1.ReportNode)) {
+	report(s.Log, id, func(r *storev1.ReportNode) {
+		r.Daemons = proto.CloneOf(s.Machine.State().Node(id)).GetDaemons()
+		change(r)
+	})
 }
 
 const (
@@ -153,7 +173,23 @@ var incidents = []struct {
 		s.fail("mail-5", false, "SERVICE at 10.0.0.15: connection refused")
 		settleCanary(s.Log, &storev1.SettleCanary{Failure: reasons.New(reasons.ServiceFails, "service", "imap", "node", "mail-5")})
 	}, reasons.EffectServed, reasons.DaemonFails, "roster rollout abort"},
-	{"users-offline", "dovecot", dovecotHosts, (*site).loseUsers, reasons.UsersOffline, reasons.NodeDown, "roster node fenced mail-2"},
+	{"users-offline", "dovecot", dovecotHosts, func(s *site) {
+		s.shareUsers()
+		s.lose("mail-2")
+	}, reasons.UsersOffline, reasons.NodeDown, "roster node fenced mail-2"},
+	{"host-with-a-member-fenced", "dovecot", dovecotHosts, func(s *site) {
+		s.shareUsers()
+		s.reportAgain("mail-2", func(r *storev1.ReportNode) { r.HostMembers = []string{"m2"} })
+		s.in.Contacts["m2"] = Contact{Silent: true}
+		s.lose("mail-2")
+		s.Must(fsm.Command(&storev1.ConfirmFenced{Id: "mail-2"}))
+	}, reasons.UsersOffline, reasons.NodeDown, "roster status --watch"},
+	{"dovecot-runs-without-its-guard", "dovecot", dovecotHosts, func(s *site) {
+		s.shareUsers()
+		s.Apply(strings.Replace(dovecotHosts, "count: 2", "count: 3, users: by-name", 1))
+		s.addUnguarded("mail-6")
+		settleOrder(s.Log)
+	}, reasons.EffectMailAtRisk, reasons.NoUserGuard, "roster agent check"},
 	{"pool-lacks-a-node", "stalwart", fiveHosts, func(s *site) {
 		s.Must(fsm.Command(&storev1.CordonNode{Id: "mail-5", Cordoned: true, Reason: "new disk"}))
 		s.Apply(strings.Replace(fiveHosts, "count: 2", "count: 3", 1))

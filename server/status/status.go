@@ -104,7 +104,8 @@ func describe(s *v1.Status, in Input, f facts) {
 	t.addFixes()
 	s.Sentences = t.sentences
 	s.Findings = finding.Group(finding.Input{
-		Status: s, Sentences: slices.Concat(t.sentences, t.similar), Node: in.State.Node, GetsClients: f.traffic.GetsClients, HeldRepair: f.heldRepair(),
+		Status: s, Sentences: slices.Concat(t.sentences, t.similar), Node: in.State.Node, UserTable: in.State.UserTable,
+		GetsClients: f.traffic.GetsClients, HeldRepair: f.heldRepair(),
 	})
 }
 

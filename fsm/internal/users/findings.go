@@ -68,7 +68,7 @@ func (t *table) faults() (all []*v1.Reason) {
 		fault := t.fault(h, max(t.GetGrouping(), t.wanted()))
 		switch {
 		case !h.GetSilent() && fault != nil:
-			all = append(all, fault)
+			all = append(all, t.withRisk(fault, h.node))
 		case h.GetSilent() && !record.Live(h.node) && !t.works(h).Empty():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
 		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
@@ -76,6 +76,17 @@ func (t *table) faults() (all []*v1.Reason) {
 		}
 	}
 	return reasons.Merged(append(all, t.outsiders()...))
+}
+
+// withRisk marks the fault of a node whose Dovecot runs without its guard while the groups are on.
+func (t *table) withRisk(fault *v1.Reason, n *v1.Node) *v1.Reason {
+	runs := slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
+		return d.GetRunning() && usergroup.Fault(d.GetUsers().GetGuard(), t.GetGrouping()) != ""
+	})
+	if runs {
+		fault.Args["runs"] = reasons.Flag(true)
+	}
+	return fault
 }
 
 // brokenLinks names the hosts that cannot reach a host, or do not trust it.

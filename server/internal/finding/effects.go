@@ -17,9 +17,7 @@ type mailboxes = record.Mailboxes
 // addEffects says what a loss means for users. If Dovecot's users wait for the operator, that is the next step.
 func (g *grouping) addEffects(l loss) {
 	offline := g.take(is(reasons.UsersOffline), has(l.named))
-	if len(offline) > 0 {
-		offline = append(offline, g.take(is(reasons.UsersOffline), has(is(reasons.UsersArrive, reasons.NoNodeForUsers)))...)
-	}
+	offline = append(offline, g.take(is(reasons.UsersOffline), has(is(reasons.UsersArrive, reasons.NoNodeForUsers)), g.ofStoreOf(l))...)
 	l.Effects = append(offlineShares(offline), g.serviceEffects(l)...)
 	if len(offline) > 0 {
 		l.Effects = slices.DeleteFunc(l.GetEffects(), is(reasons.EffectServed, reasons.EffectUnknown))
@@ -33,6 +31,9 @@ func (g *grouping) addEffects(l loss) {
 		if g.Status.GetSafeMode() == nil { // otherwise the cause is probably not on this host
 			l.Fix = cmp.Or(fix, l.GetFix())
 		}
+	}
+	if slices.ContainsFunc(slice.Filter(g.Sentences, opensOthers), l.named) {
+		l.Effects = append(l.Effects, reasons.New(reasons.EffectMailAtRisk))
 	}
 	if stranded := g.take(is(reasons.MailStranded), l.named); len(stranded) > 0 {
 		l.Effects = append(l.Effects, reasons.New(reasons.EffectMailWaits, "messages", reasons.NumberOrEmpty(sum(stranded, "messages"))))
@@ -115,19 +116,6 @@ func (g *grouping) hasNode(m mailboxes) bool {
 		g.served[m] = slices.ContainsFunc(g.Status.GetServices()[m.Service].GetNodes(), func(id string) bool { return m.Node != "" || m.MayBeOn(g.Node(id)) })
 	}
 	return g.served[m]
-}
-
-// offlineUsers returns the outages of users that no loss explains.
-func (g *grouping) offlineUsers() (all []*v1.Finding) {
-	for _, r := range g.take(is(reasons.UsersOffline)) {
-		cause, fix := reasons.CutFix(r.GetDetails()[0])
-		if same := slice.Find(all, func(f *v1.Finding) string { return reasons.Key(f.GetCause()) }, reasons.Key(cause)); same != nil {
-			same.Effects = append(same.Effects, bare(r))
-			continue
-		}
-		all = append(all, &v1.Finding{Effects: list(bare(r)), Cause: cause, Fix: advise(fix, run("roster node list"))})
-	}
-	return all
 }
 
 // shortages returns the pools and floors that lack nodes although none has failed.

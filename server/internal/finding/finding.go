@@ -22,6 +22,8 @@ type Input struct {
 	// Sentences includes those that the status leaves out as similar.
 	Sentences []*v1.Reason
 	Node      func(id string) *v1.Node
+	// UserTable returns the table of a store, or nil.
+	UserTable func(store string) *v1.UserTable
 	// GetsClients reports whether clients of a service are sent to a node.
 	GetsClients func(n *v1.Node, service string) bool
 	// HeldRepair is why a repair that is due does not begin. It may be nil.
@@ -40,7 +42,7 @@ func Group(in Input) []*v1.Finding {
 	in.Sentences = slices.Clone(in.Sentences)
 	g := &grouping{in, map[mailboxes]bool{}}
 	g.dropRepeats()
-	failures, shortages := slices.Concat(g.members(), g.losses(), g.offlineUsers()), g.shortages()
+	failures, shortages := slices.Concat(g.members(), g.losses(), g.offlineUsers(), g.unguarded()), g.shortages()
 	all := slices.Concat(failures, g.others(), shortages) // a shortage often follows from another finding
 	slices.SortStableFunc(all, byHarm)
 	return limited(g.withNoteAsCause(all))
@@ -50,6 +52,9 @@ func Group(in Input) []*v1.Finding {
 func (g *grouping) dropRepeats() {
 	g.take(is(reasons.PlannedWork, reasons.StatusOld, reasons.MoreLikeThis, reasons.MoreReasons)) // the first line of a status has the first two
 	g.take(is(reasons.MoveHeld), has(is(reasons.Frozen, reasons.CanaryFirst, reasons.SafeModeHolds, reasons.SafeModeOneNode)))
+	if slices.ContainsFunc(g.Sentences, is(reasons.NoUserGuard)) {
+		g.take(is(reasons.PoolShort), has(is(reasons.NoUserGuard)))
+	}
 	for _, c := range []struct{ sentence, covers match }{
 		{is(reasons.FixDecidePlan, reasons.FixShowPlan), func(r *v1.Reason) bool {
 			return is(reasons.MoveHeld)(r) && has(is(reasons.PolicyNeedsApproval, reasons.PolicyOff))(r)
@@ -138,6 +143,13 @@ func values(all []*v1.Reason, names ...string) (found []string) {
 
 func sorted(names []string) []string {
 	return slices.Compact(slices.SortedFunc(slices.Values(names), placement.Compare))
+}
+
+// naming matches the reasons that name one of the nodes.
+func naming(nodes []string) match {
+	return func(r *v1.Reason) bool {
+		return slices.ContainsFunc(nodesOf(r), func(id string) bool { return slices.Contains(nodes, id) })
+	}
 }
 
 func nodesOf(all ...*v1.Reason) []string { return values(all, "node", "nodes") }

@@ -21,7 +21,12 @@ type loss struct {
 
 // named matches the reasons that name one of its nodes.
 func (l loss) named(r *v1.Reason) bool {
-	return slices.ContainsFunc(values(list(r), "node", "nodes", "missing"), func(id string) bool { _, lost := l.services[id]; return lost })
+	return slices.ContainsFunc(values(list(r), "node", "nodes", "missing"), l.has)
+}
+
+func (l loss) has(node string) bool {
+	_, lost := l.services[node]
+	return lost
 }
 
 var (
@@ -94,6 +99,15 @@ func (g *grouping) downNodes() []loss {
 	l.Actions = slice.Filter(down.GetDetails(), func(r *v1.Reason) bool { // details say what prevents it
 		return is(reasons.SlotAtStake, reasons.SlotGivenAway)(r) && len(r.GetDetails()) == 0
 	})
+	g.addFenced(l, ids)
+	if members := g.silentMembers(); members != nil {
+		l.Actions = slices.Concat(l.GetActions(), list(members.GetCause()), members.GetActions())
+	}
+	for i, r := range g.Sentences {
+		if is(reasons.NodeDraining)(r) && l.named(r) { // its sessions and its deadline are out of date
+			g.Sentences[i] = reasons.New(r.GetCode(), "node", r.GetArgs()["node"], "since", r.GetArgs()["since"], "actor", r.GetArgs()["actor"])
+		}
+	}
 	return []loss{l}
 }
 

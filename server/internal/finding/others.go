@@ -77,7 +77,6 @@ var kinds = map[string]kind{
 	reasons.CertificateEnds:              {effect: reasons.EffectNone, command: "roster ca status"},
 	reasons.CertificateEnded:             {effect: reasons.EffectNone, command: "roster ca status"},
 	reasons.MailCertificateFile:          {effect: reasons.EffectNone, command: agentCheck},
-	reasons.NoUserGuard:                  {effect: reasons.EffectNone, command: agentCheck},
 	reasons.PeerUntrusted:                {effect: reasons.EffectNone, command: agentCheck},
 	reasons.NodeAhead:                    {effect: reasons.EffectNone, fix: reasons.FixAdoptNode},
 	reasons.NodeFrozenByHost:             {effect: reasons.EffectNone, fix: reasons.FixFreezeFile, command: agentCheck},
@@ -107,20 +106,24 @@ func (g *grouping) others() (all []*v1.Finding) {
 	for len(g.Sentences) > 0 {
 		r := g.Sentences[0]
 		g.Sentences = g.Sentences[1:]
-		if is(reasons.MaintenanceRuns)(r) && has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds))(r) {
-			r = g.withoutCause(r) // another finding names that, and says whether it is planned
+		if is(reasons.MaintenanceRuns)(r) {
+			r = g.withoutCause(r)
 		}
 		all = append(all, g.other(r, kinds[r.GetCode()]))
 	}
 	return all
 }
 
-// withoutCause returns the sentence of a maintenance with the nodes that it waits to take, instead of the reasons.
+// hasOwnFinding matches the reasons for a wait that another finding names. That one says whether they are planned.
+var hasOwnFinding = has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds, reasons.NoUserGuard, reasons.UsersOffline))
+
+// withoutCause returns the sentence of a maintenance with the nodes that wait for such a reason, instead of the reason.
 func (g *grouping) withoutCause(runs *v1.Reason) *v1.Reason {
 	held := slice.Filter(g.Status.GetMaintenance().GetNodes(), func(e *v1.MaintenanceNode) bool {
-		return e.GetPhase() == maintenance.Pending && e.GetWaiting() != nil
+		return !maintenance.Granted(e) && hasOwnFinding(e.GetWaiting()) || e.GetPhase() == maintenance.Draining && !record.Live(g.Node(e.GetNode()))
 	})
-	runs = proto.CloneOf(bare(runs))
+	runs = proto.CloneOf(runs)
+	runs.Details = slices.DeleteFunc(runs.GetDetails(), hasOwnFinding)
 	if len(held) > 0 {
 		runs.Args["waiting"] = reasons.List(slice.Map(held, (*v1.MaintenanceNode).GetNode))
 	}
