@@ -30,6 +30,8 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 	}
 }
 
+const page = "mail-servers/dovecot-failover.md"
+
 const adminContext = `current: mail
 contexts: [{name: mail, members: ["%s"], ca: /shared/ca.pem, cert: /shared/certificate.pem, key: /shared/certificate.pem}]
 `
@@ -41,13 +43,13 @@ func followPage(s *site, root string) {
 	power := s.powerSwitch("/usr/local/bin/fence_ipmilan")
 	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
-	r := &reader{site: s, rest: guides.BlocksOf(s.t, "mail-servers/dovecot-failover.md")}
+	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
 	s.start(s.nodes[0].address)
 
 	s.planned("steps 1 and 2", func() {
 		r.followTo("agent enable")
 		for _, h := range s.nodes {
-			s.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
+			r.awaitServices(h)
 		}
 		r.followTo("node activate")
 		for _, h := range s.nodes {
@@ -75,6 +77,7 @@ func followPage(s *site, root string) {
 		s.awaitIdlers(s.nodes[:2]...)
 		r.followTo("node get")
 	})
+	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
 	s.phase("turning it off", func() {
 		user := s.usersOn(s.nodes[1])[0]
 		r.followTo("users: off")
@@ -95,6 +98,27 @@ type reader struct {
 }
 
 var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
+
+func (r *reader) awaitServices(h *host) {
+	r.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
+}
+
+// addNode repeats the first steps on a new host, and then follows the section on new nodes.
+func (r *reader) addNode(h *host) {
+	r.token = r.Token("agent")
+	for _, b := range guides.BlocksOf(r.t, page) {
+		if b.Where == "each node" {
+			r.follow(h, b)
+		}
+		if strings.Contains(b.Text, "agent enable") {
+			r.nodes[0].until("roster status -o json | grep EFFECT_MAIL_AT_RISK && roster status -o json | grep NO_USER_GUARD")
+		}
+	}
+	r.awaitServices(h)
+	r.followTo("activate " + h.name)
+	r.await("the new node has groups", func(st status) bool { return st.groups[h.name] > 0 })
+	r.everyUserWorks(h)
+}
 
 // followTo follows the next blocks, up to the one with a text.
 func (r *reader) followTo(text string) {
