@@ -111,7 +111,8 @@ func (r *reader) addNode(h *host) {
 			r.follow(h, b)
 		}
 		if strings.Contains(b.Text, "agent enable") {
-			r.nodes[0].until("roster status -o json | grep EFFECT_MAIL_AT_RISK && roster status -o json | grep NO_USER_GUARD")
+			h.until("test -e " + included)
+			r.nodes[0].until("roster status -o json >/tmp/status; grep EFFECT_MAIL_AT_RISK /tmp/status && ! grep USERS_MIXED /tmp/status")
 		}
 	}
 	r.awaitServices(h)
@@ -140,6 +141,7 @@ func (r *reader) followTo(text string) {
 func (r *reader) follow(h *host, b guides.Block) {
 	r.t.Helper()
 	text := strings.NewReplacer("TOKEN", r.token, "10.0.0.11", h.address, "10.0.0.", "10.77.0.",
+		"roster agent check", "timeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
 		"topology apply", "topology apply --yes").Replace(b.Text)
 	switch {
 	case b.Add:
