@@ -37,6 +37,7 @@ func (c *checker) expiredTargets(a Attempt) {
 		switch {
 		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage([]string{a.Store}):
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
+		case !gets && c.look.mayHearValid(a):
 		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
 		case gets:
 			c.breaks(RuleClients, "expired-certificate", "%s gets %s, although another node has a valid certificate", a.Client, node)
@@ -58,6 +59,14 @@ func (o *Observation) hasValid(c Client) bool {
 		}
 	}
 	return false
+}
+
+// mayHearValid reports whether clients get a valid certificate from a node whose agent misses a member.
+// The other members may hear that agent.
+func (o *Observation) mayHearValid(a Attempt) bool {
+	return slices.ContainsFunc(a.Targets, func(node string) bool {
+		return o.Hosts[node].MissesMember && o.works(a.Client, node) && !o.Hosts[node].Services[a.Service].Expired
+	})
 }
 
 func (c *checker) senders() {
