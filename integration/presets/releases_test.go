@@ -167,7 +167,7 @@ if grep findmnt /tmp/out || ls /run/roster-mail-store*; then exit 1; fi`)
 func proxyOnly(t *testing.T, h *systemd.Host, on *netns.Host) {
 	t.Helper()
 	h.Run("sh", "-ec", `sed '/^daemons:/q' /etc/roster/agent.yaml >/etc/roster/proxy.yaml; echo "$0" >>/etc/roster/proxy.yaml`, fmt.Sprintf(
-		`  - {preset: dovecot, storage: nfs-1, services: [{name: imap, endpoints: [{host: %s, port: 1143, proxy_protocol: v2}, {host: "%s", port: 1143, proxy_protocol: v1}]}]}`,
+		`  - {preset: dovecot, storage: nfs-1, user_proxy: true, services: [{name: imap, endpoints: [{host: %s, port: 1143, proxy_protocol: v2}, {host: "%s", port: 1143, proxy_protocol: v1}]}]}`,
 		on.Address, on.IPv6))
 	if d := inspect(t, h, "--config", "/etc/roster/proxy.yaml")[0]; len(d.Notices) != 2 || d.Notices[0].Unknown != "health" {
 		t.Errorf("only the balancer is trusted: %+v", d)
