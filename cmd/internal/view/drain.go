@@ -21,15 +21,15 @@ import (
 // Left returns one sentence for each thing that is left on a draining node,
 // with the reason. If s is nil, the reasons do not include floors and freezes.
 func Left(node *v1.Node, s *v1.Status) (left []string) {
-	queues := reasons.Texts(record.AwaitedQueues(node, time.Time{})) // an age would change the line all the time
-	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		return append([]string{node.GetId() + " is down, and the drain waits for its agent"}, queues...)
+	down := node.GetState() == v1.NodeState_NODE_STATE_DOWN
+	if down {
+		left = append(left, node.GetId()+" is down, and the drain waits for its agent")
 	}
 	for _, a := range node.GetAssignments() {
-		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
-			left = append(left, a.GetService()+" drains"+draining(node, a))
-		} else {
+		if a.GetWanted() != v1.Wanted_WANTED_DRAINING {
 			left = append(left, a.GetService()+" still serves: "+drainDelayReason(node, a.GetService(), s))
+		} else if !down { // otherwise its counts are old
+			left = append(left, a.GetService()+" drains"+draining(node, a))
 		}
 	}
 	for _, r := range node.GetReports() {
@@ -42,7 +42,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 			left = append(left, reasons.Text(why))
 		}
 	}
-	return append(left, queues...)
+	return append(left, reasons.Texts(record.AwaitedQueues(node, time.Time{}))...) // an age would change the line all the time
 }
 
 // Runs reports whether a service still runs.
