@@ -115,3 +115,15 @@ func TestASickNodeKeepsItsServiceUntilItsRepairIsApproved(t *testing.T) {
 	record.Report(c.node("node-1"), "imap").CheckFailed = true
 	mustHold(t, c.stepToward(moved, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
 }
+
+func TestAllStartsForASlotThatOneServiceHasCostAreARepair(t *testing.T) {
+	c := running(t, nodesOf(2), topologyOf(count("mail", 1, "imap", "jmap")))
+	c.noFailures, c.top.Policy.Repair = false, v1.Automation_AUTOMATION_APPROVE
+	record.Report(c.node("node-1"), "jmap").CheckFailed = true
+	record.Assignment(c.node("node-1"), "jmap").UnreadyTime = stamp(c.now)
+	c.updateFloors()
+	c.now = c.now.Add(time.Hour)
+	for range 2 { // after the first wave, imap is a stand-in on node-1
+		mustHold(t, c.step(), "start imap node-2, start jmap node-2", "POLICY_NEEDS_APPROVAL policy=repair")
+	}
+}

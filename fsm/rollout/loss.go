@@ -35,13 +35,30 @@ func (f *facts) losses() map[poolService]loss {
 		if drained {
 			l.drained = true
 		} else {
-			// A repair of a start that failed would carry a held rollout to one more node.
-			failedStart := f.Restraints.HoldsOrder() && !record.WasReady(t.host.Node, t.service)
-			l.failed, l.vacant = true, l.vacant || !t.hasSlotIn(pool) && !failedStart
+			l.failed = true
 		}
 		lost[poolService{pool, t.service}] = l
+		if !drained && !t.hasSlotIn(pool) {
+			f.vacate(lost, t)
+		}
 	}
 	return lost
+}
+
+// vacate marks the slot of a failed service as vacant, also for the services of that slot that work.
+func (f *facts) vacate(lost map[poolService]loss, failed *task) {
+	// A repair of a start that failed would carry a held rollout to one more node.
+	if f.Restraints.HoldsOrder() && !record.WasReady(failed.host.Node, failed.service) {
+		return
+	}
+	pool := failed.assignment.GetPool()
+	for _, t := range failed.host.tasks {
+		if t == failed || t.standIn && t.assignment.GetPool() == pool && t.phase == ready {
+			l := lost[poolService{pool, t.service}]
+			l.vacant = true
+			lost[poolService{pool, t.service}] = l
+		}
+	}
 }
 
 // servicesOnTrial returns the services that are new in a topology whose canary has not passed.
