@@ -80,7 +80,7 @@ func (d *draft) confirm(n *v1.Node) {
 		return a.GetWanted() != v1.Wanted_WANTED_SERVING && runs(n, a.GetService()) && n.GetSettings().GetDrain() == nil
 	})
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
-	if (undrained || joined > 0) && d.since(schema3) {
+	if (undrained || slices.ContainsFunc(n.GetAssignments(), (*v1.Assignment).GetStandIn)) && d.since(schema3) {
 		d.rejoinScaled(n, undrained)
 	}
 	// Generations never decrease, even when the epoch changes.

@@ -11,8 +11,8 @@ import (
 )
 
 // rejoinScaled makes the pools with `scale` begin with the nodes that serve, since the sizes in a
-// snapshot belong to an earlier load. n is a node that was restored, and runs services that the
-// snapshot does not have for it. It gets a slot in the pool whose services it runs, and loses its
+// snapshot belong to an earlier load. n is a node that was restored, and runs services for which
+// the snapshot gives it no slot. It gets a slot in the pool whose services it runs, and loses its
 // slot in one whose services it does not run. If the restore has undrained n or a service of it, its
 // slots count beside those of its replacements. The caller stores n.
 func (d *draft) rejoinScaled(n *v1.Node, undrained bool) {
@@ -45,14 +45,14 @@ func runs(n *v1.Node, service string) bool {
 }
 
 // hasJoined reports whether a node runs all services of a pool that selects it, and one of them
-// has no pool yet.
+// has no pool yet or stands in for this one.
 func hasJoined(n *v1.Node, pool *v1.Pool) (joined bool) {
 	for _, service := range pool.GetServices() {
 		a := record.Assignment(n, service)
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) {
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) && !record.Runs(n, service) { // the restored set ends a later drain
 			return false
 		}
-		joined = joined || a.GetPool() == ""
+		joined = joined || a.GetPool() == "" || a.GetStandIn() && a.GetPool() == pool.GetName()
 	}
 	return joined && n.GetSettings().GetDrain() == nil && eligible.Selects(pool)(n)
 }
