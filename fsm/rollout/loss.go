@@ -45,7 +45,8 @@ func (f *facts) losses() map[poolService]loss {
 	return lost
 }
 
-// vacate marks the slot of a failed service as vacant, also for the services of that slot that work.
+// vacate marks the slot of a failed service as vacant. Unless a rollout is held, it does so for the
+// services of that slot that work too.
 func (f *facts) vacate(lost map[poolService]loss, failed *task) {
 	// A repair of a start that failed would carry a held rollout to one more node.
 	if f.Restraints.HoldsOrder() && !record.WasReady(failed.host.Node, failed.service) {
@@ -53,7 +54,7 @@ func (f *facts) vacate(lost map[poolService]loss, failed *task) {
 	}
 	pool := failed.assignment.GetPool()
 	for _, t := range failed.host.tasks {
-		if t == failed || t.standIn && t.assignment.GetPool() == pool && t.phase == ready {
+		if t == failed || !f.Restraints.HoldsOrder() && t.standIn && t.assignment.GetPool() == pool && t.phase == ready {
 			l := lost[poolService{pool, t.service}]
 			l.vacant = true
 			lost[poolService{pool, t.service}] = l
