@@ -37,11 +37,10 @@ func (c *checker) expiredTargets(a Attempt) {
 		switch {
 		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage([]string{a.Store}):
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
-		case !gets && c.look.mayHearValid(a):
 		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
 		case gets:
 			c.breaks(RuleClients, "expired-certificate", "%s gets %s, although another node has a valid certificate", a.Client, node)
-		default:
+		case !c.look.mayHearValid(a):
 			c.breaks(RuleClients, "all-expired-close", "%s: %s is closed, although no node has a valid certificate", a.Client, node)
 		}
 	}
