@@ -18,10 +18,12 @@ const (
 	memoryFile = "users.json"
 )
 
-// memory is what a restored cluster must learn from this host, also after a boot.
+// memory outlasts a boot. A restored cluster must learn its grouping and its peers.
 type memory struct {
 	Grouping v1.Grouping
 	Peers    []string
+	// HadGuard is true once the guard was proven. Such a server needs its files also with the groups off.
+	HadGuard bool
 }
 
 // state outlasts the agent's process, but not a boot.

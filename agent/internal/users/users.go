@@ -64,6 +64,8 @@ type Keeper struct {
 	applied *v1.UserTable
 	// confirmed is true once the server has had routes since the boot.
 	confirmed bool
+	// hadGuard is what the last agent process stored in HadGuard.
+	hadGuard bool
 	// decided is the last state of the guard that was not unknown.
 	decided *v1.UserGuard
 }
@@ -71,7 +73,7 @@ type Keeper struct {
 // New reads what the last agent process stored, and makes the first report.
 func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), state: load(cfg)}
-	k.newest = k.state.Newest
+	k.newest, k.hadGuard = k.state.Newest, k.state.HadGuard
 	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil}
 	k.report.Guard = cmp.Or(k.state.Guard, &v1.UserGuard{Unknown: "its agent has not verified the guard yet"})
 	k.publish(k.state.save(cfg))
@@ -186,13 +188,19 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 	var closed error
 	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault != "" {
 		closed = errors.New(fault)
-	} else if !k.confirmed && (usergroup.On(k.report.GetGrouping()) || k.report.GetGuard().GetProven()) {
+	} else if !k.confirmed && k.needsFiles() {
 		closed = fmt.Errorf("%w until a member confirms its users, since the host has booted", ErrNotYet)
 	} else if usergroup.On(k.report.GetGrouping()) && !k.decided.GetProven() {
 		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
 	}
 	has := usergroup.On(k.report.GetGrouping()) && len(k.report.GetOwned()) > 0
 	k.cfg.Report(proto.CloneOf(k.report), closed, has || k.getsUsers(k.newest) || k.getsUsers(k.applied))
+}
+
+// needsFiles reports whether the server may refuse all users until it has its routes and groups.
+func (k *Keeper) needsFiles() bool {
+	guard := k.report.GetGuard()
+	return usergroup.On(k.report.GetGrouping()) || guard.GetProven() || k.hadGuard && guard.GetFault() == ""
 }
 
 // getsUsers reports whether hosts that follow a table may pass sessions to this one.

@@ -191,3 +191,23 @@ func TestAServerIsNeededUntilItsNewRoutesAreInForce(t *testing.T) {
 		})
 	})
 }
+
+func TestWithTheGroupsOffABootedHostWaitsUnlessItsGuardIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		h := start(t, dir, "first")
+		off := h.table(1, usergroup.Count)
+		off.Grouping = v1.Grouping_GROUPING_OFF
+		h.after(off, func() {})
+		h.stop()
+		h = start(t, dir, "second")
+		for guard, closed := range map[*v1.UserGuard]error{{Unknown: "it is stopped"}: ErrNotYet, {Fault: "a line is missing"}: nil} {
+			h.with(func() { h.guard = guard })
+			h.after(nil, func() {
+				if !errors.Is(h.closed, closed) {
+					t.Errorf("with %v, it is closed for %v", guard, h.closed)
+				}
+			})
+		}
+	})
+}
