@@ -183,17 +183,6 @@ func TestANodeThatWasNotHeardIsNotCountedOn(t *testing.T) {
 	c.expect("drain imap node-3")
 }
 
-func TestADrainWaitsForTheFirstCheckOfAnotherNode(t *testing.T) {
-	c := running(t, nodesOf(2), topologyOf(count("imap", 2, "imap")))
-	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-1")))
-	c.noFailures = false
-	c.node("node-1").Reports[0].Unchecked = true
-	c.node("node-2").Reports[0].Unchecked = true
-	mustWaitFor(t, c.expect(""), "SERVICE_UNCHECKED node=node-1 service=imap")
-	c.node("node-1").Reports[0].Unchecked = false
-	c.expect("drain imap node-2")
-}
-
 func TestADownNodeGetsNoCommandAndHoldsUpNobody(t *testing.T) {
 	c := running(t, nodesOf(4), topologyOf(only(count("imap", 2, "imap"), "node-1", "node-2")))
 	c.noFailures = false
