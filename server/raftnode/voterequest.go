@@ -51,7 +51,7 @@ func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerA
 // askForVote sends a vote request or a pre-vote request, which has the given header.
 //
 // The library refuses a candidate whose promotion the peer has missed. If only that candidate has the
-// newest entries, a majority could elect nobody. So a refused request is repeated with the peer's own
+// newest entries, every election fails. So askForVote repeats a refused request with the peer's own
 // id. The library uses the id only for that check: it stores a vote by the candidate's address.
 func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, header *raft.RPCHeader, send func() (granted bool, err error)) error {
 	since := w.recordRequest(id, term)
