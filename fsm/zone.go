@@ -80,6 +80,9 @@ func (d *draft) awaitedZone() uint64 {
 	return d.zoneVersion + 1
 }
 
+// HasSecondaries reports whether a member had secondary name servers when a leader last heard of them.
+func (s *State) HasSecondaries() bool { return s.hasSecondaries }
+
 // Awaits reports whether a confirmation would change the state.
 func (s *State) Awaits(c *storev1.ConfirmZone) bool {
 	waits := func(n *v1.Node) bool { return effect.ConfirmZone(n, c.GetVersion(), s.Time()) != n }

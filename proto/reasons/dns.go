@@ -43,7 +43,8 @@ var dnsTexts = map[string]string{
 	DNSSecondaryBehind: `the name server {{.address}} is behind: it has serial {{.serial}}, and the cluster has {{.ours}}; fix: read in its log why it does not transfer the zone`,
 	DNSSecondaryAhead: `the name server {{.address}} keeps another zone: its serial {{.serial}} counts as later than the cluster's {{.ours}}; ` +
 		"fix: run `knotc zone-retransfer`, `nsd-control force_transfer` or `rndc retransfer` there, with the zone's name",
-	DNSSecondaryUnknown:    `the serial of the name server {{.address}} is unknown: {{or .error "no member that asks it is heard"}}; fix: let it answer the members, or remove it from --dns-notify`,
+	DNSSecondaryUnknown: `the serial of {{with .address}}the name server {{.}}{{else}}a name server{{end}} is unknown: {{or .error "no member that asks it is heard"}}; ` +
+		`fix: {{if .address}}let it answer the members, or remove it from{{else}}repair a member that has{{end}} --dns-notify`,
 	DNSSecondaryNotifyOnly: `the serial of the name server {{.address}} is unknown: it accepts NOTIFY but no queries, so drains do not wait for it; fix: allow queries from the members`,
 	DNSPending:             `{{.service}} on {{.node}} accepts clients until the name servers know of its drain, and then for drain_delay`,
 }

@@ -22,6 +22,8 @@ const grace = 10 * time.Second
 type Secondaries struct {
 	mu       sync.Mutex
 	byMember map[string][]secondary
+	// began is the time of the first report.
+	began time.Time
 }
 
 // secondary is one member's view of a secondary.
@@ -44,7 +46,7 @@ func (t *Secondaries) Note(member string, report []*peerv1.Secondary, state *fsm
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byMember == nil {
-		t.byMember = map[string][]secondary{}
+		t.byMember, t.began = map[string][]secondary{}, now
 	}
 	ours := uint32(state.ZoneVersion())
 	t.byMember[member] = slice.Map(report, func(r *peerv1.Secondary) secondary {
@@ -81,10 +83,20 @@ func (t *Secondaries) views(state *fsm.State, now time.Time) (all []secondary, c
 	}), complete
 }
 
+// overdue reports whether every member has had the time to report.
+func (t *Secondaries) overdue(now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.began.IsZero() && now.Sub(t.began) > grace
+}
+
 // Problems names the secondaries that are behind, ahead or unknown. A stale state cannot show that
 // one is ahead.
 func (t *Secondaries) Problems(state *fsm.State, stale bool, now time.Time) (faults, warnings []*v1.Reason) {
-	all, _ := t.views(state, now)
+	all, complete := t.views(state, now)
+	if len(all) == 0 && !complete && state.HasSecondaries() && t.overdue(now) {
+		return []*v1.Reason{reasons.New(reasons.DNSSecondaryUnknown)}, nil // only the silent members know the addresses
+	}
 	ours, named := uint32(state.ZoneVersion()), map[string]bool{}
 	for _, s := range all {
 		if now.Sub(s.agreed) <= grace || named[s.GetAddress()] {

@@ -15,6 +15,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"
 )
@@ -77,6 +78,23 @@ func TestANewLeaderConfirmsNothingBeforeItHasReports(t *testing.T) {
 	}
 	if c := table.Confirmation(state, now); c.GetHasSecondaries() || c.GetVersion() != state.ZoneVersion() {
 		t.Errorf("without secondaries: %v", c)
+	}
+}
+
+func TestSecondariesAreUnknownWhileTheirMembersWereNeverHeard(t *testing.T) {
+	l, now := twoMembers(t), time.Now()
+	var table Secondaries
+	faultsAfter := func(d time.Duration) []string {
+		faults, _ := table.Problems(l.Machine.State(), false, now.Add(d))
+		return reasons.Keys(faults)
+	}
+	table.Note(l.Machine.State().Members()[0].GetId(), nil, l.Machine.State(), now)
+	if faults := faultsAfter(time.Minute); len(faults) > 0 {
+		t.Errorf("without secondaries: %v", faults)
+	}
+	l.Must(fsm.Command(&storev1.ConfirmZone{HasSecondaries: true}))
+	if early, late := faultsAfter(time.Second), faultsAfter(time.Minute); len(early) > 0 || !slices.Equal(late, []string{reasons.DNSSecondaryUnknown}) {
+		t.Errorf("after a second: %v, after a minute: %v", early, late)
 	}
 }
 
