@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -45,7 +46,7 @@ func (m *fixer) shortages() int {
 }
 
 // fixes returns changes that make the losses of g survivable. The list begins with a missing DNS
-// record, nodes that are down, and a shared store, where these apply. Then it has one change
+// record, nodes and members that are down, and a store, where these apply. Then it has one change
 // that protects all services or, if there is none, one change for each service that can be
 // protected.
 func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
@@ -56,9 +57,7 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 	if down := m.down(g, broken); len(down) > 0 {
 		each = append(each, reasons.New(reasons.FixStartNodes, "nodes", reasons.List(down)))
 	}
-	if len(g.gone) > 0 {
-		each = append(each, sharedStore(g.gone))
-	}
+	each = slices.Concat(each, m.silentMembers(g), storeFixes(g.gone))
 	if len(broken) == 0 {
 		return each
 	}
@@ -99,12 +98,34 @@ func (m *fixer) down(g *lossGroup, keys []int) (ids []string) {
 	return ids
 }
 
-// sharedStore returns the fix for mailboxes that only one node can serve: a store
-// that other nodes can reach.
-func sharedStore(gone []record.Mailboxes) *v1.Reason {
-	services := slice.Map(gone, func(m record.Mailboxes) string { return m.Service })
-	slices.Sort(services)
-	return reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services)))
+// silentMembers returns the fix for users who stay offline because their fence would lack a quorum.
+func (m *fixer) silentMembers(g *lossGroup) []*v1.Reason {
+	silent := slice.Filter(votersOf(m.s.c.Members).voters, func(v *v1.Member) bool { return !Available(v.GetState()) })
+	lacksQuorum := func(r *v1.Reason) bool {
+		return slice.Find(r.GetDetails(), (*v1.Reason).GetCode, reasons.QuorumLost) != nil
+	}
+	if len(silent) == 0 || !slices.ContainsFunc(g.stranded, lacksQuorum) {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.FixRepairMembers, "members", reasons.List(slice.Map(silent, memberName)))}
+}
+
+// storeFixes returns the fixes for mailboxes that no node would serve. Those on a node's disk need a shared
+// store. A shared store needs another node.
+func storeFixes(gone []record.Mailboxes) (fixes []*v1.Reason) {
+	services := map[string][]string{}
+	for _, m := range gone {
+		services[m.Store] = append(services[m.Store], m.Service)
+	}
+	for _, store := range slices.Sorted(maps.Keys(services)) {
+		slices.Sort(services[store])
+		fix := reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services[store])))
+		if store != record.Local {
+			fix.Args["store"] = store
+		}
+		fixes = append(fixes, fix)
+	}
+	return fixes
 }
 
 // search returns the smallest change that protects the floors in keys from every loss of

@@ -58,6 +58,15 @@ func TestSurviveKnowsWhetherAgentsCanFence(t *testing.T) {
 	}
 }
 
+func TestTheOnlyNodeOfASharedStoreNeedsASecondOne(t *testing.T) {
+	c := dovecots(t, nil)
+	c.Nodes[0].Claims.Services[0].Storage = "other"
+	fatal := c.Survive(whatif.SurviveOptions{}).GetFatal()
+	if len(fatal) == 0 || !slices.Contains(reasons.Keys(fatal[0].GetFixes()), reasons.FixStorage+" services=imap store=other") {
+		t.Errorf("the fatal losses are %v", fatal)
+	}
+}
+
 func TestWithASilentMemberTheHostOfAnotherOneCannotBeFenced(t *testing.T) {
 	c, err := dovecots(t, func(string) *v1.UserReport { return &v1.UserReport{Store: "nfs", CanFence: true} }).Under(mailboxPool(t, "count: 2, users: by-name"))
 	if err != nil {
@@ -71,6 +80,8 @@ func TestWithASilentMemberTheHostOfAnotherOneCannotBeFenced(t *testing.T) {
 	answer := c.Survive(whatif.SurviveOptions{})
 	if fatal := answer.GetFatal(); len(fatal) != 1 || !slices.Equal(fatal[0].GetLost(), []string{"b"}) || !stranded(fatal[0]) {
 		t.Errorf("the fatal losses are %v", fatal)
+	} else if fixes := reasons.Keys(fatal[0].GetFixes()); !slices.Equal(fixes, []string{reasons.FixRepairMembers + " members=m1"}) {
+		t.Errorf("the fixes are %v", fixes)
 	}
 	for _, l := range answer.GetLosses() {
 		if l.GetKind() == v1.LossKind_LOSS_KIND_MEMBERS && l.GetQuorum() {

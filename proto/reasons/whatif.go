@@ -22,14 +22,15 @@ const (
 	PromiseLeftToSurvive = "PROMISE_LEFT_TO_SURVIVE"
 	PromiseNotChecked    = "PROMISE_NOT_CHECKED"
 
-	FixStartNodes = "FIX_START_NODES"
-	FixRepairAuto = "FIX_REPAIR_AUTO"
-	FixSpread     = "FIX_SPREAD"
-	FixCount      = "FIX_COUNT"
-	FixWeight     = "FIX_WEIGHT"
-	FixAddPool    = "FIX_ADD_POOL"
-	FixAddNode    = "FIX_ADD_NODE"
-	FixStorage    = "FIX_STORAGE"
+	FixStartNodes    = "FIX_START_NODES"
+	FixRepairAuto    = "FIX_REPAIR_AUTO"
+	FixSpread        = "FIX_SPREAD"
+	FixCount         = "FIX_COUNT"
+	FixWeight        = "FIX_WEIGHT"
+	FixAddPool       = "FIX_ADD_POOL"
+	FixAddNode       = "FIX_ADD_NODE"
+	FixStorage       = "FIX_STORAGE"
+	FixRepairMembers = "FIX_REPAIR_MEMBERS"
 
 	SpreadLabelMissing = "SPREAD_LABEL_MISSING"
 	ServiceEnds        = "SERVICE_ENDS"
@@ -82,7 +83,9 @@ var whatIfTexts = map[string]string{
 	FixAddPool:    `add a {{if .shared}}shared {{end}}pool with {{list .services}} {{if .place}}outside {{part .place}}{{else}}on other nodes{{end}}: {{.yaml}}`,
 	FixAddNode:    `add a node like {{.node}}{{with .place}} in {{part .}}{{end}}{{with .details}}, and {{join . ", and "}}{{end}}`,
 
-	FixStorage: `keep the mailboxes of {{list .services}} in a store that other nodes serve too`,
+	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
+		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
+	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
 	SpreadLabelMissing:   `pool {{.pool}} is spread over {{.label}}, and no node has that label; fix: set it on the nodes, or spread the pool over another label`,
