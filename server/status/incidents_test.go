@@ -238,6 +238,18 @@ func compareStatus(t *testing.T, file string, s *v1.Status) {
 	}
 }
 
+func TestTheEffectOfAnUnknownGuardIsUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "dovecot", dovecotHosts)
+		s.shareUsers()
+		s.reportAgain("mail-2", func(r *storev1.ReportNode) { r.Daemons[0].Users.Guard = &v1.UserGuard{Unknown: "doveconf hangs"} })
+		found := of(s.Machine.State()).GetFindings()
+		if len(found) == 0 || found[0].GetCause().GetCode() != reasons.NoUserGuard || !slices.Equal(reasons.Keys(found[0].GetEffects()), []string{reasons.EffectUnknown}) {
+			t.Errorf("the findings are %v", found)
+		}
+	})
+}
+
 func TestManyNodesWithOneFaultAreOneFindingAndAnotherFaultIsASecond(t *testing.T) {
 	s := &site{Log: fixture.New(t)}
 	s.PutMember("m1", "", fsm.Schema)

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,12 +33,22 @@ func (g *grouping) unguarded() []*v1.Finding {
 		k := kind{effect: reasons.EffectNone, command: agentCheck}
 		if opensOthers(r) {
 			k.effect = reasons.EffectMailAtRisk
+		} else if slices.ContainsFunc(nodesOf(r), g.mayOpenOthers) {
+			k.effect = reasons.EffectUnknown
 		}
 		f := g.other(r, k)
 		if stopped := g.first(is(reasons.MaintenanceStopped), has(is(reasons.NoUserGuard)), has(naming(nodesOf(r)))); stopped != nil {
 			f.Actions = list(withoutFix(bare(stopped)))
 		}
 		return f
+	})
+}
+
+// mayOpenOthers reports whether a node serves a store with groups, and its guard is not proven.
+func (g *grouping) mayOpenOthers(id string) bool {
+	n := g.Node(id)
+	return !record.Users(n).GetGuard().GetProven() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
+		return record.IsDovecot(n, c) && record.Serving(n, c.GetName()) && usergroup.On(g.UserTable(c.GetStorage()).GetGrouping())
 	})
 }
 
