@@ -91,6 +91,7 @@ func warnOfMixedUsers(sh *shell, path string) {
 	for _, d := range config.Daemons {
 		if why := agent.MixesUsers(d); why != nil {
 			sh.printLine("Warning: %s", reasons.Text(why))
+			sh.printLine("If the pool has `users` already, send no clients here until `roster agent check` finds Dovecot ready for it.")
 		}
 	}
 }
