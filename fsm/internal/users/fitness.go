@@ -82,7 +82,8 @@ func (h *host) assignments() []*v1.Assignment {
 // fails reports whether a service of the host's Dovecot has stopped working.
 func (h *host) fails() bool {
 	if len(h.assignments()) == 0 { // it runs only for its users, and is not probed
-		return !h.report.GetGuard().GetProven()
+		failed := slices.ContainsFunc(h.node.GetBackoffs(), func(b *v1.Backoff) bool { return record.HasUsers(h.node, b.GetService()) })
+		return failed || !h.report.GetGuard().GetProven()
 	}
 	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
 		r := record.Report(h.node, a.GetService())
