@@ -24,8 +24,8 @@ type campaign struct {
 	// lasts is 0 for a run with a fixed number of seeds.
 	lasts    time.Duration
 	progress io.Writer
-	// onlyUsers skips the seeds without Dovecot.
-	onlyUsers bool
+	// only has the words that each story must contain.
+	only []string
 
 	mu sync.Mutex
 	// seed is the next seed. left is how many schedules may still begin.
@@ -62,8 +62,10 @@ func (c *campaign) next() (uint64, bool) {
 	if c.left == 0 || c.lasts > 0 && time.Since(c.began) > c.lasts {
 		return 0, false
 	}
-	for c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(c.seed)] && !c.onlyUsers || c.onlyUsers && story.Draw(c.seed).Cluster.Users == "" {
-		c.seed++
+	for first := c.seed; c.skips(c.seed); c.seed++ {
+		if c.seed-first > mostSkipped {
+			panic(fmt.Sprintf("no story has all of %q; fix: correct ROSTER_ONLY", c.only))
+		}
 	}
 	c.seed++
 	c.left--
@@ -134,9 +136,22 @@ func (c *campaign) report(t *testing.T) {
 	}
 	must(table.Flush())
 	t.Log("\n" + text.String())
-	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && !c.onlyUsers {
+	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && len(c.only) == 0 {
 		t.Errorf("these steps never overlapped: %v", never)
 	}
 }
 
 func nameOf(signature string) string { return strings.ReplaceAll(signature, "/", "-") }
+
+// mostSkipped ends the search for words that no story has.
+const mostSkipped = 100_000
+
+// skips reports whether the story of a seed lacks a wanted word. Without such words, a run with a time
+// first plays the seeds that aim at pairs of steps that have not met.
+func (c *campaign) skips(seed uint64) bool {
+	if len(c.only) == 0 {
+		return c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(seed)]
+	}
+	text := string(story.Draw(seed).Format())
+	return slices.ContainsFunc(c.only, func(word string) bool { return !strings.Contains(text, word) })
+}

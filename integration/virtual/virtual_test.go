@@ -14,6 +14,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -125,7 +126,7 @@ func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 
 func newCampaign(t *testing.T) *campaign {
 	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout}
-	c.onlyUsers = os.Getenv("ROSTER_ONLY_USERS") != ""
+	c.only = strings.Fields(os.Getenv("ROSTER_ONLY"))
 	first, count := uint64(1), uint64(fixedSchedules)
 	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
 		var err error
