@@ -116,8 +116,9 @@ func (c *checker) load() {
 
 // afterRestore judges the size of a restored pool. A snapshot cannot know of later growth, so each
 // host counts from its first report on, unless the snapshot has it drained or in another pool.
+// That needs schema 3: before it, all members must apply a first report as their release does.
 func (c *checker) afterRestore(p Pool) {
-	if c.look.Epoch != c.before.Epoch {
+	if c.look.Epoch != c.before.Epoch && !c.h.OldSchema {
 		c.restored[p.Name] = &restoredPool{at: c.now, hosts: c.before.workers(p), needed: p.Needed}
 	}
 	r := c.restored[p.Name]

@@ -9,7 +9,7 @@ import "time"
 // History has everything that happened, in any order.
 type History struct {
 	Heartbeat, DownAfter, DrainDelay time.Duration
-	// OldSchema is true if the cluster begins with a schema that remembers no names.
+	// OldSchema is true if the cluster begins with a schema before 3.
 	OldSchema bool
 	// LocalDisks is true if the users of each host have no other one.
 	LocalDisks bool
