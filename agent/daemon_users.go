@@ -85,6 +85,14 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	w.users = users.New(c)
 }
 
+func (a *Agent) welcomeUsers(welcome *v1.Welcome) {
+	for _, w := range a.workers {
+		if w.watch.users != nil {
+			w.watch.users.Welcome(welcome)
+		}
+	}
+}
+
 func (w *daemonWatch) runUsers(ctx context.Context) {
 	if w.users != nil {
 		w.users.Run(ctx)

@@ -115,6 +115,7 @@ func (s *session) handshake(ctx context.Context) (err error) {
 		}
 		a.log.Error("cannot save the cluster's id and members", "error", err)
 	}
+	a.welcomeUsers(welcome)
 	if s.behind = held.after(lastOf(welcome.GetEpoch())); s.behind {
 		a.log.Warn("this agent is ahead of the cluster: it keeps its current set",
 			"held_epoch", held.epoch, "cluster_epoch", welcome.GetEpoch())

@@ -77,10 +77,11 @@ func (w *world) cordon(s story.Step, h *host) {
 	}
 }
 
-// remove removes a node. After the step, a new host has its id.
+// remove removes or replaces a node. After the step, a new host has its id.
 func (w *world) remove(s story.Step, h *host) {
 	defer w.log.inEffect(s.Verb)()
-	force := s.How() == "force"
+	replace := s.How() == "replace"
+	force := replace || s.How() == "force"
 	if !force && !w.empty(h) {
 		w.undrain(h)
 		return
@@ -91,8 +92,11 @@ func (w *world) remove(s story.Step, h *host) {
 		} else {
 			w.await(w.ctx, 2*story.DownAfter, func() bool { return w.state().Node(h.ID).GetState() == v1.NodeState_NODE_STATE_DOWN })
 		}
-		removed := w.removeNode(h, force)
+		removed := !replace && w.removeNode(h, force)
 		time.Sleep(s.For())
+		if replace {
+			removed = give(w, insist, w.nodes().ReplaceNode, &v1.ReplaceNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Force: true})
+		}
 		if removed {
 			w.locked(func() { w.crew.endWork(h.ID); h.wipe(force) })
 		}

@@ -143,9 +143,12 @@ func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService
 
 // welcome returns the first message to an agent in a session.
 func (h *Hub) welcome(state *fsm.State) *v1.Welcome {
-	cluster := state.Cluster()
+	cluster, groupings := state.Cluster(), map[string]v1.Grouping{}
+	for _, t := range state.UserTables() {
+		groupings[t.GetStore()] = t.GetGrouping()
+	}
 	return &v1.Welcome{
-		ClusterId: cluster.GetId(), Cluster: cluster.GetName(), Epoch: cluster.GetEpoch(),
+		ClusterId: cluster.GetId(), Cluster: cluster.GetName(), Epoch: cluster.GetEpoch(), UserGroupings: groupings,
 		HeartbeatInterval: durationpb.New(h.cfg.Heartbeat), Members: state.MemberAddresses(), RevokedMembers: state.RevokedMembers(),
 	}
 }

@@ -26,11 +26,26 @@ func (k *Keeper) follow(ctx context.Context) (err error) {
 		}
 		k.disconnect(before, s.Table)
 		err = k.release(ctx, usergroup.Local(k.own(s.Table)))
-	} else if s.Grouping != v1.Grouping_GROUPING_UNSPECIFIED {
-		err = k.cfg.Server.Route(ctx, usergroup.Routes{By: s.Grouping}) // without routes, a refusal may look like a wrong password
+	} else {
+		err = k.routeNobody(ctx)
 	}
 	s.Epoch, s.Version = s.Newest.GetEpoch(), s.Newest.GetVersion()
 	return cmp.Or(err, s.save(k.cfg))
+}
+
+// routeNobody writes empty routes, once the grouping is known. Without routes, a refusal may look like a wrong password.
+func (k *Keeper) routeNobody(ctx context.Context) error {
+	k.mu.Lock()
+	by := cmp.Or(k.state.Grouping, k.announced)
+	k.mu.Unlock()
+	if by == v1.Grouping_GROUPING_UNSPECIFIED {
+		return nil
+	}
+	if err := k.cfg.Server.Route(ctx, usergroup.Routes{By: by}); err != nil {
+		return err
+	}
+	k.state.Grouping = by
+	return nil
 }
 
 // write gives the server its groups and routes. No login finds a route to this host for a group that

@@ -64,6 +64,8 @@ type Keeper struct {
 	applied *v1.UserTable
 	// confirmed is true once the server has had routes since the boot.
 	confirmed bool
+	// announced is the grouping of the store, if a member has said that its groups are on.
+	announced v1.Grouping
 	// hadGuard is what the last agent process stored in HadGuard.
 	hadGuard bool
 	// decided is the last state of the guard that was not unknown.
@@ -80,12 +82,31 @@ func New(cfg Config) *Keeper {
 	return k
 }
 
+// Welcome closes a server that has never had a table, if the groups of its store are on. That server
+// opens every user, and may be about to get the assignments of a host that it replaces.
+func (k *Keeper) Welcome(w *v1.Welcome) { k.announce(w.GetUserGroupings()[k.cfg.Store]) }
+
+func (k *Keeper) announce(by v1.Grouping) {
+	if usergroup.On(by) && !k.begun() {
+		k.update(func(*v1.UserReport) { k.announced = by })
+		k.wake()
+	}
+}
+
+// begun reports whether the server has ever had routes.
+func (k *Keeper) begun() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.report.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED
+}
+
 // Hear takes the table from an acknowledgement. One without this boot's ticket may be from before a
 // fence, since a member can lag.
 func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
+	t := ack.GetUserTable()
+	k.announce(t.GetGrouping()) // a recovery may have found the groups on since the welcome
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	t := ack.GetUserTable()
 	older := cmp.Or(cmp.Compare(t.GetEpoch(), k.newest.GetEpoch()), cmp.Compare(t.GetVersion(), k.newest.GetVersion())) < 0
 	if older || t.GetStore() != k.cfg.Store || k.own(t) == nil {
 		return
@@ -149,12 +170,10 @@ func (k *Keeper) current() (*v1.UserTable, *v1.UserGuard) {
 	return k.newest, k.decided
 }
 
-// checkGuard begins after the first table. The server then writes its part of the config, and an
+// checkGuard begins after the first routes. The server then writes its part of the config, and an
 // operator who included that earlier would refuse all users.
 func (k *Keeper) checkGuard(ctx context.Context) {
-	k.mu.Lock()
-	begun := k.report.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED
-	if k.mu.Unlock(); !begun {
+	if !k.begun() {
 		return
 	}
 	t, _ := k.current()
@@ -197,10 +216,10 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 	k.cfg.Report(proto.CloneOf(k.report), closed, has || k.getsUsers(k.newest) || k.getsUsers(k.applied))
 }
 
-// needsFiles reports whether the server may refuse all users until it has its routes and groups.
+// needsFiles reports whether the server may refuse or open all users until it has its routes and groups.
 func (k *Keeper) needsFiles() bool {
 	guard := k.report.GetGuard()
-	return usergroup.On(k.report.GetGrouping()) || guard.GetProven() || k.hadGuard && guard.GetFault() == ""
+	return usergroup.On(cmp.Or(k.report.GetGrouping(), k.announced)) || guard.GetProven() || k.hadGuard && guard.GetFault() == ""
 }
 
 // getsUsers reports whether hosts that follow a table may pass sessions to this one.

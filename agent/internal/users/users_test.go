@@ -125,6 +125,40 @@ func TestOnlyANewerTableOfThisBootCounts(t *testing.T) {
 	})
 }
 
+func TestANewHostIsClosedOnceItHearsThatTheGroupsAreOn(t *testing.T) {
+	welcome := func(store string, by v1.Grouping) func(*host) {
+		return func(h *host) { h.Welcome(&v1.Welcome{UserGroupings: map[string]v1.Grouping{store: by}}) }
+	}
+	for name, c := range map[string]struct {
+		hear   func(*host)
+		closed error
+	}{
+		"on":            {welcome("nfs", v1.Grouping_GROUPING_BY_NAME), ErrNotYet},
+		"off":           {welcome("nfs", v1.Grouping_GROUPING_OFF), nil},
+		"another store": {welcome("other", v1.Grouping_GROUPING_BY_NAME), nil},
+		"a recovery": {func(h *host) {
+			table := h.table(1, 0)
+			table.Recovering = true
+			h.Hear(&v1.HeartbeatAck{UserTable: table})
+		}, ErrNotYet},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := start(t, t.TempDir(), "boot")
+			want := func(when string, closed error) func() {
+				return func() {
+					if !errors.Is(h.closed, closed) {
+						t.Errorf("%s, %s: it is closed for %v", name, when, h.closed)
+					}
+				}
+			}
+			c.hear(h)
+			h.with(want("at once", c.closed))
+			h.after(nil, want("later", c.closed))
+			h.after(h.table(2, 10), want("with owners", nil))
+		})
+	}
+}
+
 func TestAServerIsNeededBeforeItOwnsItsNewGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(t, t.TempDir(), "boot")

@@ -37,4 +37,7 @@ func (c *checker) acts(f Fact) {
 	c.breaks(RuleSets, "acts-on-older", "%s does %s %s; no set from %v on asks for it", f.Node, f.Verb, f.Service, least)
 }
 
-func (c *checker) wiped(f Fact) { delete(c.held, f.Node) }
+func (c *checker) wiped(f Fact) {
+	delete(c.held, f.Node)
+	c.replaced = append(c.replaced, f.Node)
+}

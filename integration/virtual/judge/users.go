@@ -49,6 +49,8 @@ type Dovecot struct {
 type userState struct {
 	// turnedOff is true once a topology has had `users: off`.
 	turnedOff bool
+	// replaced has the nodes that are on another machine than at the last observation.
+	replaced []string
 }
 
 // loginsWait is how long Dovecot lets a login wait.
@@ -78,6 +80,7 @@ func (c *checker) users() {
 	}
 	c.turnedOff = c.turnedOff || c.look.UsersOff
 	c.dovecots()
+	c.replaced = nil
 }
 
 // plannedOnly reports whether all users could log in a moment ago, and no fault explains a change.
@@ -93,7 +96,7 @@ func (c *checker) dovecots() {
 	var fenced []string
 	for _, node := range sortedKeys(c.look.Hosts) {
 		is, was := c.look.Hosts[node].Dovecot, c.before.Hosts[node].Dovecot
-		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff {
+		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff && !slices.Contains(c.replaced, node) {
 			c.breaks(RuleUsers, "turned-off", "%s opens every user again, and no topology has asked for that", node)
 		}
 		if is.Unguarded && c.lasted(unguarded(node)) > 2*c.h.Heartbeat {

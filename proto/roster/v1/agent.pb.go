@@ -473,8 +473,11 @@ type Welcome struct {
 	// The members whose certificates were revoked. The agent stores them too, and
 	// refuses these certificates.
 	RevokedMembers []*Revocation `protobuf:"bytes,6,rep,name=revoked_members,json=revokedMembers,proto3" json:"revoked_members,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The grouping of each store that has a table of users. A new host learns it
+	// here, before it gets the assignments of the host that it replaces.
+	UserGroupings map[string]Grouping `protobuf:"bytes,7,rep,name=user_groupings,json=userGroupings,proto3" json:"user_groupings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=roster.v1.Grouping"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
@@ -545,6 +548,13 @@ func (x *Welcome) GetMembers() []string {
 func (x *Welcome) GetRevokedMembers() []*Revocation {
 	if x != nil {
 		return x.RevokedMembers
+	}
+	return nil
+}
+
+func (x *Welcome) GetUserGroupings() map[string]Grouping {
+	if x != nil {
+		return x.UserGroupings
 	}
 	return nil
 }
@@ -1087,7 +1097,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\awelcome\x18\x01 \x01(\v2\x12.roster.v1.WelcomeH\x00R\awelcome\x12,\n" +
 	"\x03set\x18\x02 \x01(\v2\x18.roster.v1.AssignmentSetH\x00R\x03set\x12+\n" +
 	"\x03ack\x18\x03 \x01(\v2\x17.roster.v1.HeartbeatAckH\x00R\x03ackB\t\n" +
-	"\amessage\"\xfc\x01\n" +
+	"\amessage\"\xa1\x03\n" +
 	"\aWelcome\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +
@@ -1095,7 +1105,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12H\n" +
 	"\x12heartbeat_interval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x11heartbeatInterval\x12\x18\n" +
 	"\amembers\x18\x05 \x03(\tR\amembers\x12>\n" +
-	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xa4\x03\n" +
+	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\x12L\n" +
+	"\x0euser_groupings\x18\a \x03(\v2%.roster.v1.Welcome.UserGroupingsEntryR\ruserGroupings\x1aU\n" +
+	"\x12UserGroupingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x13.roster.v1.GroupingR\x05value:\x028\x01\"\xa4\x03\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -1166,7 +1180,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -1177,54 +1191,58 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
 	(*RefusedService)(nil),        // 8: roster.v1.RefusedService
-	nil,                           // 9: roster.v1.HeartbeatAck.WeightsEntry
-	(*NodeClaims)(nil),            // 10: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 11: roster.v1.ServiceReport
-	(*Figures)(nil),               // 12: roster.v1.Figures
-	(*DaemonReport)(nil),          // 13: roster.v1.DaemonReport
-	(*durationpb.Duration)(nil),   // 14: google.protobuf.Duration
-	(*Revocation)(nil),            // 15: roster.v1.Revocation
-	(*Assignment)(nil),            // 16: roster.v1.Assignment
-	(*SetVersion)(nil),            // 17: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-	(*StoreAnswer)(nil),           // 19: roster.v1.StoreAnswer
-	(*QueueMove)(nil),             // 20: roster.v1.QueueMove
-	(*QueueHandover)(nil),         // 21: roster.v1.QueueHandover
-	(*QueueSource)(nil),           // 22: roster.v1.QueueSource
-	(*UserTable)(nil),             // 23: roster.v1.UserTable
+	nil,                           // 9: roster.v1.Welcome.UserGroupingsEntry
+	nil,                           // 10: roster.v1.HeartbeatAck.WeightsEntry
+	(*NodeClaims)(nil),            // 11: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 12: roster.v1.ServiceReport
+	(*Figures)(nil),               // 13: roster.v1.Figures
+	(*DaemonReport)(nil),          // 14: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 15: google.protobuf.Duration
+	(*Revocation)(nil),            // 16: roster.v1.Revocation
+	(*Assignment)(nil),            // 17: roster.v1.Assignment
+	(*SetVersion)(nil),            // 18: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 20: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 21: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 22: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 23: roster.v1.QueueSource
+	(*UserTable)(nil),             // 24: roster.v1.UserTable
+	(Grouping)(0),                 // 25: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	10, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	11, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	12, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	13, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	11, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	12, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	13, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	14, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
 	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	14, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	15, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	16, // 11: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
-	6,  // 12: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	17, // 13: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	14, // 14: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	18, // 15: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	15, // 16: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	8,  // 17: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	9,  // 18: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	19, // 19: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
-	20, // 20: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	21, // 21: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
-	22, // 22: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	23, // 23: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	0,  // 24: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 25: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	25, // [25:26] is the sub-list for method output_type
-	24, // [24:25] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	15, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	16, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	9,  // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
+	17, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	6,  // 13: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
+	18, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	15, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	19, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	16, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	8,  // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	10, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	20, // 20: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	21, // 21: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	22, // 22: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	23, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	24, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	25, // 25: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 26: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 27: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	27, // [27:28] is the sub-list for method output_type
+	26, // [26:27] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1254,7 +1272,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

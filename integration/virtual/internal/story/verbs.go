@@ -127,7 +127,7 @@ var (
 		Rollback:     {},
 		Approve:      {},
 		Join:         {targets: hosts, ways: []string{"ready", "half-built", "other-store"}},
-		Remove:       {targets: hosts, ways: []string{"drained", "force"}},
+		Remove:       {targets: hosts, ways: []string{"drained", "force", "replace"}},
 		RestartAgent: {targets: hosts, most: 3},
 		Restore:      {needs: []string{"after"}},
 		MaxSchema:    {needs: []string{"schema"}},
