@@ -68,6 +68,8 @@ func (d *mailDaemon) reread(boot int) {
 		if d.h.boots == boot && !d.h.down {
 			if d.files = d.written; d.files.by != 0 {
 				d.grouping = d.files.by
+			} else if d.grouping == 0 && usergroup.On(d.files.routes.By) { // a new host gets routes before any groups
+				d.grouping = d.files.routes.By
 			}
 			d.refresh(judge.Fails)
 		}
