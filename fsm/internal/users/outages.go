@@ -31,7 +31,7 @@ func (t *table) outages() (all []outage) {
 		return nil
 	}
 	if t.GetRecovering() {
-		if slices.ContainsFunc(t.hosts, t.lost) || slices.ContainsFunc(t.hosts, t.awaitsOwners) {
+		if slices.ContainsFunc(t.hosts, func(h *host) bool { return t.lost(h) || h.GetOff() || t.awaitsOwners(h) }) {
 			add(left, t.recovery())
 		}
 		return all

@@ -255,6 +255,7 @@ func TestARecoveryWaitsForAHostThatOnlyAgentsKnow(t *testing.T) {
 	s.settle()
 	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25 store=nfs (OWNERS_UNKNOWN nodes=n3")
 	s.Tables, _ = fence.Confirm(s.Tables, s.Nodes, "n3")
+	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25")
 	s.settle()
 	s.wantShares(t, 86, 85, 85)
 	wantReasons(t, s.Findings().Notes, reasons.UsersStayOn)
