@@ -67,12 +67,12 @@ func (c *checker) users() {
 			c.breaks(RuleUsers, "two-hosts", "%s is open on %v", u.Name, u.Open)
 		}
 		key := [2]string{u.Store, u.Name}
+		wasOffline := c.noteOffline(u)
 		switch {
 		case u.Login == LoginLoops:
 			c.breaks(RuleUsers, "loop", "the routes of %s form a loop", u.Name)
 		case u.Login == LoginFails, u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait:
-			waitsSinceFault := u.Login == LoginWaits && c.periods[waits(key)].Before(c.noticed)
-			if _, failed := c.periods[fails(key)]; !failed && !waitsSinceFault && c.plannedOnly(u.Store) {
+			if !c.goesOn(u, wasOffline, c.periods[waits(key)]) && c.periods[fails(key)].IsZero() && c.plannedOnly(u.Store) {
 				c.breaks(RuleUsers, "planned-failure", "a login of %s fails, although nothing has failed", u.Name)
 			}
 			c.noteFailure(fails(key), "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store))
@@ -81,6 +81,25 @@ func (c *checker) users() {
 	c.turnedOff = c.turnedOff || c.look.UsersOff
 	c.dovecots()
 	c.replaced = nil
+}
+
+// noteOffline reports whether a login of a user has failed before, and none has worked since.
+func (c *checker) noteOffline(u User) bool {
+	type offline [2]string
+	key := offline{u.Store, u.Name}
+	_, was := c.periods[key]
+	if u.Login == LoginFails || was && u.Login == LoginWaits {
+		c.lasted(key)
+	}
+	return was
+}
+
+// goesOn reports whether a login fails in an outage that has not ended, or has waited since a fault.
+func (c *checker) goesOn(u User, wasOffline bool, waitsSince time.Time) bool {
+	if u.Login == LoginFails {
+		return wasOffline
+	}
+	return waitsSince.Before(c.noticed)
 }
 
 // plannedOnly reports whether all users could log in a moment ago, and no fault explains a change.
