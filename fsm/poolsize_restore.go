@@ -29,7 +29,7 @@ func (d *draft) rejoinScaled(n *v1.Node, undrained bool) {
 		case undrained && poolsize.Members([]*v1.Node{n}, pool.GetName()) > 0:
 			size = max(size, others()+1)
 		case hasJoined(n, pool):
-			giveSlot(n, pool)
+			d.giveSlot(n, pool)
 			size = max(size, others()+1)
 		}
 		if size = poolsize.Within(d.effective, pool, size); size != old.GetSize() {
@@ -64,11 +64,12 @@ func hasLeft(n *v1.Node, pool *v1.Pool) bool {
 	})
 }
 
-func giveSlot(n *v1.Node, pool *v1.Pool) {
+func (d *draft) giveSlot(n *v1.Node, pool *v1.Pool) {
 	for i, a := range n.GetAssignments() {
 		if slices.Contains(pool.GetServices(), a.GetService()) {
 			a = record.CopyAssignment(a)
 			a.Pool, a.StandIn = pool.GetName(), false
+			d.emitMirrored(n, a, EventAssignmentPool)
 			n.Assignments[i] = a
 		}
 	}
