@@ -38,14 +38,18 @@ func checkOrder(t *rapid.T, s *State) {
 
 // checkRestraints checks that a wave changed nothing that is protected: all nodes if
 // everything is frozen, nodes in observe mode, and nodes that have not reported
-// since a restore.
+// since a restore. Only the pools of a node in observe mode may change.
 func checkRestraints(t *rapid.T, before, after *State, now time.Time) {
 	frozen := false
 	for _, f := range before.Freezes() {
 		frozen = frozen || f.GetScope() == "all" && f.GetExpireTime().AsTime().After(now)
 	}
 	for _, n := range before.Nodes() {
-		if (frozen || record.Observes(n) || n.GetUnconfirmed()) && after.Node(n.GetId()).GetGeneration() != n.GetGeneration() {
+		next := after.Node(n.GetId())
+		runsTheSame := slices.EqualFunc(n.GetAssignments(), next.GetAssignments(), func(a, b *v1.Assignment) bool {
+			return a.GetService() == b.GetService() && a.GetWanted() == b.GetWanted()
+		})
+		if (frozen || n.GetUnconfirmed()) && next.GetGeneration() != n.GetGeneration() || record.Observes(n) && !runsTheSame {
 			t.Fatalf("a wave touched %v", n)
 		}
 	}
