@@ -101,7 +101,8 @@ func (w *daemonWatch) runUsers(ctx context.Context) {
 
 func (w *daemonWatch) fence(ctx context.Context, node string) error {
 	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, fencedNode, node) })
-	return command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Run(ctx, argv)
+	_, err := command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Output(ctx, argv) // Run would write to Dovecot's log
+	return err
 }
 
 // mayEndUsers reports whether the agent neither observes nor has a freeze file.
