@@ -28,6 +28,7 @@ func (c *checker) repair() {
 func (c *checker) belowFloor(service string, answering int) {
 	type below string
 	type closed Start
+	type possible string
 	c.tally[RuleRepair]++
 	since := min(c.lasted(below(service)), c.now.Sub(c.changed))
 	for _, node := range sortedKeys(c.look.Hosts) {
@@ -36,7 +37,8 @@ func (c *checker) belowFloor(service string, answering int) {
 			c.breaks(RuleRepair, "healthy-node-closed/"+why, "%s: %d answer, its floor in force is %d, and the healthy %s stays closed", service, answering, c.inForce[service], node)
 		}
 	}
-	if since > c.h.DownAfter+slack && !c.look.Starting[service] && c.look.Failed[service] == "" && len(c.look.Eligible[service]) > 0 {
+	couldStart := len(c.look.Eligible[service]) > 0 && c.lasted(possible(service)) >= slack // a new Dovecot first needs its routes
+	if couldStart && since > c.h.DownAfter+slack && !c.look.Starting[service] && c.look.Failed[service] == "" {
 		c.breaks(RuleRepair, "no-start", "%s: %d answer, its floor in force is %d, for %s, and no start is in flight; %v could take it",
 			service, answering, c.inForce[service], since, c.look.Eligible[service])
 	}
