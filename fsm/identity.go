@@ -132,6 +132,7 @@ func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Re
 	if after.GetState() == v1.NodeState_NODE_STATE_UP {
 		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
 	}
+	voidUsers(after) // a fence by its name could now hit the new machine
 	d.retire(before)
 	d.emit(&v1.Event{Kind: EventNodeReplaced, Node: c.GetId(), Before: enum.Word(before.GetState())})
 	return d.putNode(before, after)

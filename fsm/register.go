@@ -73,6 +73,7 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 		// for the old agent are no longer valid.
 		after.Instance, after.RegisterTime = c.GetInstance(), d.env.GetTime()
 		after.Reports = nil
+		voidUsers(after) // otherwise its first report would look like a boot of the old machine
 		after.Generation++
 		after.Backoffs, after.Ahead, after.Supersedes, after.HostFreeze = nil, nil, nil, ""
 	}

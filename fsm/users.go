@@ -107,9 +107,7 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
 	switch {
 	case h.GetOff() && r != nil:
-		after = proto.CloneOf(before)
-		void := record.Users(after)
-		after.UserGroups, void.Ticket, void.Owned, void.Open = 0, "", nil, nil
+		voidUsers(after)
 	case t.GetRecovering() && usergroup.On(r.GetGrouping()):
 		after.UserGroups = uint32(usergroup.From(r.GetOwned()).Len())
 	case t.GetRecovering():
@@ -123,6 +121,15 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	}
 	if after.GetUserGroups() != before.GetUserGroups() || record.Users(after).GetTicket() != r.GetTicket() {
 		d.putNode(before, after)
+	}
+}
+
+// voidUsers ends the link between a node and its host in the table, until the node's next report.
+func voidUsers(after *v1.Node) {
+	if record.Users(after) != nil {
+		after.Daemons = slice.Map(after.GetDaemons(), proto.CloneOf)
+		r := record.Users(after)
+		after.UserGroups, r.Ticket, r.Owned, r.Open = 0, "", nil, nil
 	}
 }
 

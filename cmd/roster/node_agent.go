@@ -95,16 +95,21 @@ func newNodeReplace(sh *shell) *cobra.Command {
 		Long: `Let an agent on a new host take over a node, with its slots and settings. After this
 command, write the old node id into the agent's config on the new host. Run "roster agent
 join" there with a new token, and start the agent. The old agent cannot connect again. The
-services on the old host continue to run.
+services on the old host continue to run. It keeps its users of Dovecot until you power it
+off and run "roster node fenced".
 
 The command fails if the old agent is up. To replace it anyway, add --force.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "replace the agent even if it is up")
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		text := "Now start the new agent with the node id %[1]s. The old agent cannot connect again. Its services continue to run."
+		if old, _ := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0], Stale: true}); old.GetNode().GetUserGroups() > 0 {
+			text += "\nThe old machine keeps its users. Power it off, and only then run `roster node fenced %[1]s`."
+		}
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ReplaceNode, &v1.ReplaceNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Force: force,
 		})
-		return write.printResult(sh, err, response, "Now start the new agent with the node id %s. The old agent cannot connect again. Its services continue to run.", args[0])
+		return write.printResult(sh, err, response, text, args[0])
 	})
 }
 

@@ -150,11 +150,11 @@ func (d *mailDaemon) opens(user string) (judge.Opening, bool) {
 
 // login follows the routes from a host, and opens the mailbox where they end.
 func (d *mailDaemon) login(user string) judge.Login {
-	for range d.h.w.hosts {
+	for hop := range d.h.w.hosts {
 		routes := &d.files.routes
 		group := usergroup.Of(routes.By, user)
 		switch how, opens := d.opens(user); {
-		case !d.greetsPeers():
+		case !d.greetsPeers(), hop > 0 && d.grouping == 0: // the ports for peers come with the guard
 			return judge.LoginFails
 		case d.grouping == 0 && !d.lacksStore(): // the agent writes the guard only after the first files
 			d.processes[user] = &mailProcess{Opening: how}

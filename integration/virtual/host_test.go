@@ -44,6 +44,8 @@ type host struct {
 	moveBegan time.Time
 	// fencedBy has the hosts whose fence of this one runs.
 	fencedBy []*host
+	// old is the last machine with its id that was given up without a drain.
+	old oldMachine
 	// changed is closed and replaced after each change of the faults.
 	changed chan struct{}
 

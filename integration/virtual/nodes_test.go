@@ -86,6 +86,7 @@ func (w *world) remove(s story.Step, h *host) {
 		w.undrain(h)
 		return
 	}
+	w.locked(h.giveUp)
 	w.powerOff(h, func() {
 		if force {
 			w.disturb(0)
@@ -98,7 +99,9 @@ func (w *world) remove(s story.Step, h *host) {
 			removed = give(w, insist, w.nodes().ReplaceNode, &v1.ReplaceNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Force: true})
 		}
 		if removed {
-			w.locked(func() { w.crew.endWork(h.ID); h.wipe(force) })
+			w.locked(func() { w.crew.endWork(h.ID); h.wipe(force); h.old.replaced = time.Now() })
+		} else {
+			w.locked(func() { h.old = oldMachine{} })
 		}
 	})
 }

@@ -20,6 +20,9 @@ const (
 	unguarded fault = "guard is missing"
 	// bootsAfter is how long a fenced host stays off.
 	bootsAfter = 20 * time.Second
+	// replacementIsHeard is how long the power switch of a node still belongs to its old machine. An
+	// agent follows an order for that long without a member.
+	replacementIsHeard = 10 * time.Second
 )
 
 func fenceFault(how string) fault { return fault("its fence: " + how) }
@@ -45,9 +48,30 @@ func (w *world) observeUsers(look *judge.Observation) {
 				} else if p := h.daemon("imap").processes[name]; p != nil {
 					u.Open = append(u.Open, p.Opening)
 				}
+				if h.old.disk < h.disks && slices.Contains(h.old.users, name) {
+					u.Open = append(u.Open, judge.Opening{Node: "old " + h.ID, Alone: true})
+				}
 			}
 			look.Users = append(look.Users, u)
 		}
+	}
+}
+
+// oldMachine keeps its users open until a fence or the operator says that it is off. Roster cannot
+// tell it from one that has only lost its network.
+type oldMachine struct {
+	disk     int
+	users    []string
+	replaced time.Time
+}
+
+// giveUp notes the users of a host that a new machine is about to replace.
+func (h *host) giveUp() {
+	if h.w.story.Cluster.Users != "" {
+		h.old = oldMachine{disk: h.disks, users: slice.Filter(mailUsers, func(name string) bool {
+			how, opens := h.daemon("imap").opens(name)
+			return opens && how.Alone
+		})}
 	}
 }
 
@@ -65,10 +89,10 @@ var errFence = errors.New("the power switch does not answer")
 // Fence powers a host off. With the fault `late`, the host has booted again before the command ends.
 func (r dovecot) Fence(ctx context.Context, node string) error {
 	w, h := r.d.h.w, r.d.h.w.host(node)
-	var exits, hangs, late bool
+	var exits, hangs, late, hitsOld bool
 	if err := r.do(func(*mailDaemon) error {
 		exits, hangs, late = h.has(fenceFault("exit")), h.has(fenceFault("hang")), h.has(fenceFault("late"))
-		h.fencedBy = append(h.fencedBy, r.d.h)
+		h.fencedBy, hitsOld = append(h.fencedBy, r.d.h), h.old.disk == h.disks || time.Since(h.old.replaced) < replacementIsHeard
 		return nil
 	}); err != nil {
 		return err
@@ -81,6 +105,9 @@ func (r dovecot) Fence(ctx context.Context, node string) error {
 	}
 	if !pause.For(ctx, 2*time.Second) || exits {
 		return errFence
+	}
+	if hitsOld {
+		w.locked(func() { h.old.users = nil })
 	}
 	off := make(chan struct{})
 	w.running.Go(func() { w.cutPower(h, func() { close(off); pause.For(w.ctx, bootsAfter) }) })
@@ -123,19 +150,20 @@ func (w *world) confirmOff(s story.Step, h *host) {
 }
 
 func (w *world) stateOff(node string) {
+	w.locked(func() { w.host(node).old.users = nil })
 	give(w, patience, v1.NewUserGroupServiceClient(w.api).ConfirmFenced, &v1.ConfirmFencedRequest{RequestId: w.api.RequestID(), Id: node})
 }
 
 // followUsers states that a host is off, if status asks for that and the machine is gone.
 func (w *world) followUsers(said []*v1.Reason) {
 	for _, r := range said {
-		if w.followUsers(r.GetDetails()); !slices.Contains([]string{reasons.UserHostLost, reasons.UserHostSilent, reasons.OwnersUnknown}, r.GetCode()) {
+		if w.followUsers(r.GetDetails()); !slices.Contains([]string{reasons.UserHostLost, reasons.UserHostSilent, reasons.OldUserHost, reasons.OwnersUnknown}, r.GetCode()) {
 			continue
 		}
 		for id := range strings.SplitSeq(r.GetArgs()["node"]+r.GetArgs()["nodes"], ",") {
 			var gone bool
 			if w.locked(func() {
-				gone = id != "" && w.host(id).disks > 0 && (!w.host(id).joined || w.host(id).daemon("imap").files.by != 0 || r.GetCode() == reasons.OwnersUnknown)
+				gone = id != "" && w.host(id).disks > 0 && (!w.host(id).joined || w.host(id).daemon("imap").files.by != 0 || r.GetCode() == reasons.OwnersUnknown || r.GetCode() == reasons.OldUserHost)
 			}); gone {
 				w.stateOff(id)
 			}

@@ -15,6 +15,7 @@ const (
 	UserHostLost    = "USER_HOST_LOST"
 	UserHostSilent  = "USER_HOST_SILENT"
 	UserHostFails   = "USER_HOST_FAILS"
+	OldUserHost     = "OLD_USER_HOST"
 	OwnersUnknown   = "OWNERS_UNKNOWN"
 	NoNodeForUsers  = "NO_NODE_FOR_USERS"
 	NoUserGuard     = "NO_USER_GUARD"
@@ -29,7 +30,8 @@ const (
 
 const (
 	userShare   = `{{.percent}} % of the users of store {{.store}}`
-	fenceByHand = "power the host off, and only then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`; " +
+	fenceByHand = "power the host off" + thenConfirm
+	thenConfirm = ", and only then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`; " +
 		"that command corrupts mailboxes unless the host is off"
 )
 
@@ -42,7 +44,7 @@ var userTexts = map[string]string{
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
-	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed them{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
+	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed their mailboxes{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
@@ -50,6 +52,7 @@ var userTexts = map[string]string{
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: bring {{.node}} back; if you cannot, ` + fenceByHand + `{{end}}`,
 	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent; if you cannot, ` + fenceByHand,
 	UserHostFails:  `Dovecot fails on {{.node}}`,
+	OldUserHost:    `the old machine of {{.node}} may still have users open; fix: power off that machine, not a new one with its name` + thenConfirm,
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
 		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
 	NoNodeForUsers: `no ready node can take them`,

@@ -177,6 +177,11 @@ var incidents = []struct {
 		s.shareUsers()
 		s.lose("mail-2")
 	}, reasons.UsersOffline, reasons.NodeDown, "roster node fenced mail-2"},
+	{"host-replaced-without-a-fence", "dovecot", dovecotHosts, func(s *site) {
+		s.shareUsers()
+		s.lose("mail-2")
+		s.Must(fsm.Command(&storev1.ReplaceNode{Id: "mail-2"}))
+	}, reasons.UsersOffline, reasons.NodeDown, "roster node fenced mail-2"},
 	{"host-with-a-member-fenced", "dovecot", dovecotHosts, func(s *site) {
 		s.shareUsers()
 		s.reportAgain("mail-2", func(r *storev1.ReportNode) { r.HostMembers = []string{"m2"} })

@@ -105,7 +105,7 @@ func describe(s *v1.Status, in Input, f facts) {
 	s.Sentences = t.sentences
 	s.Findings = finding.Group(finding.Input{
 		Status: s, Sentences: slices.Concat(t.sentences, t.similar), Node: in.State.Node, UserTable: in.State.UserTable,
-		GetsClients: f.traffic.GetsClients, HeldRepair: f.heldRepair(),
+		GetsClients: f.traffic.GetsClients, HeldRepair: f.heldRepair(), Retired: in.State.Retired,
 	})
 }
 

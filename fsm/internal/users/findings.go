@@ -70,7 +70,7 @@ func (t *table) faults() (all []*v1.Reason) {
 		case !h.GetSilent() && fault != nil:
 			all = append(all, t.withRisk(fault, h.node))
 		case h.GetSilent() && !record.Live(h.node) && !t.works(h).Empty():
-			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
+			all = append(all, t.unheard(h))
 		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
 			all = append(all, t.brokenLinks(h)...)
 		}

@@ -54,7 +54,7 @@ func (t *table) fault(h *host, by v1.Grouping) *v1.Reason {
 // holds returns why the groups of a host must stay as they are, or nil.
 func (t *table) holds(h *host) *v1.Reason {
 	if h.GetSilent() {
-		return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
+		return t.unheard(h)
 	}
 	if code := eligible.AgentBlocks(h.node); code != eligible.Yes {
 		return eligible.NodeReason(code, h.node)

@@ -1,9 +1,11 @@
 package users
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -89,8 +91,8 @@ func (t *table) works(h *host) set {
 
 // silence says what happens to a silent host that has groups open.
 func (t *table) silence(h *host) *v1.Reason {
-	if answers, _ := t.answers(h); answers {
-		return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
+	if answers, _ := t.answers(h); answers || t.givenUp(h) {
+		return t.unheard(h)
 	}
 	why := h.GetNotFenced()
 	if why == nil && h.GetFenceError() != "" {
@@ -103,7 +105,30 @@ func (t *table) silence(h *host) *v1.Reason {
 	return reasons.With(reasons.New(reasons.UserHostLost, "node", h.GetNode(), "by", by), why)
 }
 
+// unheard says that a silent host keeps its groups.
+func (t *table) unheard(h *host) *v1.Reason {
+	if t.givenUp(h) {
+		return reasons.New(reasons.OldUserHost, "node", h.GetNode())
+	}
+	return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
+}
+
+// givenUp reports whether the node of a host has another machine by now, or waits for one.
+func (t *table) givenUp(h *host) bool {
+	n := slice.Find(t.c.Nodes, (*v1.Node).GetId, h.GetNode())
+	if h.node != nil || n == nil || h.GetOff() {
+		return false
+	}
+	r := record.Users(n)
+	return n.GetInstance() != h.GetInstance() || r != nil && (r.GetTicket() == "" || cmp.Or(h.GetAddress(), r.GetAddress()) != r.GetAddress())
+}
+
 func (t *table) recovery() *v1.Reason {
+	for _, h := range t.unreported() {
+		if t.givenUp(h) && fence.Heard(slice.Find(t.c.Nodes, (*v1.Node).GetId, h.GetNode())) { // otherwise the node's record may be the older one
+			return t.unheard(h)
+		}
+	}
 	silent := slice.Filter(t.unreported(), func(h *host) bool { return h.GetSilent() || h.report.GetError() != "" })
 	return reasons.New(reasons.OwnersUnknown, "store", t.GetStore(), "nodes", reasons.List(slice.Map(silent, (*host).GetNode)))
 }

@@ -34,9 +34,11 @@ func (s *site) boot(root, name string) *host {
 }
 
 // addContainer adds a host on which Dovecot runs, and no agent yet.
-func (s *site) addContainer(root string) *host {
+func (s *site) addContainer(root string) *host { return s.addContainerAs(root, s.nextName()) }
+
+func (s *site) addContainerAs(root, name string) *host {
 	s.t.Helper()
-	h := s.boot(root, s.nextName())
+	h := s.boot(root, name)
 	s.configure(h, "maildir")
 	h.sh("systemctl add-wants test.target dovecot roster-agent; systemctl start dovecot")
 	s.watch(h, 100*time.Millisecond)

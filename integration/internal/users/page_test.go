@@ -78,6 +78,7 @@ func followPage(s *site, root string) {
 		r.followTo("node get")
 	})
 	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
+	s.planned("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
 	s.phase("turning it off", func() {
 		user := s.usersOn(s.nodes[1])[0]
 		r.followTo("users: off")
@@ -118,6 +119,22 @@ func (r *reader) addNode(h *host) {
 	r.awaitServices(h)
 	r.followTo("activate " + h.name)
 	r.await("the new node has groups", func(st status) bool { return st.groups[h.name] > 0 })
+	r.everyUserWorks(h)
+}
+
+// replace gives the name of a lost host to a new one.
+func (r *reader) replace(h *host) {
+	r.followTo("node replace " + h.name)
+	r.token = r.Token("agent")
+	for _, b := range guides.BlocksOf(r.t, page) {
+		if b.Where == "each node" && !strings.Contains(b.Text, "doveadm reload") {
+			r.follow(h, b)
+		}
+		if strings.Contains(b.Text, "agent enable") {
+			h.until("test -e " + included + " && ! systemctl is-active dovecot")
+		}
+	}
+	r.awaitServices(h)
 	r.everyUserWorks(h)
 }
 

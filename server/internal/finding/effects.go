@@ -16,7 +16,9 @@ type mailboxes = record.Mailboxes
 
 // addEffects says what a loss means for users. If Dovecot's users wait for the operator, that is the next step.
 func (g *grouping) addEffects(l loss) {
-	offline := g.take(is(reasons.UsersOffline), has(l.named))
+	offline := g.take(is(reasons.UsersOffline), has(l.named), func(r *v1.Reason) bool {
+		return l.GetCause().GetCode() != reasons.DaemonFails || !has(is(reasons.OldUserHost))(r) // that daemon is on the new machine
+	})
 	offline = append(offline, g.take(is(reasons.UsersOffline), has(is(reasons.UsersArrive, reasons.NoNodeForUsers)), g.ofStoreOf(l))...)
 	l.Effects = append(offlineShares(offline), g.serviceEffects(l)...)
 	if len(offline) > 0 {

@@ -22,6 +22,8 @@ type Input struct {
 	// Sentences includes those that the status leaves out as similar.
 	Sentences []*v1.Reason
 	Node      func(id string) *v1.Node
+	// Retired reports whether an agent may not connect again.
+	Retired func(id, instance string) bool
 	// UserTable returns the table of a store, or nil.
 	UserTable func(store string) *v1.UserTable
 	// GetsClients reports whether clients of a service are sent to a node.

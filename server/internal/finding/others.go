@@ -46,6 +46,7 @@ var kinds = map[string]kind{
 	reasons.PeerUnreached:       {effect: reasons.EffectMayFail, command: agentCheck},
 	reasons.OwnersUnknown:       {effect: reasons.EffectMayFail, command: "roster node list"},
 	reasons.UserHostSilent:      {effect: reasons.EffectUnknown},
+	reasons.OldUserHost:         {effect: reasons.EffectUnknown},
 	reasons.PushMissing:         {effect: reasons.EffectMayFail, command: "roster node list"},
 	reasons.RendererFailing:     {effect: reasons.EffectMayFail, command: "journalctl -u roster-render -n 20"},
 	reasons.RendererSilent:      {effect: reasons.EffectMayFail},

@@ -66,7 +66,7 @@ func (g *grouping) ofStoreOf(l loss) match {
 func (g *grouping) addFenced(l loss, nodes []string) {
 	off := slice.Filter(nodes, func(id string) bool {
 		n := g.Node(id)
-		return slice.Find(g.UserTable(record.Users(n).GetStore()).GetHosts(), (*v1.UserHost).GetInstance, n.GetInstance()).GetOff()
+		return !g.Retired(id, n.GetInstance()) && slice.Find(g.UserTable(record.Users(n).GetStore()).GetHosts(), (*v1.UserHost).GetInstance, n.GetInstance()).GetOff()
 	})
 	if len(off) == 0 {
 		return
