@@ -137,6 +137,22 @@ func TestAfterARestoreAPoolBeginsWithTheNodesThatServe(t *testing.T) {
 	reports("node-5", serving, stopped, 3, true) // that is the max
 }
 
+func TestARestoredStandInGetsASlotAndThePastKnowsIt(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	top := withFloor(scaled(1, 3), "imap", 0)
+	b.topology(top)
+	b.register("node-1", claims("imap"))
+	b.mustDo(b.wave(&v1.Move{Node: "node-1", Service: "imap", Pool: top.GetPools()[0].GetName(), Action: v1.Action_ACTION_START, StandIn: true}))
+	then := b.m.State()
+	b.mustDo(&storev1.RaiseEpoch{Epoch: then.Cluster().GetEpoch() + 1})
+	b.mustDo(b.reports("node-1", serving, "imap"))
+	if a := record.Assignment(b.m.State().Node("node-1"), "imap"); a == nil || a.GetStandIn() {
+		t.Fatalf("the node has %v", a)
+	}
+	samePast(t, then.Time(), b.m.State().At(then.Time()), then)
+}
+
 // goldenSizes adds a pool with `scale` to the golden log.
 func (b *testMachine) goldenSizes() {
 	b.topology(scaled(1, 3))
