@@ -79,7 +79,7 @@ func (c *checker) approved(set Fact) {
 func (c *checker) unapproved(s Start) string {
 	waited := slices.Contains(c.said.Waiting, s)
 	switch {
-	case waited && c.replacesOrReturns(s), waited && !c.look.NeedsApproval && c.look.Faults:
+	case waited && c.replacesOrReturns(s), waited && !c.look.NeedsApproval && c.faultsMatter():
 		return "" // the start now has another cause
 	case waited && len(c.ordered) > 0 && c.h.OldSchema:
 		return "" // an order cannot name its nodes yet
@@ -91,6 +91,11 @@ func (c *checker) unapproved(s Start) string {
 		return "no-order"
 	}
 	return ""
+}
+
+// faultsMatter reports whether a fault lasts, or has ended so recently that the last status may not know it.
+func (c *checker) faultsMatter() bool {
+	return c.look.Faults || c.said.Asked.Before(c.noticed.Add(arrives/2))
 }
 
 // replacesOrReturns reports whether a drain or an undrain may need a start: its node was drained,
