@@ -68,7 +68,8 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 			// Moves do not wait for a queue once the sessions have ended.
 			queued := over && record.Report(n, a.Service).GetQueuedMessages() > 0
 			leaving := a.Wanted == v1.Wanted_WANTED_DRAINING && !queued && !still[n.Id][a.Service] && !(started[a.Pool] && over)
-			if starting && !c.repairs[instance{n.Id, a.Service}] || leaving {
+			repairs := c.repairs[instance{n.Id, a.Service}] || a.StandIn && !c.hasDrainedSlot(a.Pool, a.Service)
+			if starting && !repairs || leaving {
 				if movingBefore[a.Pool] == nil {
 					movingBefore[a.Pool] = map[string]bool{}
 				}
@@ -77,6 +78,15 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 		}
 	}
 	return movingBefore
+}
+
+// hasDrainedSlot reports whether the operator drains a node that has a slot of the pool. Otherwise
+// each stand-in is a repair, also one that began for a drain.
+func (c *cluster) hasDrainedSlot(pool, service string) bool {
+	return slices.ContainsFunc(c.nodes, func(n *v1.Node) bool {
+		a := record.Assignment(n, service)
+		return n.Settings.GetDrain() != nil && a.GetPool() == pool && !a.GetStandIn()
+	})
 }
 
 // countedAsMoving adds to movingNow the pools that a drain in progress will still affect:
