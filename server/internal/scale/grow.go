@@ -59,7 +59,7 @@ func (d *decision) grow(goals []uint32) {
 	if gap == 0 {
 		return
 	}
-	if d.refusal(all) == nil {
+	if d.refusal(all, -1) == nil {
 		d.sizes, gap = all, 0
 	}
 	for step := uint32(1) << bits.Len32(gap) >> 1; step > 0; step /= 2 {
@@ -75,13 +75,26 @@ func (d *decision) grow(goals []uint32) {
 	}
 }
 
-// refusal returns why the pools may not have these sizes, or nil.
-func (d *decision) refusal(sizes []uint32) *v1.Reason {
+// refusal returns why the pools may not have these sizes, or nil. Only pool k may get capacity
+// from other pools with `scale`; with -1, none may.
+func (d *decision) refusal(sizes []uint32, k int) *v1.Reason {
 	after := d.try(sizes)
 	if after.Takes && d.keeps != nil {
 		return d.keeps
 	}
-	return after.Refusal
+	if after.Refusal != nil {
+		return after.Refusal
+	}
+	// Only the placement shows what a pool loses: it may be its largest node, even at the same size.
+	before := d.try(d.sizes)
+	for j, p := range d.pools {
+		kept := after.Pools[p.GetName()]
+		p.placed.Nodes, p.placed.Capacity = kept.Nodes, kept.Capacity
+		if j != k && kept.Capacity < before.Pools[p.GetName()].Capacity && (k < 0 || !d.gives(&p, sizes[j], k, sizes[k])) {
+			return reasons.New(reasons.PoolKeepsNodes)
+		}
+	}
+	return nil
 }
 
 // neediest returns the pool that gets the next nodes, or -1.
@@ -104,21 +117,21 @@ func (d *decision) compareNeed(a, b int) int {
 // without `scale` if possible, and else from the pool with `scale` that needs them least.
 func (d *decision) add(k int, step uint32) *v1.Reason {
 	sizes := d.with(k, d.sizes[k]+step)
-	refusal := d.refusal(sizes)
+	refusal := d.refusal(sizes, k)
 	if refusal == nil {
 		d.sizes = sizes
 		return nil
 	}
 	var givers []int
 	for j := range d.pools {
-		if j != k && d.gives(j, k, step) {
+		if p := &d.pools[j]; j != k && d.sizes[j] >= p.GetScale().GetMin()+step && d.gives(p, d.sizes[j]-step, k, sizes[k]) {
 			givers = append(givers, j)
 		}
 	}
 	slices.SortStableFunc(givers, d.compareNeed)
 	for _, j := range givers {
 		sizes[j] -= step
-		if d.refusal(sizes) == nil {
+		if d.refusal(sizes, k) == nil {
 			p := &d.pools[j]
 			d.sizes, d.why[j] = sizes, p.figures(reasons.SizeGivenAway, p.history.last, "to", d.pools[k].GetName())
 			return nil
@@ -128,24 +141,20 @@ func (d *decision) add(k int, step uint32) *v1.Reason {
 	return refusal
 }
 
-// gives reports whether pool j may give nodes to pool k. It compares the expected load of j with
-// the present load of k, so k cannot have to give them back while the loads stay as they are.
-func (d *decision) gives(j, k int, step uint32) bool {
-	from, to := &d.pools[j], &d.pools[k]
-	if d.sizes[j] < from.GetScale().GetMin()+step {
-		return false
-	}
-	left, h := d.sizes[j]-step, from.history
+// gives reports whether a pool may be left with some nodes, so that pool k reaches a size. It compares
+// its expected load with the present load of k, so k cannot have to give them back while the loads stay.
+func (d *decision) gives(from *pool, left uint32, k int, size uint32) bool {
+	to, h := &d.pools[k], from.history
 	expected := h.expected()
-	if left >= from.placed.Wanted { // it got them in this decision
+	if left >= from.placed.Wanted { // it keeps the size that it had before this decision
 		expected = from.steadyLoad().Likely
-	} else if d.keeps != nil || !h.passed(h.complete, 1) || to.confirmedNodes() < d.sizes[k]+step {
+	} else if d.keeps != nil || !h.passed(h.complete, 1) || to.confirmedNodes() < size {
 		return false
 	}
 	switch {
 	case from.GetPriority() < to.GetPriority():
 		return true
-	case from.GetPriority() == to.GetPriority() && from.share(expected, left)*fairness < to.share(to.steadyLoad().Likely, d.sizes[k]+step-1):
+	case from.GetPriority() == to.GetPriority() && from.share(expected, left)*fairness < to.share(to.steadyLoad().Likely, size-1):
 		return true
 	}
 	return from.share(h.over(1).highMost, left) <= spare && h.passed(h.grown, bucketsPerWait)
