@@ -15,6 +15,7 @@ import (
 
 	"roster/client/identity"
 	"roster/integration/await"
+	"roster/integration/loopback"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -151,12 +152,7 @@ func TestTheBuiltinDriverServesOnRealSockets(t *testing.T) {
 	cfg.Daemons = append(cfg.Daemons, d)
 	var wants []any
 	for _, s := range services {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		port := l.Addr().(*net.TCPAddr).Port
-		_ = l.Close()
+		port := loopback.Range(t, 1)
 		d.Services = append(d.Services, &filev1.ServiceConfig{Name: s, Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(port)}}})
 		wants = append(wants, s, serving)
 	}

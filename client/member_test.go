@@ -18,6 +18,7 @@ import (
 
 	"roster/client"
 	"roster/integration/leak"
+	"roster/integration/loopback"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -139,12 +140,7 @@ func noLeader(context.Context, *fake) error {
 // dead returns an address where nothing listens.
 func dead(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
+	return loopback.FreeAddress(t)
 }
 
 func newClient(t *testing.T, config client.Config) *client.Client {

@@ -2,9 +2,7 @@ package handover
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"net/smtp"
 	"os"
 	"os/exec"
@@ -19,6 +17,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/integration/await"
 	"roster/integration/daemons"
+	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
@@ -46,13 +45,7 @@ func must[T any](t *testing.T) func(T, error) T {
 
 func start(t *testing.T, settings ...string) *server {
 	require.Daemons(t)
-	dir := must[string](t)(os.MkdirTemp("", "postfix"))
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	free := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
-	port := free.Addr().(*net.TCPAddr).Port
-	if err := errors.Join(free.Close(), os.Chmod(dir, 0o755)); err != nil {
-		t.Fatal(err)
-	}
+	dir, port := loopback.Dir(t), loopback.Range(t, 1)
 	i := must[*daemons.Instance](t)(daemons.Outbound(filepath.Join(dir, "p"), "p", "127.0.0.1", port, "[next.invalid]"))
 	s := &server{Postfix{Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}, Folder: i.Dir}, t, uint32(port), must[*Key](t)(NewKey())}
 	settings = append([]string{
