@@ -39,7 +39,7 @@ func (m knownMembers) Unavailable(ctx context.Context, ids []string) []string {
 // drawCluster returns a cluster with one pool for each store, in which some nodes are spare, sick,
 // down or draining, and members may be silent. n-0 is up, and serves or is sick.
 func drawCluster(t *testing.T, r *rapid.T) *testAPI {
-	l, serving, file := serve(t), map[string][]string{}, "name: t\npools:\n"
+	l, serving, file := serveUntil(t, r.Cleanup), map[string][]string{}, "name: t\npools:\n"
 	stores := rapid.SampledFrom([][]string{{"a"}, {"a", "b"}, {""}, {record.Local}}).Draw(r, "stores")
 	count := rapid.IntRange(1, 6).Draw(r, "nodes")
 	for i := range count {

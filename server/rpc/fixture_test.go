@@ -90,6 +90,12 @@ type testAPI struct {
 // serve serves a fixture's state over a real gRPC server.
 func serve(t *testing.T) *testAPI {
 	t.Helper()
+	return serveUntil(t, t.Cleanup)
+}
+
+// serveUntil lets a property stop the server after each case.
+func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
+	t.Helper()
 	log := fixture.New(t)
 	l := &testAPI{t: t, log: log, group: &singleMemberGroup{log: log}, members: &fakeVoters{voting: []string{self}}}
 	toLeader := &LeaderClient{self: self, raft: l.group, machine: log.Machine, plans: queryQueue(maxPlans)}
@@ -113,7 +119,7 @@ func serve(t *testing.T) *testAPI {
 	if l.Client, err = client.New(client.Config{Members: []string{listener.Addr().String()}}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	cleanup(func() {
 		_ = l.Close()
 		server.Stop()
 		if err := <-done; err != nil && !errors.Is(err, grpc.ErrServerStopped) { // a short test ends before Serve begins
