@@ -120,6 +120,7 @@ func (s *site) followSchedule(random *rand.Rand) (grants int) {
 			}
 		}
 		s.pass(time.Duration(random.IntN(8000)) * time.Millisecond)
+		s.each() // a grant of the last moment is checked before the next fault
 	}
 
 	// Without further trouble, the maintenance ends.
