@@ -9,6 +9,9 @@ import (
 
 // For waits for d. It returns false if ctx ends first.
 func For(ctx context.Context, d time.Duration) bool {
+	if d <= 0 { // timers that are due at once can crash the race detector under testing/synctest
+		return ctx.Err() == nil
+	}
 	select {
 	case <-ctx.Done():
 		return false
