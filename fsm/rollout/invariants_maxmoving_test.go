@@ -63,13 +63,11 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 		}
 		for _, a := range n.Assignments {
 			since := a.ChangeTime.AsTime()
-			starting := a.Wanted == v1.Wanted_WANTED_SERVING && !record.Ready(n, a.Service) && c.now.Before(since.Add(time.Minute))
 			over := reported(n, a.Service) != v1.ServiceState_SERVICE_STATE_DRAINING || !c.now.Before(since.Add(a.DrainTimeout.AsDuration()+StopGrace))
 			// Moves do not wait for a queue once the sessions have ended.
 			queued := over && record.Report(n, a.Service).GetQueuedMessages() > 0
 			leaving := a.Wanted == v1.Wanted_WANTED_DRAINING && !queued && !still[n.Id][a.Service] && !(started[a.Pool] && over)
-			repairs := c.repairs[instance{n.Id, a.Service}] || a.StandIn && !c.hasDrainedSlot(a.Pool, a.Service)
-			if starting && !repairs || leaving {
+			if c.startsWithoutRepair(n, a) || leaving {
 				if movingBefore[a.Pool] == nil {
 					movingBefore[a.Pool] = map[string]bool{}
 				}
@@ -78,6 +76,12 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 		}
 	}
 	return movingBefore
+}
+
+func (c *cluster) startsWithoutRepair(n *v1.Node, a *v1.Assignment) bool {
+	starting := a.Wanted == v1.Wanted_WANTED_SERVING && !record.Ready(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(time.Minute))
+	repairs := c.repairs[instance{n.Id, a.Service}] || a.StandIn && !c.hasDrainedSlot(a.Pool, a.Service)
+	return starting && !repairs
 }
 
 // hasDrainedSlot reports whether the operator drains a node that has a slot of the pool. Otherwise
