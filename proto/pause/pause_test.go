@@ -11,10 +11,10 @@ func TestForEndsWithItsTimeOrItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 		defer cancel()
-		if !For(ctx, time.Minute) {
+		if !For(ctx, time.Minute) || !For(ctx, 0) {
 			t.Error("the time passed, and it says otherwise")
 		}
-		if For(ctx, time.Minute) {
+		if For(ctx, time.Minute) || For(ctx, 0) {
 			t.Error("the context ended, and it says otherwise")
 		}
 	})
