@@ -61,7 +61,7 @@ var scaleTexts = map[string]string{
 	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
 	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
 		"fix: if the figure is wrong, run `roster agent check` there",
-	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its last {{plural .size "node"}}{{else}}no other node is free for it{{end}}`,
+	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for it{{end}}`,
 	PoolNeedsStandIn: `a floor or local mailboxes would need a stand-in`,
 	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
 	EmptiestLeaves:   `a pool that shrinks gives up the nodes with the fewest sessions`,

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"roster/fsm/whatif"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -89,9 +90,8 @@ func (d *decision) refusal(sizes []uint32, k int) *v1.Reason {
 	before := d.try(d.sizes)
 	for j, p := range d.pools {
 		kept := after.Pools[p.GetName()]
-		p.placed.Nodes, p.placed.Capacity = kept.Nodes, kept.Capacity
-		if j != k && kept.Capacity < before.Pools[p.GetName()].Capacity && (k < 0 || !d.gives(&p, sizes[j], k, sizes[k])) {
-			return reasons.New(reasons.PoolKeepsNodes)
+		if j != k && kept.Capacity < before.Pools[p.GetName()].Capacity && (k < 0 || !d.gives(p, kept, sizes[j], k, sizes[k])) {
+			return cmp.Or(d.keeps, reasons.New(reasons.PoolKeepsNodes, "pool", p.GetName()))
 		}
 	}
 	return nil
@@ -123,8 +123,8 @@ func (d *decision) add(k int, step uint32) *v1.Reason {
 		return nil
 	}
 	var givers []int
-	for j := range d.pools {
-		if p := &d.pools[j]; j != k && d.sizes[j] >= p.GetScale().GetMin()+step && d.gives(p, d.sizes[j]-step, k, sizes[k]) {
+	for j, p := range d.pools {
+		if j != k && d.sizes[j] >= p.GetScale().GetMin()+step && d.gives(p, p.placed, d.sizes[j]-step, k, sizes[k]) {
 			givers = append(givers, j)
 		}
 	}
@@ -143,14 +143,16 @@ func (d *decision) add(k int, step uint32) *v1.Reason {
 
 // gives reports whether a pool may be left with some nodes, so that pool k reaches a size. It compares
 // its expected load with the present load of k, so k cannot have to give them back while the loads stay.
-func (d *decision) gives(from *pool, left uint32, k int, size uint32) bool {
+// The nodes that are left count as the average node of kept.
+func (d *decision) gives(from pool, kept whatif.ResizedPool, left uint32, k int, size uint32) bool {
 	to, h := &d.pools[k], from.history
 	expected := h.expected()
-	if left >= from.placed.Wanted { // it keeps the size that it had before this decision
+	if left >= from.placed.Wanted && kept.Capacity >= from.placed.Capacity { // it keeps what it had before this decision
 		expected = from.steadyLoad().Likely
 	} else if d.keeps != nil || !h.passed(h.complete, 1) || to.confirmedNodes() < size {
 		return false
 	}
+	from.placed = kept
 	switch {
 	case from.GetPriority() < to.GetPriority():
 		return true

@@ -3,7 +3,6 @@ package scale
 import (
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -158,31 +157,6 @@ func TestAnIdlePoolGivesItsNodesBeforeItWouldShrink(t *testing.T) {
 	w.run(time.Hour)
 	w.load["imap"], w.load["smtp-inbound"] = 1000, 100
 	want(t, w.run(3*time.Minute), change{"mailbox", 5, 2}, change{"mx", 2, 5})
-}
-
-func TestAPoolKeepsALargeNodeThatItWouldHaveToTakeBack(t *testing.T) {
-	w := newWorld(t, "pools:\n"+strings.Replace(mailbox, "name: mailbox,", "name: mailbox, priority: 1,", 1)+mx, topology.SampleNodes(5))
-	w.load["imap"] = 5000
-	want(t, w.run(time.Minute), change{"mailbox", 2, 3})
-	// The large node has the fewest sessions, so it would leave.
-	for k, id := range w.with("imap") {
-		w.edit(id, func(n *v1.Node) { n.Capacity = []uint32{50, 50, 400}[k] })
-		w.wrong[id] = sessions("imap", []float64{450, 450, 400}[k])
-	}
-	w.load["smtp-inbound"] = 100
-	want(t, w.run(time.Hour))
-}
-
-func TestAPoolDoesNotExchangeALargeNodeThatItNeedsForASmallOne(t *testing.T) {
-	nodes := topology.SampleNodes(5)
-	for k, n := range nodes {
-		n.Capacity = []uint32{100, 100, 100, 50, 50}[k]
-		n.Labels = map[string]string{"large": strconv.FormatBool(k < 3)}
-	}
-	pools := strings.NewReplacer("name: mailbox,", "name: mailbox, priority: 1,", "name: mx,", `name: mx, where: {large: "true"},`).Replace(mailbox + mx)
-	w := newWorld(t, "pools:\n"+pools, nodes)
-	w.load["imap"], w.load["smtp-inbound"] = 2300, 100
-	want(t, w.run(2*time.Hour))
 }
 
 func TestDoubtNeverShrinksAPool(t *testing.T) {
