@@ -282,8 +282,8 @@ func TestAFaultComesBeforeTheShortageOfADrain(t *testing.T) {
 		advance(t, s.Log)
 		s.fail("mail-1", true, lostStore)
 		found := of(s.Machine.State()).GetFindings()
-		codes := slice.Map(found, func(f *v1.Finding) string { return f.GetCause().GetCode() })
-		if !slices.Equal(codes, []string{reasons.DaemonFails, reasons.PoolShort, reasons.NodeDrainDone}) || found[1].GetFix().GetCode() == reasons.FixUndrainNode {
+		codes := slice.Map(found, causeOf)
+		if !slices.Equal(codes, []string{reasons.DaemonFails, reasons.PoolShort, reasons.NodeDrainDone}) || found[1].GetFix().GetArgs()["command"] != "roster node list" {
 			t.Errorf("the findings are %v", found)
 		}
 	})

@@ -157,13 +157,16 @@ func ofServices(code string, services []string) *v1.Reason {
 }
 
 // moreNodes returns the command that frees a node which a shortage names, or else another one. It never
-// ends a drain, since somebody may work on that host.
+// ends a drain, since somebody may work on that host, but shows which nodes are drained.
 func (g *grouping) moreNodes(shortage, otherwise *v1.Reason) *v1.Reason {
 	for _, kept := range [][2]string{{reasons.NodeCordoned, reasons.FixUncordonNode}, {reasons.ServiceInBackoff, reasons.FixRetryService}} {
 		if has(is(kept[0]))(shortage) {
 			g.take(is(reasons.NodeCordoned), is(kept[0]))
 			return cmp.Or(g.first(is(kept[1])), otherwise)
 		}
+	}
+	if has(is(reasons.NodeDrained))(shortage) {
+		return run("roster node list")
 	}
 	return otherwise
 }

@@ -61,7 +61,7 @@ func (g *grouping) dropRepeats() {
 		{is(reasons.FixDecidePlan, reasons.FixShowPlan), func(r *v1.Reason) bool {
 			return is(reasons.MoveHeld)(r) && has(is(reasons.PolicyNeedsApproval, reasons.PolicyOff))(r)
 		}},
-		{is(reasons.NodeDraining), is(reasons.DrainsPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceDrained)},
+		{is(reasons.NodeDraining), is(reasons.DrainsPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceDrained)},
 		{func(r *v1.Reason) bool { return is(reasons.MaintenanceRuns)(r) && has(is(reasons.ServiceNotReady))(r) }, is(reasons.ServiceStarting)},
 		{is(reasons.UsersWithoutNode), is(reasons.MailboxesAway, reasons.ServiceStarting)},
 	} {
