@@ -150,9 +150,9 @@ var rolloutTexts = map[string]string{
 
 	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went silent at once, which may be a network fault`,
 	ManyChecksFail:   `the check of a daemon fails on {{.failing}} of {{plural .registered "node"}} at once{{if .silent}}, and {{plural .silent "node"}} went silent{{end}}; they may share a database that is down, or in which a dead node still holds locks`,
-	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are silent, less than half of safe_mode_above ({{.percent}}%)`,
+	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are silent or sick, less than half of safe_mode_above ({{.percent}}%)`,
 	AllNodesHeard:    `all nodes are heard again`,
-	OnePlaceSilent:   `{{.silent}} nodes are silent: all nodes of {{part .place}}, and no other node`,
+	OnePlaceSilent:   `only {{part .place}} is silent or sick, with {{plural .silent "node"}}`,
 	OperatorOverrode: `the operator confirmed that the silent nodes have failed`,
 
 	StepStart:          `its agent starts it`,

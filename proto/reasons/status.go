@@ -93,7 +93,7 @@ var statusTexts = map[string]string{
 	SchemaHeld:     `the cluster stays at schema {{.current}} until {{list .members}} run{{if not (several .members)}}s{{end}} a version with schema {{.schema}}, without --max-schema`,
 
 	SafeModeOn:      `Roster is in safe mode`,
-	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} are silent: {{list .nodes}}`,
+	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} {{if eq .silent "1"}}is{{else}}are{{end}} silent: {{list .nodes}}`,
 	SafeModeFailing: `the check of a daemon fails on {{.failing}} of {{plural .registered "node"}}: {{list .nodes}}`,
 	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are silent or fail a check, or when the silent nodes are exactly those of one zone or region`,
 	SafeModeLimits:  `in safe mode Roster restores floors{{if .until}} only; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
