@@ -27,7 +27,7 @@ func Replay(look Look, r *filev1.Replay, wide bool) string {
 	head := fmt.Sprintf("%s of load: %s, %s node-minutes, %s minutes overloaded", duration.Text(end.Sub(start).Round(time.Second)),
 		english.Count(r.GetSizeChanges(), "size change"), figureText(r.GetNodeMinutes()), figureText(r.GetMinutesOverloaded()))
 	out.WriteString(look.Paint.Bold(head) + "\n")
-	look.sentences(&out, "", reasons.Texts(r.GetNotices()))
+	look.forText().sentences(&out, "", reasons.Texts(r.GetNotices()))
 	totals := look.table("POOL", "TARGET", "CHANGES", "NODE-MINUTES", "MINUTES OVERLOADED", "NODES MISSING")
 	for _, pool := range r.GetPools() {
 		if pool.GetMetric() != "" {
