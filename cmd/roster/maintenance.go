@@ -30,7 +30,8 @@ func newMaintenanceStatus(sh *shell) *cobra.Command {
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewMaintenanceServiceClient(link).GetMaintenance, request)
-		return show(sh, response, explainUnsupported(err), view.Maintenance, response.GetMaintenance())
+		text := func(look view.Look, m *v1.Maintenance) string { return view.Maintenance(look, m, leftOn(ctx, link)) }
+		return show(sh, response, explainUnsupported(err), text, response.GetMaintenance())
 	})
 }
 

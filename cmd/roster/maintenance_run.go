@@ -228,9 +228,9 @@ func (sh *shell) awaitCallerGone(ctx context.Context, api v1.MaintenanceServiceC
 	}
 }
 
-// followMaintenance does the work of a run, and prints a line for each change.
-func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
-	out, progress := sh.messageStream(), maintain.Progress{Left: func(id string) string {
+// leftOn returns a function that says what still runs on a draining node, if a member answers quickly.
+func leftOn(ctx context.Context, link *connect.Link) func(id string) string {
+	return func(id string) string {
 		ctx, cancel := context.WithTimeout(ctx, time.Second) // the run must ask again in time
 		defer cancel()
 		response, err := v1.NewNodeServiceClient(link).GetNode(ctx, &v1.GetNodeRequest{Id: id, Stale: true})
@@ -238,7 +238,12 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 			return ""
 		}
 		return strings.Join(view.Left(response.GetNode(), nil), "; ")
-	}}
+	}
+}
+
+// followMaintenance does the work of a run, and prints a line for each change.
+func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
+	out, progress := sh.messageStream(), maintain.Progress{Left: leftOn(ctx, link)}
 	run := maintain.Run{
 		API: v1.NewMaintenanceServiceClient(link), Number: number, Command: command, RequestID: link.RequestID, Limit: sh.connect.Call,
 		Out: out, Err: sh.err,

@@ -47,7 +47,8 @@ func TestLongSentencesAreWrappedAlsoInAPipe(t *testing.T) {
 	oneScreen(t, view.Survive(view.Look{}, &v1.SurviveResponse{Losses: []*v1.Loss{members}, LeftOut: []*v1.Reason{long}}))
 	oneScreen(t, view.Explain(view.Look{}, "imap", "mail-1", &v1.ExplainResponse{Reason: long}))
 	oneScreen(t, view.UserPlaces(view.Look{}, "ann", []*v1.UserPlace{{Offline: long}}))
-	oneScreen(t, view.Maintenance(view.Look{}, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}))
+	oneScreen(t, view.Maintenance(view.Look{}, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}, nil))
+	oneScreen(t, view.SafeMode(view.Look{}, &v1.GetSafeModeResponse{SafeMode: &v1.SafeMode{Reason: long}}))
 }
 
 func oneScreen(t *testing.T, screen string) string {

@@ -50,7 +50,8 @@ func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse) string {
 }
 
 // Maintenance returns the progress of a maintenance, with a row for each node. m may be nil.
-func Maintenance(look Look, m *v1.Maintenance) string {
+// left says what still runs on a draining node.
+func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) string {
 	if m == nil {
 		return "There has been no maintenance. `roster maintenance run` starts one.\n"
 	}
@@ -77,6 +78,8 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 		detail := reasons.Text(cmp.Or(e.GetFailure(), unusualWait(e)))
 		if detail == "" && e.GetNoReboot() {
 			detail = noReboot
+		} else if detail == "" && e.GetPhase() == maintenance.Draining {
+			detail = left(e.GetNode())
 		}
 		t.Row(e.GetNode(), phase, word.Clock(e.GetChangeTime()), word.Or(detail))
 	}

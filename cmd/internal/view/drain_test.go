@@ -1,0 +1,31 @@
+package view
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/maintenance"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestADrainThatWaitsOnlyForMailPromisesNoTime(t *testing.T) {
+	a := &v1.Assignment{Service: "smtp-inbound", ChangeTime: timestamppb.Now(), DrainTimeout: durationpb.New(time.Minute)}
+	for sessions, hasTime := range map[uint32]bool{0: false, 2: true} {
+		n := &v1.Node{Reports: []*v1.ServiceReport{{Service: "smtp-inbound", Sessions: &sessions, QueuedMessages: new(uint32(7))}}}
+		if got := draining(n, a); strings.Contains(got, "UTC") != hasTime {
+			t.Errorf("with %d sessions: %s", sessions, got)
+		}
+	}
+}
+
+func TestAMaintenanceShowsWhatIsLeftOnDrainingNodes(t *testing.T) {
+	m := &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "a", Phase: maintenance.Draining}, {Node: "b", Phase: maintenance.Pending}}}
+	got := Maintenance(Look{}, m, func(node string) string { return "left-on-" + node })
+	if !strings.Contains(got, "left-on-a") || strings.Contains(got, "left-on-b") {
+		t.Error(got)
+	}
+}
