@@ -26,7 +26,7 @@ func (t *sentenceWriter) addFixes() {
 		return reasons.New(code, "plan", p.GetId(), "policy", enum.Word(p.GetCause()), "moves", reasons.Number(len(rollout.PlanMoves(p.GetPlan()))))
 	})
 	t.addRolloutFixes()
-	if t.s.GetSafeMode().GetSilentNodeCount() > 1 { // one silent node suggests no network fault
+	if t.s.GetSafeMode().GetSilentNodeCount() > 1 { // a single silent node has probably failed
 		if host, port, err := net.SplitHostPort(t.in.State.Member(t.in.Leader).GetAddress()); err == nil {
 			t.addNew(reasons.FixCheckNetwork, "address", host+" "+port)
 		}

@@ -45,8 +45,8 @@ func TestAPoolDoesNotExchangeALargeNodeThatItNeedsForASmallOne(t *testing.T) {
 	}
 }
 
-func TestDoubtTakesNoCapacityFromAPool(t *testing.T) {
-	for name, doubt := range map[string]func(w *world){
+func TestAPoolKeepsItsCapacityInSafeModeOrWithUnreliableFigures(t *testing.T) {
+	for name, addFault := range map[string]func(w *world){
 		"missing figures": func(w *world) { w.wrong[w.with("imap")[0]] = nil },
 		"safe mode":       func(w *world) { w.keeps = reasons.New(reasons.SizesKept) },
 		"one high figure": func(w *world) { w.wrong[w.with("smtp-inbound")[0]] = sessions("smtp-inbound", 15) },
@@ -54,7 +54,7 @@ func TestDoubtTakesNoCapacityFromAPool(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := exchanging(t, "0")
 			w.load["imap"], w.load["smtp-inbound"] = 100, 100
-			doubt(w)
+			addFault(w)
 			want(t, w.run(time.Hour))
 			clear(w.wrong)
 			w.keeps = nil
