@@ -61,7 +61,7 @@ func (d *draft) beginDrain(before *v1.Node, drain *v1.NodeDrain, why *v1.Reason)
 		message = reasons.OfEvent(EventNodeDrain, "until", reasons.Time(deadline.AsTime()))
 	}
 	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeDrain, Message: message, Reason: why})
-	d.openOrder(before.GetId())
+	d.openOrder(before)
 	return result
 }
 
@@ -77,7 +77,7 @@ func (d *draft) undrainNode(before *v1.Node) *storev1.Result {
 	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeUndrain})
 	d.cancelDrains(d.nodes.get(before.GetId()), drain.GetCreateTime().AsTime())
 	result.Generation = d.nodes.get(before.GetId()).GetGeneration()
-	d.openOrder(before.GetId())
+	d.openOrder(before)
 	return result
 }
 

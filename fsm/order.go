@@ -15,16 +15,16 @@ func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }
 // openOrder records the drain or undrain of a node as an order. The moves for that node need
 // no approval. If another order is still open, the two are merged, and a pause applies to
 // both.
-func (d *draft) openOrder(node string) {
+func (d *draft) openOrder(before *v1.Node) {
 	approvesAll := !d.since(schema3) || d.order.GetOpen() && len(d.order.GetNodes()) == 0
 	if !d.order.GetOpen() {
-		d.sizeForOrder(d.effective)
+		d.sizeForOrder(d.effective, before)
 		d.order = &storev1.RolloutOrder{Open: true}
 	}
 	order := d.editOrder()
 	order.Order = d.index
 	if !approvesAll {
-		order.Nodes = slices.Compact(slices.Sorted(slices.Values(append(slices.Clip(order.GetNodes()), node))))
+		order.Nodes = slices.Compact(slices.Sorted(slices.Values(append(slices.Clip(order.GetNodes()), before.GetId()))))
 	}
 }
 
@@ -32,7 +32,7 @@ func (d *draft) openOrder(node string) {
 // an open order, but keeps the revision and the slots from which that order
 // began. Callers must call it while the previous topology is still in force.
 func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
-	d.sizeForOrder(effective)
+	d.sizeForOrder(effective, nil)
 	before := d.order
 	d.order = &storev1.RolloutOrder{Order: d.index, Open: true, AllowBelowFloor: allowBelowFloor}
 	// The first topology has no canary, because there is no earlier one to go back to.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/internal/poolsize"
+	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -85,9 +86,15 @@ func (d *draft) resize(old, wanted *v1.PoolSize) *v1.PoolSize {
 }
 
 // sizeForOrder sets the sizes with which an operator's order begins. Callers must call it while
-// the previous topology and order are still in force.
-func (d *draft) sizeForOrder(effective *v1.Topology) {
-	sizes := poolsize.ForOrder(d.sizes, d.effective, effective, d.order.GetOpen(), d.nodes.list)
+// the previous topology and order are still in force. ordered is the node of a drain or undrain as
+// it was before, or nil.
+func (d *draft) sizeForOrder(effective *v1.Topology, ordered *v1.Node) {
+	sizes := poolsize.ForOrder(d.sizes, d.effective, effective, d.order.GetOpen(), d.nodes.list, func(n *v1.Node, p *v1.Pool) bool {
+		if n.GetId() == ordered.GetId() {
+			n = ordered
+		}
+		return d.since(schema3) && record.SlotGone(n, p.GetServices(), d.effective.GetPolicy(), d.now())
+	})
 	for i, s := range sizes {
 		sizes[i] = d.setSize(s)
 	}

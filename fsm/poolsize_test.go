@@ -88,6 +88,37 @@ func TestAnOrderDoesNotCarryOutASizeThatWaitsForApproval(t *testing.T) {
 	b.wantSize(t, 1)
 }
 
+func TestAnOrderCountsANodeAndItsReplacementOnce(t *testing.T) {
+	drain := func(id string, drained bool) *storev1.DrainNode {
+		return &storev1.DrainNode{Id: id, Drained: drained, Reason: "new disk"}
+	}
+	for name, c := range map[string]struct {
+		first, then *storev1.DrainNode
+		size        uint32
+	}{
+		"another drain":        {drain("node-1", true), drain("node-3", true), 1},
+		"the end of the drain": {drain("node-1", true), drain("node-1", false), 1},
+		"a shrinking waits":    {drain("node-3", true), drain("node-1", true), 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := initialised(t)
+			b.mustDo(&storev1.PutMember{Member: member("m1")})
+			for _, id := range []string{"node-1", "node-2", "node-3"} {
+				b.register(id, claims("imap"))
+			}
+			top := scaled(1, 6)
+			top.Policy = &v1.Policy{Rebalance: v1.Automation_AUTOMATION_APPROVE}
+			b.topology(top)
+			b.serve("node-1", "imap")
+			b.mustDo(c.first)
+			b.serve("node-2", "imap")
+			b.settleOrder()
+			b.mustDo(c.then)
+			b.wantSize(t, c.size)
+		})
+	}
+}
+
 func TestAMaintenanceKeepsSizesOnlyWhileItsServicesMove(t *testing.T) {
 	b := initialised(t)
 	b.mustDo(&storev1.PutMember{Member: member("m1")})

@@ -82,7 +82,7 @@ func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	if refusal != nil {
 		return refusal
 	}
-	d.sizeForOrder(effective)
+	d.sizeForOrder(effective, nil)
 	order := d.editOrder()
 	order.Order, order.Pause, order.Canary, order.Aborting = d.index, nil, nil, true
 	d.emit(&v1.Event{

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/internal/poolsize"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -35,7 +34,7 @@ func (c *Cluster) WithDrains(drain, undrain []string) (*Cluster, error) {
 			return nil, fmt.Errorf("plan a drain of %.80q: %w", id, ErrUnknownNode)
 		}
 	}
-	then.Sizes = poolsize.ForOrder(c.Sizes, c.Topology, c.Topology, c.Restraints.Open, func() []*v1.Node { return c.Nodes })
+	then.Sizes = c.sizesForOrder(c.Topology)
 	if !c.Restraints.Open || len(c.Restraints.Ordered) > 0 {
 		then.Restraints.Ordered = slices.Concat(c.Restraints.Ordered, drain, undrain)
 	}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/internal/poolsize"
+	"roster/fsm/internal/schema"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/slice"
@@ -21,7 +22,14 @@ func (c *Cluster) SizesUnder(effective *v1.Topology) []*v1.PoolSize {
 	if effective == c.Topology || len(c.Sizes) > 0 && proto.Equal(effective, c.Topology) {
 		return c.Sizes
 	}
-	return poolsize.ForOrder(c.Sizes, c.Topology, effective, c.Restraints.Open, func() []*v1.Node { return c.Nodes })
+	return c.sizesForOrder(effective)
+}
+
+func (c *Cluster) sizesForOrder(effective *v1.Topology) []*v1.PoolSize {
+	nodes := func() []*v1.Node { return c.Nodes }
+	return poolsize.ForOrder(c.Sizes, c.Topology, effective, c.Restraints.Open, nodes, func(n *v1.Node, p *v1.Pool) bool {
+		return schema.Number(c.Schema).Since(schema.Third) && record.SlotGone(n, p.GetServices(), c.Topology.GetPolicy(), c.Now)
+	})
 }
 
 // Resized is the placement with other sizes of the pools with `scale`.

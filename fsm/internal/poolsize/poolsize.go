@@ -29,12 +29,16 @@ func Within(top *v1.Topology, pool *v1.Pool, size uint32) uint32 {
 	return min(size, pool.GetScale().GetMax())
 }
 
+// Leaves reports whether a node had to give up its slot in a pool before an order.
+type Leaves func(*v1.Node, *v1.Pool) bool
+
 // ForOrder returns the records with which an operator's order begins, sorted by pool. was and top
 // are the effective topologies before and after it, and open says that another order is open.
 //
 // A pool that had no `scale` begins with the nodes that it has. So does a pool whose last change
-// may still wait for approval, because the moves of an order need none.
-func ForOrder(before []*v1.PoolSize, was, top *v1.Topology, open bool, nodes func() []*v1.Node) (after []*v1.PoolSize) {
+// may still wait for approval, because the moves of an order need none. A node that leaves does not
+// make such a pool larger, since its replacement may already have a slot.
+func ForOrder(before []*v1.PoolSize, was, top *v1.Topology, open bool, nodes func() []*v1.Node, leaves Leaves) (after []*v1.PoolSize) {
 	mayWait := !open && was.GetPolicy().GetRebalance() != v1.Automation_AUTOMATION_AUTO
 	for _, pool := range top.GetPools() {
 		if pool.GetScale() == nil {
@@ -44,6 +48,10 @@ func ForOrder(before []*v1.PoolSize, was, top *v1.Topology, open bool, nodes fun
 		has := old.GetSize()
 		if old == nil || mayWait {
 			has = Members(nodes(), pool.GetName())
+		}
+		if old != nil && has > old.GetSize() {
+			stay := slice.Filter(nodes(), func(n *v1.Node) bool { return !leaves(n, pool) })
+			has = max(old.GetSize(), Members(stay, pool.GetName()))
 		}
 		switch size := Within(top, pool, has); {
 		case size == old.GetSize():
