@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/dovecot"
@@ -75,6 +76,7 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	c := users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
 		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: state.putUsers, Logger: a.log.With("daemon", w.spec.Name),
+		Leaves: state.leaves, CheckFails: func() bool { return state.checking.Load() && state.health().Status == check.Fails },
 	}
 	if isSimulated {
 		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
@@ -125,9 +127,18 @@ func (d *daemonState) putUsers(r *v1.UserReport, closed error, needed bool) {
 		signal(d.changed)
 	}
 	if d.hasUsers.Swap(needed) != needed {
+		d.a.reports.refresh() // its check may have to begin or end
 		signal(d.changed)
 	}
 	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })
+}
+
+// leaves reports whether the daemon has users, and all its services drain or have stopped.
+func (d *daemonState) leaves() bool {
+	ended := []v1.ServiceState{v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED, v1.ServiceState_SERVICE_STATE_STOPPED}
+	return d.hasUsers.Load() && !d.down.Load() && !d.a.reports.any(d.name, func(s *serviceReport) bool {
+		return !s.seen || !slices.Contains(ended, s.probed.GetState())
+	})
 }
 
 // unsafe returns the value of decide.Daemon.Unsafe.

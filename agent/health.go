@@ -15,15 +15,16 @@ import (
 // still waits for its store, so the last result holds.
 const quickCheck = 500 * time.Millisecond
 
-// runCheck runs the check while a service of the daemon answers, or one of a daemon that needs it. It
-// reports each result at once, also while the worker waits for a daemon that hangs.
+// runCheck runs the check while a service of the daemon answers, or one of a daemon that needs it, or
+// while its users leave. It reports each result at once, also while the worker waits for a daemon
+// that hangs.
 func (d *daemonState) runCheck(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	answers := func(other *daemonState) bool { return d.a.reports.answers(other.name) || other.lingers.Load() }
 	for stop := func() {}; d.check != nil && ctx.Err() == nil; {
 		updated := d.a.reports.updates()
-		on := answers(d) || d.checksIdle && !d.down.Load() && slices.ContainsFunc(d.users, answers)
+		on := answers(d) || d.leaves() || d.checksIdle && !d.down.Load() && slices.ContainsFunc(d.users, answers)
 		if d.checking.Swap(on) != on {
 			stop()
 			running.Wait()

@@ -189,9 +189,14 @@ func (r *reports) last(service string) *v1.ServiceReport {
 
 // answers reports whether a service of a daemon passes its probe, or drains while it is sick.
 func (r *reports) answers(daemon string) bool {
+	return r.any(daemon, func(s *serviceReport) bool { return s.answers() || s.drainsSick() })
+}
+
+// any reports whether a condition holds for a service of a daemon.
+func (r *reports) any(daemon string, holds func(*serviceReport) bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.configured(), func(s *serviceReport) bool { return s.claim.GetDaemon() == daemon && (s.answers() || s.drainsSick()) })
+	return slices.ContainsFunc(r.configured(), func(s *serviceReport) bool { return s.claim.GetDaemon() == daemon && holds(s) })
 }
 
 func (s *serviceReport) answers() bool {

@@ -1,5 +1,5 @@
 // Package users makes a mail server follow the table of users, and reports what it has open. It also
-// tests silent peers, and runs the fences that the leader orders.
+// tests peers, tests its own server in a drain, and runs the fences that the leader orders.
 //
 // The package must not know Dovecot, or how owners are chosen. Begin reading at [Keeper.Run]. All
 // methods are safe for concurrent use.
@@ -39,6 +39,9 @@ type Config struct {
 	Fence func(ctx context.Context, node string) error
 	// Acts reports whether the agent may end processes, and run fences.
 	Acts func() bool
+	// Leaves reports whether the server runs only for its users, so that no service of it is probed.
+	// CheckFails reports whether its check fails.
+	Leaves, CheckFails func() bool
 	// Report gets each new report. closed says why the server must get no clients, or is nil.
 	// needed is true while the server has users, or other hosts may already pass some to it.
 	Report func(r *v1.UserReport, closed error, needed bool)
@@ -140,7 +143,7 @@ func (k *Keeper) own(t *v1.UserTable) *v1.UserHost {
 func (k *Keeper) Run(ctx context.Context) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
-	for _, look := range []func(context.Context){k.checkGuard, k.testSilent, (&links{Keeper: k}).test, k.fence} {
+	for _, look := range []func(context.Context){k.checkGuard, k.testSilent, (&ownTest{Keeper: k}).run, (&links{Keeper: k}).test, k.fence} {
 		wait.Go(func() {
 			for look(ctx); pause.For(ctx, lookEvery); {
 				look(ctx)

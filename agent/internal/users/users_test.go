@@ -28,11 +28,19 @@ type host struct {
 	disconnected []string
 	fences       int
 	hangs        bool
+
+	leaves, mute, checkFails bool
 }
 
 func (h *host) with(do func()) { h.Lock(); defer h.Unlock(); do() }
 
-func (*host) Answers(context.Context, string) bool { return false }
+func (h *host) reads(flag *bool) func() bool {
+	return func() bool { h.Lock(); defer h.Unlock(); return *flag }
+}
+
+func (h *host) Answers(_ context.Context, address string) bool {
+	return address == "a" && !h.reads(&h.mute)()
+}
 
 func (h *host) Route(ctx context.Context, _ usergroup.Routes) error {
 	var hangs bool
@@ -65,7 +73,7 @@ func start(t *testing.T, dir, boot string) *host {
 	h := &host{guard: &v1.UserGuard{Proven: true}}
 	h.Keeper = New(Config{
 		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
-		Acts: func() bool { return true },
+		Acts: func() bool { return true }, Leaves: h.reads(&h.leaves), CheckFails: h.reads(&h.checkFails),
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
 		},
@@ -168,6 +176,33 @@ func TestAServerIsNeededBeforeItOwnsItsNewGroups(t *testing.T) {
 			h.after(table, func() {
 				if h.needed != (incoming > 0) {
 					t.Errorf("with %d incoming groups, needed is %t", incoming, h.needed)
+				}
+			})
+		}
+	})
+}
+
+func TestAServerThatRunsOnlyForItsUsersIsTested(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		for i, step := range []struct {
+			leaves, mute, checkFails, fails bool
+			lasts                           time.Duration
+		}{
+			{mute: true, checkFails: true, lasts: time.Minute}, // its services report that
+			{leaves: true, lasts: time.Minute},
+			{leaves: true, mute: true, lasts: heardAnswersWithin - lookEvery},
+			{leaves: true, mute: true, lasts: 2 * ownEvery, fails: true},
+			{leaves: true, lasts: 2 * lookEvery},
+			{leaves: true, checkFails: true, lasts: 2 * lookEvery, fails: true},
+			{leaves: true, mute: true, lasts: time.Minute, fails: true},
+			{mute: true, lasts: 2 * lookEvery},
+		} {
+			h.with(func() { h.leaves, h.mute, h.checkFails = step.leaves, step.mute, step.checkFails })
+			time.Sleep(step.lasts)
+			h.with(func() {
+				if h.last.GetFails() != step.fails {
+					t.Errorf("step %d: fails is %t", i, h.last.GetFails())
 				}
 			})
 		}

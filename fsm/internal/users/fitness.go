@@ -79,9 +79,12 @@ func (h *host) assignments() []*v1.Assignment {
 	return slice.Filter(h.node.GetAssignments(), func(a *v1.Assignment) bool { return record.HasUsers(h.node, a.GetService()) })
 }
 
-// fails reports whether a service of the host's Dovecot has stopped working.
+// fails reports whether the host's Dovecot, or a service of it, has stopped working.
 func (h *host) fails() bool {
-	if len(h.assignments()) == 0 { // it runs only for its users, and is not probed
+	if h.report.GetFails() && !h.everReady() {
+		return true
+	}
+	if len(h.assignments()) == 0 { // it runs only for its users
 		failed := slices.ContainsFunc(h.node.GetBackoffs(), func(b *v1.Backoff) bool { return record.HasUsers(h.node, b.GetService()) })
 		return failed || !h.report.GetGuard().GetProven()
 	}

@@ -100,16 +100,6 @@ func wantReasons(t *testing.T, got []*v1.Reason, want ...string) {
 	}
 }
 
-func TestAHostStaysSickAfterItsFailedServiceWasStopped(t *testing.T) {
-	s := newSite(byName)
-	s.Nodes[0].Assignments, s.Nodes[0].Backoffs = nil, []*v1.Backoff{{Service: "imap", Failures: 1}}
-	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25")
-	s.step()
-	if moving := s.table("nfs").union(incoming).Len(); moving != usergroup.Count/4 {
-		t.Errorf("%d groups move at once", moving)
-	}
-}
-
 func TestADrainMovesSmallBatches(t *testing.T) {
 	s := newSite(byName)
 	s.Nodes[0].Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -93,6 +94,39 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 		t.Errorf("clients noticed the loss of the members: %v", seen)
 	}
 	s.judge()
+}
+
+func TestADovecotThatHangsInADrainIsNoticed(t *testing.T) {
+	require.Slow(t)
+	onBothVersions(t, smallDemand, func(s *site, root string) {
+		s.addNodes(root, 3)
+		s.turnOn()
+		s.start(netns.Hub)
+		h := s.nodes[0]
+		s.draining("a drain that a freeze holds", func() {
+			s.must("node", "drain", h.name)
+			s.proxy.Await("imap", names(s.nodes[1:])...)
+			s.proxy.Await("lmtp", names(s.nodes[1:])...)
+			s.must("freeze", "--reason", "keep the users", "--for", "1h")
+			time.Sleep(20 * time.Second) // longer than the agent needs to find a hang
+			if st, err := s.status(); err != nil || st.Offline > 0 || st.groups[h.name] == 0 {
+				s.t.Fatalf("before the hang: %+v, %v", st, err)
+			}
+		})
+		s.outage("the hang", func() {
+			h.sh("systemctl kill --signal STOP dovecot")
+			began := time.Now()
+			s.await("status names the host", func(status) bool {
+				return strings.Contains(s.CLI("status", "-o", "json").Stdout, "USER_HOST_FAILS")
+			})
+			s.t.Logf("after %v:\n%s", since(began), s.CLI("status").Stdout)
+			h.sh("systemctl kill --signal CONT dovecot")
+			s.await("its users are back", func(st status) bool { return st.Offline == 0 })
+			s.must("unfreeze", "--all")
+			s.awaitOwners(s.nodes[1:]...)
+		})
+		s.judge()
+	})
 }
 
 func TestWithoutTheKeyTheWatcherSeesUsersOnTwoHosts(t *testing.T) {

@@ -495,7 +495,10 @@ type UserReport struct {
 	FenceError string `protobuf:"bytes,15,opt,name=fence_error,json=fenceError,proto3" json:"fence_error,omitempty"`
 	// Whether each other guarded host answers this one, by address. It is false
 	// only after several failures, and absent before the first result.
-	Reaches       map[string]bool `protobuf:"bytes,16,rep,name=reaches,proto3" json:"reaches,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Reaches map[string]bool `protobuf:"bytes,16,rep,name=reaches,proto3" json:"reaches,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// Its services drain or have stopped, it still has users, and it does not greet
+	// or its check fails. The reports of those services do not show that.
+	Fails         bool `protobuf:"varint,17,opt,name=fails,proto3" json:"fails,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -640,6 +643,13 @@ func (x *UserReport) GetReaches() map[string]bool {
 		return x.Reaches
 	}
 	return nil
+}
+
+func (x *UserReport) GetFails() bool {
+	if x != nil {
+		return x.Fails
+	}
+	return false
 }
 
 // UserGuard says whether a Dovecot refuses the users of other nodes.
@@ -1062,7 +1072,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x84\x05\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x9a\x05\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1082,7 +1092,8 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\bfence_id\x18\x0e \x01(\x04R\afenceId\x12\x1f\n" +
 	"\vfence_error\x18\x0f \x01(\tR\n" +
 	"fenceError\x12<\n" +
-	"\areaches\x18\x10 \x03(\v2\".roster.v1.UserReport.ReachesEntryR\areaches\x1a:\n" +
+	"\areaches\x18\x10 \x03(\v2\".roster.v1.UserReport.ReachesEntryR\areaches\x12\x14\n" +
+	"\x05fails\x18\x11 \x01(\bR\x05fails\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +
