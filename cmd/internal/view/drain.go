@@ -73,7 +73,8 @@ func draining(node *v1.Node, a *v1.Assignment) string {
 	if len(left) > 0 {
 		text = ": " + strings.Join(left, ", ")
 	}
-	onlyMail := r.GetSessions() == 0 && len(left) > 0 // the timeout does not end the wait for a queue
+	uncounted := len(left) > 0 && r.Sessions == nil && len(record.Claim(node, a.GetService()).GetEndpoints()) > 0
+	onlyMail := r.GetSessions() == 0 && len(left) > 0 && !uncounted // the timeout does not end the wait for a queue
 	if a.GetDrainTimeout() != nil && a.GetChangeTime() != nil && !onlyMail {
 		ends := effect.DrainEnds(node, a)
 		text += "; its " + noun + "s end by " + word.Clock(timestamppb.New(ends)) + " UTC"

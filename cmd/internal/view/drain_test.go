@@ -14,10 +14,11 @@ import (
 
 func TestADrainThatWaitsOnlyForMailPromisesNoTime(t *testing.T) {
 	a := &v1.Assignment{Service: "smtp-inbound", ChangeTime: timestamppb.Now(), DrainTimeout: durationpb.New(time.Minute)}
-	for sessions, hasTime := range map[uint32]bool{0: false, 2: true} {
-		n := &v1.Node{Reports: []*v1.ServiceReport{{Service: "smtp-inbound", Sessions: &sessions, QueuedMessages: new(uint32(7))}}}
+	claims := &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "smtp-inbound", Endpoints: []*v1.Endpoint{{Port: 25}}}}}
+	for sessions, hasTime := range map[*uint32]bool{new(uint32(0)): false, new(uint32(2)): true, nil: true} {
+		n := &v1.Node{Claims: claims, Reports: []*v1.ServiceReport{{Service: "smtp-inbound", Sessions: sessions, QueuedMessages: new(uint32(7))}}}
 		if got := draining(n, a); strings.Contains(got, "UTC") != hasTime {
-			t.Errorf("with %d sessions: %s", sessions, got)
+			t.Errorf("with %v: %s", n.GetReports(), got)
 		}
 	}
 }
