@@ -73,7 +73,7 @@ var scaleTexts = map[string]string{
 	FixScale:         `give pool {{.pool}} a scale.min of {{.count}} instead of {{.before}}`,
 	ReplayNoRows:     `pool {{.pool}} keeps its smallest size: the file has no rows with {{.metric}} of {{either .services}}`,
 	ReplayRowsUnused: `the topology has no service {{either .services}}, so these rows are not used`,
-	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; in a gap, the last value holds`,
+	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; in a gap, the last value holds, or 0 before the first`,
 	ReplayRepeats:    "{{.metric}} of {{.service}} repeats in groups of {{.count}} rows, and each row counts as the total; fix: if they are nodes, add a column `node`",
 	ReplayAddsNodes:  `{{.metric}} of {{.service}} is the sum of {{.count}} nodes in the file{{with .ready}}, and at times of only {{.}}{{end}}`,
 	ReplayAssumes:    `the file names no metric, so its values count as {{.metric}}`,
