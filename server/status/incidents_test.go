@@ -255,6 +255,23 @@ func TestTheEffectOfAnUnknownGuardIsUnknown(t *testing.T) {
 	})
 }
 
+func TestADovecotThatFailsInAFrozenDrainIsOneFinding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "dovecot", dovecotHosts)
+		s.shareUsers()
+		drain(s.Log, "mail-2", time.Hour)
+		s.Move("mail-2", v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
+		freezeScope(s.Log, "f-1a2b", "all", 4*time.Hour)
+		s.reportAgain("mail-2", func(r *storev1.ReportNode) { r.Daemons[0].Users.Fails = true })
+		found := of(s.Machine.State()).GetFindings()
+		first, causes := found[0], slice.Map(found, causeOf)
+		if causes[0] != reasons.UserHostFails || slices.Contains(causes, reasons.Frozen) || first.GetFix().GetArgs()["command"] != "roster agent check" ||
+			slice.Find(first.GetActions(), (*v1.Reason).GetCode, reasons.RepairHeld) == nil {
+			t.Errorf("the findings are %v", found)
+		}
+	})
+}
+
 func TestManyNodesWithOneFaultAreOneFindingAndAnotherFaultIsASecond(t *testing.T) {
 	s := &site{Log: fixture.New(t)}
 	s.PutMember("m1", "", fsm.Schema)

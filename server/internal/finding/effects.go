@@ -26,6 +26,8 @@ func (g *grouping) addEffects(l loss) {
 		why, fix := reasons.CutFix(offline[0].GetDetails()[0])
 		if why.GetCode() != reasons.UserHostFails {
 			l.Actions = append(list(why), l.GetActions()...)
+		} else {
+			g.HeldRepair = cmp.Or(slice.Find(why.GetDetails(), (*v1.Reason).GetCode, reasons.Frozen), g.HeldRepair)
 		}
 		if why.GetArgs()["by"] != "" {
 			fix = cmp.Or(fix, run("roster status --watch"))

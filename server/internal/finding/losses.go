@@ -39,7 +39,7 @@ var (
 
 // losses returns the findings about nodes that are down, and daemons that fail.
 func (g *grouping) losses() (all []*v1.Finding) {
-	for _, l := range slices.Concat(g.downNodes(), g.failingDaemons()) {
+	for _, l := range g.withFailingOwners(slices.Concat(g.downNodes(), g.failingDaemons())) {
 		if all = append(all, l.Finding); len(all) > 2*mostSimilar {
 			continue // limited drops it
 		}

@@ -10,6 +10,18 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// withFailingOwners adds a loss for each Dovecot that fails while it runs only for its users.
+func (g *grouping) withFailingOwners(all []loss) []loss {
+	for _, r := range slice.Filter(g.Sentences, is(reasons.UsersOffline)) {
+		why := r.GetDetails()[0]
+		if is(reasons.UserHostFails)(why) && !slices.ContainsFunc(all, func(l loss) bool { return l.named(why) }) {
+			node := why.GetArgs()["node"]
+			all = append(all, loss{&v1.Finding{Cause: bare(why), Fix: run(agentCheck, "on", node)}, map[string][]string{node: nil}})
+		}
+	}
+	return all
+}
+
 // offlineUsers returns the outages of users that no loss explains.
 func (g *grouping) offlineUsers() (all []*v1.Finding) {
 	for _, r := range g.take(is(reasons.UsersOffline)) {
