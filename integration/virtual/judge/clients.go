@@ -238,11 +238,16 @@ func (c *checker) lacksName(client Client) bool {
 	return slices.ContainsFunc(c.look.Attempts, func(a Attempt) bool { return a.Client == client && a.NoName })
 }
 
-// anyUsable is like anyWorks, but without the nodes that need a PROXY header which the path may not send.
-// A path learns late that a node no longer needs one.
+// lacksHeader reports whether a node needs a PROXY header which a path may not send. A path learns
+// late that a node no longer needs one.
+func (c *checker) lacksHeader(path Path, node string) bool {
+	return c.now.Sub(c.header[node]) <= slowestPath && (path == DNS || path == Nginx)
+}
+
+// anyUsable is like anyWorks, but without such nodes.
 func (c *checker) anyUsable(client Client) bool {
 	return c.anyHost(client, func(node string, _ Host) bool {
-		return c.working(client, node) && (c.now.Sub(c.header[node]) > slowestPath || client.Path != DNS && client.Path != Nginx)
+		return c.working(client, node) && !c.lacksHeader(client.Path, node)
 	})
 }
 
@@ -286,6 +291,8 @@ func (c *checker) whySickGetsClients(a Attempt, node string) string {
 	case h.Observes:
 		return "sick/only-observes"
 	case h.Services[a.Service].NeverPassed:
+		return ""
+	case ready < others && h.Claim == "" && c.lacksHeader(a.Path, node): // the operator has added it to this path, and the other paths judge its verdict
 		return ""
 	case started != "":
 		return "sick/unchecked-after-" + started
