@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -87,10 +88,22 @@ func (t *table) openBesides(h *host) (all set) {
 }
 
 // regroup begins the grouping that the topology asks for. The groups then have other users, so all
-// hosts close everything first.
+// hosts close everything first. A host that has just been lost would keep all users offline, so each
+// must answer once before that.
 func (t *table) regroup() {
-	by := t.wanted()
-	if by == t.GetGrouping() || slices.ContainsFunc(t.hosts, func(h *host) bool { return !h.open.Empty() && t.holds(h) != nil }) {
+	by, announced := t.wanted(), t.GetNextGrouping()
+	open := slice.Filter(t.hosts, func(h *host) bool { return !h.open.Empty() })
+	t.NextGrouping = v1.Grouping_GROUPING_UNSPECIFIED
+	if by == t.GetGrouping() || cmp.Or(slice.Map(open, t.holds)...) != nil {
+		return
+	}
+	if announced != by {
+		for _, h := range open {
+			t.await(h)
+		}
+	}
+	if len(slice.Filter(open, t.reported)) < len(open) {
+		t.NextGrouping = by
 		return
 	}
 	t.Grouping, t.Moving, t.MoveTime = by, usergroup.All().Bytes(), timestamppb.New(t.c.Now)

@@ -143,7 +143,8 @@ func TestTheRestartOfAnAgentInAMoveIsNoOutageUntilItsNodeIsDown(t *testing.T) {
 func TestAStoppedDovecotCausesNoOutageWhileTheGroupsEnd(t *testing.T) {
 	s := newSite(byName)
 	s.Topology, s.Revision = poolWith(off), 2
-	s.step()
+	for s.step() && s.Tables[0].GetGrouping() != off {
+	}
 	s.Nodes[0].Assignments, s.report(0).Guard = nil, nil
 	s.Tables = []*v1.UserTable{s.Next(Fencing{})}
 	s.wantShares(t, 256, 256, 256, 256)

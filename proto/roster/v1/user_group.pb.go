@@ -101,7 +101,9 @@ type UserTable struct {
 	// When the last moves began; the leader's time.
 	MoveTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=move_time,json=moveTime,proto3" json:"move_time,omitempty"`
 	// Null unless a host is being powered off.
-	Fence         *Fence `protobuf:"bytes,10,opt,name=fence,proto3" json:"fence,omitempty"`
+	Fence *Fence `protobuf:"bytes,10,opt,name=fence,proto3" json:"fence,omitempty"`
+	// The grouping that begins once all hosts with open groups have reported again.
+	NextGrouping  Grouping `protobuf:"varint,11,opt,name=next_grouping,json=nextGrouping,proto3,enum=roster.v1.Grouping" json:"next_grouping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,6 +206,13 @@ func (x *UserTable) GetFence() *Fence {
 		return x.Fence
 	}
 	return nil
+}
+
+func (x *UserTable) GetNextGrouping() Grouping {
+	if x != nil {
+		return x.NextGrouping
+	}
+	return Grouping_GROUPING_UNSPECIFIED
 }
 
 // UserHost is a host in a UserTable. A group that moves there is first incoming,
@@ -1032,7 +1041,7 @@ var File_roster_v1_user_group_proto protoreflect.FileDescriptor
 
 const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/v1/user_group.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xf3\x02\n" +
+	"\x1aroster/v1/user_group.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xad\x03\n" +
 	"\tUserTable\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -1046,7 +1055,8 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x06moving\x18\b \x01(\fR\x06moving\x127\n" +
 	"\tmove_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\bmoveTime\x12&\n" +
 	"\x05fence\x18\n" +
-	" \x01(\v2\x10.roster.v1.FenceR\x05fence\"\xcc\x03\n" +
+	" \x01(\v2\x10.roster.v1.FenceR\x05fence\x128\n" +
+	"\rnext_grouping\x18\v \x01(\x0e2\x13.roster.v1.GroupingR\fnextGrouping\"\xcc\x03\n" +
 	"\bUserHost\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12\x16\n" +
@@ -1170,23 +1180,24 @@ var file_roster_v1_user_group_proto_depIdxs = []int32{
 	2,  // 1: roster.v1.UserTable.hosts:type_name -> roster.v1.UserHost
 	13, // 2: roster.v1.UserTable.move_time:type_name -> google.protobuf.Timestamp
 	3,  // 3: roster.v1.UserTable.fence:type_name -> roster.v1.Fence
-	14, // 4: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
-	0,  // 5: roster.v1.UserReport.grouping:type_name -> roster.v1.Grouping
-	5,  // 6: roster.v1.UserReport.guard:type_name -> roster.v1.UserGuard
-	11, // 7: roster.v1.UserReport.answers:type_name -> roster.v1.UserReport.AnswersEntry
-	12, // 8: roster.v1.UserReport.reaches:type_name -> roster.v1.UserReport.ReachesEntry
-	8,  // 9: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
-	0,  // 10: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
-	14, // 11: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
-	6,  // 12: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
-	9,  // 13: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
-	7,  // 14: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
-	10, // 15: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
-	14, // [14:16] is the sub-list for method output_type
-	12, // [12:14] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	0,  // 4: roster.v1.UserTable.next_grouping:type_name -> roster.v1.Grouping
+	14, // 5: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
+	0,  // 6: roster.v1.UserReport.grouping:type_name -> roster.v1.Grouping
+	5,  // 7: roster.v1.UserReport.guard:type_name -> roster.v1.UserGuard
+	11, // 8: roster.v1.UserReport.answers:type_name -> roster.v1.UserReport.AnswersEntry
+	12, // 9: roster.v1.UserReport.reaches:type_name -> roster.v1.UserReport.ReachesEntry
+	8,  // 10: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
+	0,  // 11: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
+	14, // 12: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
+	6,  // 13: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
+	9,  // 14: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
+	7,  // 15: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
+	10, // 16: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
+	15, // [15:17] is the sub-list for method output_type
+	13, // [13:15] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_user_group_proto_init() }
