@@ -45,8 +45,8 @@ func (d *daemonState) runCheck(ctx context.Context) {
 
 // putLingers notes whether a service drains and still accepts clients. The check goes on meanwhile.
 func (d *daemonState) putLingers(is bool) {
-	if is != d.lingers.Load() && (!is || d.health().Status == check.Works) {
-		d.lingers.Store(is)
+	d.passedInDelay.Store(is && (d.passedInDelay.Load() || d.health().Status == check.Works))
+	if d.lingers.Swap(is) != is {
 		d.a.reports.refresh()
 	}
 }

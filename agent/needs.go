@@ -35,8 +35,9 @@ type daemonState struct {
 	checksIdle bool
 	// checking is true while the check runs. down is true if the daemon certainly does not run.
 	checking, down atomic.Bool
-	// lingers is true while a service is in its drain_delay, if the check passed when that began.
-	lingers atomic.Bool
+	// lingers is true while a service is in its drain_delay. passedInDelay is true if the check has
+	// passed in that time, or when it began.
+	lingers, passedInDelay atomic.Bool
 	// hasUsers is true while it owns groups of users. closed is what its services report while it
 	// must get no clients because of those groups, or nil.
 	hasUsers atomic.Bool

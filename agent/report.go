@@ -203,9 +203,11 @@ func (s *serviceReport) answers() bool {
 	return s.seen && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
-// drainsSick reports whether the service drains, and has refused its clients since before that.
+// drainsSick reports whether the service drains, and has refused its clients since before that,
+// or still accepts them with a failed check.
 func (s *serviceReport) drainsSick() bool {
-	return s.refuses && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING
+	sick := s.refuses || s.daemon.lingers.Load() && s.daemon.health().Status == check.Fails
+	return sick && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING
 }
 
 // put replaces the report of a service. t is the task that was current when the

@@ -143,7 +143,7 @@ func (r *reports) standings(services []string) (all []decide.Standing) {
 func (r *reports) standing(s *serviceReport) decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.judged, Closed: s.closed, ClosedAlone: s.closedAlone,
-		FailsInDelay: s.daemon.lingers.Load() && s.daemon.health().Status == check.Fails,
+		FailsInDelay: s.daemon.passedInDelay.Load() && s.daemon.health().Status == check.Fails,
 		Refusal:      slice.Find(r.ack.GetRefused(), (*v1.RefusedService).GetService, s.claim.GetName()), Confirmed: r.acked,
 	}
 }

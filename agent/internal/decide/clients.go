@@ -65,6 +65,8 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 		a.Gate = sickFor
 	case a.Admission == Gone, a.Admission == Leaves && (now.Sub(s.Closed) < handover || s.FailsInDelay): // drain_delay opens no gate
 		a.Gate = ConfirmedFor
+	case a.Admission == Leaves && Fails(s.Report):
+		a.Gate = max(0, s.confirmedFor(now))
 	}
 	return a
 }

@@ -62,6 +62,7 @@ func TestWhoTakesNewClients(t *testing.T) {
 		"gone and frozen":               {frozen, Standing{Report: gone}, Answer{Gone, 0}},
 		"draining":                      {leave, Standing{Report: ready}, Answer{Leaves, 0}},
 		"draining, sick with clients":   {leave, Standing{Report: sick}, Answer{Leaves, 0}},
+		"draining, sick and confirmed":  {leave, refusedAgo(sick, fresh), Answer{Leaves, remains}},
 		"sick during drain_delay":       {leave, Standing{Report: drains, FailsInDelay: true}, Answer{Leaves, ConfirmedFor}},
 		"draining after a refusal":      {leave, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
 		"that drain is taken back":      {serve, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},

@@ -77,7 +77,9 @@ func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 		h := r.half[groupOf(n, service)]
 		closes := h.closes(n, service)
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING { // its sessions must not wait for drain_timeout
-			since, closes = a.GetChangeTime(), h.holds()
+			if since, closes = a.GetChangeTime(), h.holds(); !closes {
+				continue // an open gate stays open for drain_delay
+			}
 		}
 		if report := record.Report(n, service); record.MayLoseClients(report) && !r.GetsClients(n, service) {
 			lasts := record.FailsOrDrainsSick(report) && since != nil && now.Sub(since.AsTime()) >= downAfter

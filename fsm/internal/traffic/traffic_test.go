@@ -142,12 +142,19 @@ func TestSessionsEndOnlyAfterDownAfterAndWhileOthersCanTakeThem(t *testing.T) {
 		age   time.Duration
 		want  bool
 	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead dead ready", time.Minute, false},
-		{"drains-sick ready", time.Minute, true}, {"drains-sick ready", time.Second, false}, {"drains-sick sick sick ready", time.Minute, false}} {
+		{"drains-sick ready", time.Minute, true}, {"drains-sick ready", time.Second, false}} {
 		nodes := nodesOf(c.words)
 		rule := New(Cluster{Nodes: nodes, Topology: &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}})
 		if got := rule.Refused(nodes[0], began.Add(c.age)); got[0].GetEndSessions() != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
+	}
+}
+
+func TestASickDrainIsNotRefusedWhileMostNodesAreSick(t *testing.T) {
+	nodes := nodesOf("drains-sick sick sick ready")
+	if got := New(Cluster{Nodes: nodes}).Refused(nodes[0], began.Add(time.Minute)); len(got) > 0 {
+		t.Error(got)
 	}
 }
 
