@@ -238,16 +238,11 @@ func (c *checker) lacksName(client Client) bool {
 	return slices.ContainsFunc(c.look.Attempts, func(a Attempt) bool { return a.Client == client && a.NoName })
 }
 
-// lacksHeader reports whether a node needs a PROXY header which a path may not send. A path learns
-// late that a node no longer needs one.
-func (c *checker) lacksHeader(path Path, node string) bool {
-	return c.now.Sub(c.header[node]) <= slowestPath && (path == DNS || path == Nginx)
-}
-
-// anyUsable is like anyWorks, but without such nodes.
+// anyUsable is like anyWorks, but without the nodes that need a PROXY header which the path may not send.
+// A path learns late that a node no longer needs one.
 func (c *checker) anyUsable(client Client) bool {
 	return c.anyHost(client, func(node string, _ Host) bool {
-		return c.working(client, node) && !c.lacksHeader(client.Path, node)
+		return c.working(client, node) && (c.now.Sub(c.header[node]) > slowestPath || client.Path != DNS && client.Path != Nginx)
 	})
 }
 
@@ -291,8 +286,6 @@ func (c *checker) whySickGetsClients(a Attempt, node string) string {
 	case h.Observes:
 		return "sick/only-observes"
 	case h.Services[a.Service].NeverPassed:
-		return ""
-	case ready < others && h.Claim == "" && c.lacksHeader(a.Path, node): // the operator has added it to this path, and the other paths judge its verdict
 		return ""
 	case started != "":
 		return "sick/unchecked-after-" + started

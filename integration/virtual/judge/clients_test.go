@@ -76,18 +76,6 @@ func TestOnlyDoubtFailsOpen(t *testing.T) {
 	}
 }
 
-func TestASickNodeMayJoinAPathOnlyByTheOperatorsChange(t *testing.T) {
-	joins := func(path Path, claim string, states ...State) *builder {
-		via := func(l *Observation) { l.Attempts[0].Path = path }
-		before := both(nodes(states, "n1"), host("n2", func(h *Host) { h.Claim = claim }))
-		return newBuilder().looks(1, 30, 0, both(before, via)).look(31, 0, both(nodes(states, "n1", "n2"), via))
-	}
-	joins(DNS, "proxy", Works, Sick, Sick).breaks(t)
-	joins(DNS, "", Works, Sick, Sick).breaks(t, "clients/sick/half-is-tipped")
-	joins(HAProxy, "proxy", Works, Sick, Sick).breaks(t, "clients/sick/half-is-tipped")
-	joins(DNS, "proxy", Works, Sick, Works).breaks(t, "clients/sick/dns")
-}
-
 func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
 	failing := func() *builder { return newBuilder().looks(1, 40, 0, nodes([]State{Closed})) }
 	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).look(41, 0, nodes([]State{Closed})).breaks(t)
