@@ -154,7 +154,7 @@ func (r *reports) admit(t decide.Task, service string) (decide.Answer, serviceRe
 	defer r.mu.Unlock()
 	s, now := r.services[service], time.Now()
 	answer := decide.Clients(t, r.standing(s), now)
-	if answer.Gate > 0 {
+	if decide.CountsAsClosed(t, r.standing(s), now) {
 		if s.closed = now; answer.Admission != decide.Refused {
 			s.closedAlone = now
 		}

@@ -71,6 +71,15 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 	return a
 }
 
+// CountsAsClosed reports whether the present answer sets Standing.Closed. That keeps a gate closed for
+// the rest of a drain, so a refusal that begins in one does not count: it must end with its cause.
+func CountsAsClosed(t Task, s Standing, now time.Time) bool {
+	if Clients(t, s, now).Admission == Leaves {
+		s.Refusal = nil
+	}
+	return Clients(t, s, now).Gate > 0
+}
+
 func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 	follows, state := known && !asked.Blocked.Observe, s.Report.GetState()
 	switch {

@@ -72,8 +72,12 @@ func TestWhoTakesNewClients(t *testing.T) {
 		"observed and sick, no member":  {placed, refusedAgo(sick, lapsed), Answer{Takes, 0}},
 		"observed, ready again since":   {placed, recovered, Answer{Takes, 0}},
 	} {
-		if got := Clients(Task{Known: true, Services: map[string]Request{"": c.asked}}, c.is, now); got != c.want {
+		task := Task{Known: true, Services: map[string]Request{"": c.asked}}
+		if got := Clients(task, c.is, now); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+		if want := c.want.Gate > 0 && c.want != (Answer{Leaves, remains}); CountsAsClosed(task, c.is, now) != want {
+			t.Errorf("%s: counts as closed: %t", name, !want)
 		}
 	}
 }
