@@ -76,7 +76,7 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	c := users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
 		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: state.putUsers, Logger: a.log.With("daemon", w.spec.Name),
-		Leaves: state.leaves, CheckFails: func() bool { return state.checking.Load() && state.health().Status == check.Fails },
+		Unproven: state.unproven, CheckFails: func() bool { return state.leaves() && state.health().Status == check.Fails },
 	}
 	if isSimulated {
 		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
@@ -131,6 +131,11 @@ func (d *daemonState) putUsers(r *v1.UserReport, closed error, needed bool) {
 		signal(d.changed)
 	}
 	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })
+}
+
+// unproven reports whether the daemon has users, and none of its services passes a probe.
+func (d *daemonState) unproven() bool {
+	return d.hasUsers.Load() && !d.a.reports.any(d.name, (*serviceReport).answers)
 }
 
 // leaves reports whether the daemon has users, and all its services drain or have stopped.

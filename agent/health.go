@@ -21,10 +21,12 @@ const quickCheck = 500 * time.Millisecond
 func (d *daemonState) runCheck(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	answers := func(other *daemonState) bool { return d.a.reports.answers(other.name) || other.lingers.Load() }
+	answers := func(other *daemonState) bool {
+		return d.a.reports.answers(other.name) || other.lingers.Load() || other.leaves()
+	}
 	for stop := func() {}; d.check != nil && ctx.Err() == nil; {
 		updated := d.a.reports.updates()
-		on := answers(d) || d.leaves() || d.checksIdle && !d.down.Load() && slices.ContainsFunc(d.users, answers)
+		on := answers(d) || d.checksIdle && !d.down.Load() && slices.ContainsFunc(d.users, answers)
 		if d.checking.Swap(on) != on {
 			stop()
 			running.Wait()

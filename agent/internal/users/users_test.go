@@ -29,7 +29,7 @@ type host struct {
 	fences       int
 	hangs        bool
 
-	leaves, mute, checkFails bool
+	unproven, mute, checkFails bool
 }
 
 func (h *host) with(do func()) { h.Lock(); defer h.Unlock(); do() }
@@ -73,7 +73,7 @@ func start(t *testing.T, dir, boot string) *host {
 	h := &host{guard: &v1.UserGuard{Proven: true}}
 	h.Keeper = New(Config{
 		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
-		Acts: func() bool { return true }, Leaves: h.reads(&h.leaves), CheckFails: h.reads(&h.checkFails),
+		Acts: func() bool { return true }, Unproven: h.reads(&h.unproven), CheckFails: h.reads(&h.checkFails),
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
 		},
@@ -186,19 +186,19 @@ func TestAServerThatRunsOnlyForItsUsersIsTested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(t, t.TempDir(), "boot")
 		for i, step := range []struct {
-			leaves, mute, checkFails, fails bool
-			lasts                           time.Duration
+			unproven, mute, checkFails, fails bool
+			lasts                             time.Duration
 		}{
 			{mute: true, checkFails: true, lasts: time.Minute}, // its services report that
-			{leaves: true, lasts: time.Minute},
-			{leaves: true, mute: true, lasts: heardAnswersWithin - lookEvery},
-			{leaves: true, mute: true, lasts: 2 * ownEvery, fails: true},
-			{leaves: true, lasts: 2 * lookEvery},
-			{leaves: true, checkFails: true, lasts: 2 * lookEvery, fails: true},
-			{leaves: true, mute: true, lasts: time.Minute, fails: true},
+			{unproven: true, lasts: time.Minute},
+			{unproven: true, mute: true, lasts: heardAnswersWithin - lookEvery},
+			{unproven: true, mute: true, lasts: 2 * ownEvery, fails: true},
+			{unproven: true, lasts: 2 * lookEvery},
+			{unproven: true, checkFails: true, lasts: 2 * lookEvery, fails: true},
+			{unproven: true, mute: true, lasts: time.Minute, fails: true},
 			{mute: true, lasts: 2 * lookEvery},
 		} {
-			h.with(func() { h.leaves, h.mute, h.checkFails = step.leaves, step.mute, step.checkFails })
+			h.with(func() { h.unproven, h.mute, h.checkFails = step.unproven, step.mute, step.checkFails })
 			time.Sleep(step.lasts)
 			h.with(func() {
 				if h.last.GetFails() != step.fails {

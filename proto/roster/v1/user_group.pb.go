@@ -505,8 +505,8 @@ type UserReport struct {
 	// Whether each other guarded host answers this one, by address. It is false
 	// only after several failures, and absent before the first result.
 	Reaches map[string]bool `protobuf:"bytes,16,rep,name=reaches,proto3" json:"reaches,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// Its services drain or have stopped, it still has users, and it does not greet
-	// or its check fails. The reports of those services do not show that.
+	// It has users and no ready service, and it does not greet or its check fails.
+	// The reports of services that drain or start do not show that.
 	Fails         bool `protobuf:"varint,17,opt,name=fails,proto3" json:"fails,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -10,7 +10,7 @@ import (
 // ownEvery is the pause between the tests of this host's server while it answers. It logs each one.
 const ownEvery = 5 * time.Second
 
-// ownTest tests a server that runs only for its users. Its ports for peers stay open in a drain.
+// ownTest tests a server that has users and no ready service. Its ports for peers stay open in a drain.
 type ownTest struct {
 	*Keeper
 	// answered is when the server last greeted. silent is since when it has not, or zero.
@@ -18,14 +18,14 @@ type ownTest struct {
 }
 
 func (o *ownTest) run(ctx context.Context) {
-	leaves := o.cfg.Leaves()
-	if !leaves {
+	unproven := o.cfg.Unproven()
+	if !unproven {
 		o.silent = time.Time{}
 	} else if time.Since(o.answered) >= ownEvery {
 		o.greet(ctx)
 	}
 	hangs := !o.silent.IsZero() && time.Since(o.silent) >= heardAnswersWithin
-	if fails := hangs || leaves && o.cfg.CheckFails(); ctx.Err() == nil {
+	if fails := hangs || unproven && o.cfg.CheckFails(); ctx.Err() == nil {
 		o.update(func(r *v1.UserReport) { r.Fails = fails })
 	}
 }
