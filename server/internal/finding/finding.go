@@ -52,6 +52,12 @@ func Group(in Input) []*v1.Finding {
 
 // dropRepeats removes the sentences that another one covers.
 func (g *grouping) dropRepeats() {
+	seen := map[string]int{}
+	g.take(is(reasons.Frozen), func(r *v1.Reason) bool { // two freezes can have the same sentence
+		key := reasons.Key(r)
+		seen[key]++
+		return seen[key] > 1
+	})
 	g.take(is(reasons.PlannedWork, reasons.StatusOld, reasons.MoreLikeThis, reasons.MoreReasons)) // the first line of a status has the first two
 	g.take(is(reasons.MoveHeld), has(is(reasons.Frozen, reasons.CanaryFirst, reasons.SafeModeHolds, reasons.SafeModeOneNode)))
 	if slices.ContainsFunc(g.Sentences, is(reasons.NoUserGuard)) {
