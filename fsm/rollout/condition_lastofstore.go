@@ -1,7 +1,10 @@
 package rollout
 
 import (
+	"slices"
+
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -84,13 +87,23 @@ func (w *wave) keepLast(c change, count storeCount) *refusal {
 	key, node := storeOf(c.task), c.task.host.GetId()
 	floor, drain := w.floors[key.service], c.task.host.GetSettings().GetDrain()
 	switch {
-	case key.store != "" && floor.GetFloor() > 0 && count.wanted > 0:
+	case key.store != "" && floor.GetFloor() > 0 && (count.wanted > 0 || w.standsInAlone(c.task)):
 		return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(c.kind), "service", key.service, "node", node,
 			"ready", "1", "floor", "1", "part", "store="+key.store)}
 	case drain == nil || drain.AllowStop == nil || drain.GetAllowStop(), floor == nil, key.store == "" && floor.GetTarget() == 0:
 		return nil
 	}
 	return &refusal{why: reasons.New(reasons.LastNodeOfStore, "service", key.service, "node", node, "store", key.store)}
+}
+
+// standsInAlone reports whether a task stands in for a pool that still has its service, and gets no
+// node for it. That is so while the pool's own nodes are drained.
+func (w *wave) standsInAlone(t *task) bool {
+	pool := slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, t.assignment.GetPool())
+	if !t.assignment.GetStandIn() || t.host.operatorDrains || !slices.Contains(pool.GetServices(), t.service) {
+		return false
+	}
+	return !slices.ContainsFunc(w.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && o.pool == pool.GetName() })
 }
 
 func drainsReady(c change) bool { return c.kind == v1.Action_ACTION_DRAIN && len(c.lost) > 0 }
