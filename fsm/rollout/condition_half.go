@@ -7,7 +7,7 @@ import (
 	"roster/fsm/record"
 )
 
-// keepsHalf refuses a change that takes a ready service away while that would send clients to sick
+// keepsHalf refuses a change that takes a service away while that would send clients to sick
 // nodes, or to expired certificates. The change waits until those are repaired or drained.
 func keepsHalf(w *wave) rule[change] {
 	if w.Restraints.AllowBelowFloor || !slices.ContainsFunc(w.tasks, func(t *task) bool { return record.MayLoseClients(t.report) }) {
@@ -18,6 +18,9 @@ func keepsHalf(w *wave) rule[change] {
 		check: func(c change) *refusal {
 			if c.task.host.GetSettings().GetDrain().GetAllowStop() {
 				return nil
+			}
+			if why := half.NeedsSick(c.task.host.Node, c.task.service); why != nil && drainsSick(c) && len(w.wanted[c.task.service]) > 0 {
+				return &refusal{why: why, temporary: true}
 			}
 			for _, t := range c.lost {
 				if why := half.Needs(t.host.Node, t.service); why != nil && len(w.wanted[t.service]) > 0 {

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/safemode"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -104,8 +105,20 @@ func TestNodesThatHangDoNotReplaceTheLastOneThatAnswers(t *testing.T) {
 	}
 	c.drained("node-1", time.Hour)
 	c.node("node-1").Settings.Drain.AllowStop = new(false)
-	c.expect("")
-	record.Report(c.node("node-2"), "imap").State = v1.ServiceState_SERVICE_STATE_SERVING
+	if step := c.expect(""); slice.Find(step.Waiting, (*v1.Reason).GetCode, reasons.LastNodeOfStore) == nil {
+		t.Errorf("it waits for %v", step.Waiting)
+	}
+	c.node("node-1").Settings.Drain.AllowStop = new(true)
+	c.expect("drain imap node-1")
+}
+
+func TestANodeWhoseCheckMayBeWrongStaysUntilAnotherIsReady(t *testing.T) {
+	c := withSick(t, "node-1", "node-2", "node-3", "node-4")
+	c.drained("node-1", time.Hour)
+	if step := c.expect(""); step.Waiting[0].GetCode() != reasons.SickNodesNeedIt {
+		t.Errorf("it waits for %v", step.Waiting)
+	}
+	record.Report(c.node("node-2"), "imap").CheckFailed = false
 	c.expect("drain imap node-1")
 }
 

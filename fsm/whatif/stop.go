@@ -112,12 +112,16 @@ func withoutFloor(nodes []*v1.Node, left map[string]uint32, floors map[string]*s
 
 // neededBySick returns a reason for each stopping service without which sick nodes get clients.
 func neededBySick(nodes []*v1.Node, stopping map[string]bool) (all []*v1.Reason) {
+	before := traffic.CountHalf(nodes)
 	// The sick nodes that stop too no longer count.
 	half := traffic.CountHalf(slices.DeleteFunc(slices.Clone(nodes), func(n *v1.Node) bool {
 		return stopping[n.GetId()] && !slices.ContainsFunc(n.GetReports(), record.Serves)
 	}))
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
+			if why := before.NeedsSick(n, a.GetService()); why != nil && stopping[n.GetId()] {
+				all = append(all, why)
+			}
 			if !stopping[n.GetId()] || !record.Ready(n, a.GetService()) {
 				continue
 			}

@@ -174,3 +174,16 @@ func TestNodesMayNotStopIfSickNodesWouldGetTheirClients(t *testing.T) {
 		}
 	}
 }
+
+func TestASickNodeMayStopOnlyWithConsentWhileNoNodeIsReady(t *testing.T) {
+	nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2", "imap")}
+	for _, n := range nodes {
+		n.Reports[0].CheckFailed, n.Assignments[0].UnreadyTime = true, stamp(0)
+	}
+	for _, allowed := range []bool{false, true} {
+		check, err := CheckStop(nodes, nil, []string{"node-1"}, allowed)
+		if err != nil || check.OK != allowed || check.Reasons[0].GetCode() != reasons.SickNodesNeedIt {
+			t.Errorf("allowed=%t: %+v, %v", allowed, check, err)
+		}
+	}
+}

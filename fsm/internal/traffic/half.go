@@ -115,6 +115,16 @@ func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
 	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", reasons.Number(h.ready), "sick", reasons.Number(h.sick))
 }
 
+// NeedsSick returns why planned work must leave a service whose check fails on a node, or nil. While
+// no node is ready, it may be the only one that works, and its clients would go to the other sick nodes.
+func (all Half) NeedsSick(n *v1.Node, service string) *v1.Reason {
+	h := all[groupOf(n, service)]
+	if h.ready > 0 || h.sick < 2 || !record.CheckFailed(record.Report(n, service)) || !record.MayWork(n, service) {
+		return nil
+	}
+	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", "0", "sick", reasons.Number(h.sick))
+}
+
 // Take counts a ready service as taken away by planned work.
 func (all Half) Take(n *v1.Node, service string) {
 	g := groupOf(n, service)
