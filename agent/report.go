@@ -64,6 +64,8 @@ type serviceReport struct {
 	certificate   v1.Validity
 	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
 	answered time.Time
+	// checkFailed is since when its check fails. It is zero if the check does not.
+	checkFailed time.Time
 	// closed and closedAlone are those of decide.Standing.
 	closed, closedAlone time.Time
 	// ready is when the service last became ready. It is zero if it was at its first report.
@@ -293,6 +295,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	if s.probed = probed; s.drainsSick() {
 		judged.CheckFailed = health.Status == check.Fails
 	}
+	s.markLongFailure(judged, time.Now())
 	if differs(s.judged, judged) {
 		r.broadcast()
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -56,6 +57,17 @@ func withHealth(probed *v1.ServiceReport, is check.State, awaits bool) *v1.Servi
 		r.Notices = append(r.Notices, &v1.Notice{Code: warnSlow, Text: text, Advice: true})
 	}
 	return r
+}
+
+// markLongFailure sets CheckFailedLong in the next report. The agent measures that time itself,
+// since there may be no leader meanwhile.
+func (s *serviceReport) markLongFailure(next *v1.ServiceReport, now time.Time) {
+	if !next.GetCheckFailed() {
+		s.checkFailed = time.Time{}
+		return
+	}
+	s.checkFailed = cmp.Or(s.checkFailed, now)
+	next.CheckFailedLong = now.Sub(s.checkFailed) >= time.Minute
 }
 
 // unknownHealth returns the notice for a check without a result.

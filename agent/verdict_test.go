@@ -317,3 +317,17 @@ func TestSlowChecksAreAdviceAndTheServiceStaysReady(t *testing.T) {
 		}
 	})
 }
+
+func TestAFailedCheckIsLongAfterAMinuteWithoutABreak(t *testing.T) {
+	var s serviceReport
+	began := time.Now()
+	for _, step := range []struct {
+		second      int
+		fails, long bool
+	}{{0, true, false}, {59, true, false}, {60, true, true}, {61, false, false}, {62, true, false}, {122, true, true}} {
+		r := &v1.ServiceReport{CheckFailed: step.fails}
+		if s.markLongFailure(r, began.Add(time.Duration(step.second)*time.Second)); r.GetCheckFailedLong() != step.long {
+			t.Errorf("after %d s: %v", step.second, r)
+		}
+	}
+}

@@ -125,6 +125,8 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 		return time.Time{}, 0, false
 	case r.GetPortClosed():
 		return changedSince(a, r, now), 0, true
+	case CheckFailed(r) && r.GetCheckFailedLong(): // checkPatience has passed, perhaps without a leader
+		return checkFailedSince(a), policy.GetDownAfter().AsDuration(), true
 	case CheckFailed(r):
 		return checkFailedSince(a), max(checkPatience, policy.GetDownAfter().AsDuration()), true
 	}

@@ -46,6 +46,12 @@ func TestAServiceIsLost(t *testing.T) {
 			}
 		}
 	}
+	checkFailed := func(heard time.Duration, long bool) func(n *v1.Node) {
+		return func(n *v1.Node) {
+			relapsed(serving, heard, 0, 0)(n)
+			n.Reports[0].CheckFailed, n.Reports[0].CheckFailedLong = true, long
+		}
+	}
 	for name, row := range map[string]struct {
 		change     func(n *v1.Node)
 		lost, gone bool
@@ -61,6 +67,10 @@ func TestAServiceIsLost(t *testing.T) {
 		"it fails on":                       {asked(time.Hour, failing, 10*time.Second), true, false},
 		"it fails for long":                 {asked(time.Hour, failing, 299*time.Second), true, false},
 		"it fails for too long":             {asked(time.Hour, failing, 300*time.Second), true, true},
+		"its check fails":                   {checkFailed(59*time.Second, false), false, false},
+		"its check fails on":                {checkFailed(60*time.Second, false), true, false},
+		"a long failure is just heard":      {checkFailed(9*time.Second, true), false, false},
+		"a long failure was heard late":     {checkFailed(10*time.Second, true), true, false},
 		"it crashed":                        {relapsed(starting, 9*time.Second, 0, 0), false, false},
 		"it crashes again and again":        {relapsed(starting, 10*time.Second, 0, 0), true, false},
 		"it crashes, and fails at times":    {relapsed(failing, 10*time.Second, 0, 0), true, false},

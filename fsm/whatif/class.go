@@ -163,7 +163,7 @@ func (r *rules) set(b *strings.Builder, n *v1.Node) {
 		if record.Ready(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.policy.GetReturnAfter().AsDuration())) {
 			continue
 		}
-		fmt.Fprint(b, "\x00", report.GetState(), report.GetPortClosed(), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
+		fmt.Fprint(b, "\x00", report.GetState(), report.GetPortClosed(), report.GetCheckFailedLong(), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
 		fmt.Fprint(b, "\x00", a.GetUnreadyTime().AsTime().UnixNano(), a.GetRestartTime().AsTime().UnixNano(), n.GetReturnTime().AsTime().UnixNano())
 		fmt.Fprint(b, "\x00", a.GetDnsWait().AsDuration(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(), report.GetQueuedMessages() > 0, n.GetReportedGeneration() < n.GetGeneration())
 	}

@@ -436,6 +436,8 @@ type ServiceReport struct {
 	Certificate Validity `protobuf:"varint,16,opt,name=certificate,proto3,enum=roster.v1.Validity" json:"certificate,omitempty"`
 	// The service counts as ready, but no check has ended since its agent started.
 	Unchecked bool `protobuf:"varint,17,opt,name=unchecked,proto3" json:"unchecked,omitempty"`
+	// The agent has had check_failed set for a minute or more.
+	CheckFailedLong bool `protobuf:"varint,18,opt,name=check_failed_long,json=checkFailedLong,proto3" json:"check_failed_long,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -588,6 +590,13 @@ func (x *ServiceReport) GetCertificate() Validity {
 func (x *ServiceReport) GetUnchecked() bool {
 	if x != nil {
 		return x.Unchecked
+	}
+	return false
+}
+
+func (x *ServiceReport) GetCheckFailedLong() bool {
+	if x != nil {
+		return x.CheckFailedLong
 	}
 	return false
 }
@@ -1072,7 +1081,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xca\x05\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf6\x05\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1094,7 +1103,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12\x18\n" +
 	"\astandby\x18\x0f \x01(\bR\astandby\x125\n" +
 	"\vcertificate\x18\x10 \x01(\x0e2\x13.roster.v1.ValidityR\vcertificate\x12\x1c\n" +
-	"\tunchecked\x18\x11 \x01(\bR\tunchecked\x12%\n" +
+	"\tunchecked\x18\x11 \x01(\bR\tunchecked\x12*\n" +
+	"\x11check_failed_long\x18\x12 \x01(\bR\x0fcheckFailedLong\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +

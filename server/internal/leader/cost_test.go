@@ -200,7 +200,8 @@ func TestAPlacementNoticesEachFieldOfAReportUnlessItIsListed(t *testing.T) {
 	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "pid", "queued_messages", "retry_time", "notices", "refuses_clients", "daemon_stopped"}
 	read := map[string]*v1.ServiceReport{
 		"service": {Service: "imap"}, "state": {State: v1.ServiceState_SERVICE_STATE_FAILING}, "change_time": {ChangeTime: timestamppb.Now()},
-		"check_failed": {CheckFailed: true}, "port_closed": {PortClosed: true}, "gone": {Gone: true}, "certificate": {Certificate: v1.Validity_VALIDITY_EXPIRED},
+		"check_failed_long": {CheckFailedLong: true},
+		"check_failed":      {CheckFailed: true}, "port_closed": {PortClosed: true}, "gone": {Gone: true}, "certificate": {Certificate: v1.Validity_VALIDITY_EXPIRED},
 	}
 	fields := (&v1.ServiceReport{}).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {

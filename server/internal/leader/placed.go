@@ -132,7 +132,7 @@ func sameHost(a, b *v1.Node) bool {
 // sameHealth compares what placement reads of two reports.
 func sameHealth(a, b *v1.ServiceReport) bool {
 	return a.GetService() == b.GetService() && a.GetState() == b.GetState() && a.GetCheckFailed() == b.GetCheckFailed() && a.GetPortClosed() == b.GetPortClosed() &&
-		a.GetGone() == b.GetGone() && a.GetCertificate() == b.GetCertificate() &&
+		a.GetCheckFailedLong() == b.GetCheckFailedLong() && a.GetGone() == b.GetGone() && a.GetCertificate() == b.GetCertificate() &&
 		(a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime()))
 }
 

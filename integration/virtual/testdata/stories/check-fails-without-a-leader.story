@@ -1,0 +1,11 @@
+# The only node loses its store while there is no leader. The next leader does not wait another minute.
+cluster imap seed=1
+host mail-1 region=a zone=a1 store=a
+host mail-2 region=a zone=a2 store=a
+host mail-3 region=a zone=a2 store=a
+1s kill-member m2 m3 for=80s
+5s lose-store mail-1 for=150s
+-- t1 --
+name: t1
+pools: [{name: read, services: [imap], count: 1}]
+policy: {down_after: 10s, return_after: 5s, drain_delay: 6s}
