@@ -9,7 +9,8 @@ import (
 
 // checkPatience is the minimum time before a service with a failed check counts as lost.
 // When a shared database fails, each agent notices it at its next check. After this time
-// all agents have noticed it, so safe mode begins before any service is moved.
+// all agents have noticed it, so safe mode begins before any service is moved. The API fixes
+// the same time for ServiceReport.check_failed_long.
 const checkPatience = 60 * time.Second
 
 // CheckFailed reports whether a service answers although the check of its daemon fails.

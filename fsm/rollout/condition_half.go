@@ -19,7 +19,7 @@ func keepsHalf(w *wave) rule[change] {
 			if c.task.host.GetSettings().GetDrain().GetAllowStop() {
 				return nil
 			}
-			if why := half.NeedsSick(c.task.host.Node, c.task.service); why != nil && drainsSick(c) && len(w.wanted[c.task.service]) > 0 {
+			if why := half.NeedsSick(c.task.host.Node, c.task.service); why != nil && drainsSick(c) && w.keepsClients(c.task) {
 				return &refusal{why: why, temporary: true}
 			}
 			for _, t := range c.lost {
@@ -38,4 +38,15 @@ func keepsHalf(w *wave) rule[change] {
 			}
 		},
 	}
+}
+
+// keepsClients reports whether the clients of a task still need a node after its drain. They do not if
+// the topology gives up their service or their store.
+func (w *wave) keepsClients(t *task) bool {
+	if t.host.operatorDrains {
+		return w.floors[t.service] != nil
+	}
+	mailboxes := record.MailboxesOf(t.host.Node, t.service)
+	return w.standsInAlone(t) ||
+		slices.ContainsFunc(w.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && mailboxes.MayBeOn(o.host.Node) })
 }

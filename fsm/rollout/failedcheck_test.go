@@ -60,6 +60,11 @@ func TestADatabaseThatFailsNodeByNodeMovesOnlyWhatAFloorLacks(t *testing.T) {
 func withSick(t *testing.T, ids ...string) *cluster {
 	t.Helper()
 	c := running(t, nodesOf(4), moving(withFloor(topologyOf(all("mail", "imap")), "imap", 1), 100))
+	c.failChecks(ids...)
+	return c
+}
+
+func (c *cluster) failChecks(ids ...string) {
 	c.noFailures = false
 	for _, id := range ids {
 		record.Report(c.node(id), "imap").CheckFailed = true
@@ -67,7 +72,6 @@ func withSick(t *testing.T, ids ...string) *cluster {
 		a.ChangeTime, a.UnreadyTime = stamp(c.now), stamp(c.now)
 	}
 	c.updateFloors()
-	return c
 }
 
 func TestAFailedCheckDoesNotHoldADrain(t *testing.T) {
@@ -138,5 +142,31 @@ func TestAllStartsForASlotThatOneServiceHasCostAreARepair(t *testing.T) {
 	c.now = c.now.Add(time.Hour)
 	for range 2 { // after the first wave, imap is a stand-in on node-1
 		mustHold(t, c.step(), "start imap node-2, start jmap node-2", "POLICY_NEEDS_APPROVAL policy=repair")
+	}
+}
+
+// withStores returns a node for each store of imap.
+func withStores(stores ...string) []*v1.Node {
+	nodes := nodesOf(len(stores))
+	for i, store := range stores {
+		record.Claim(nodes[i], "imap").Storage = store
+	}
+	return nodes
+}
+
+func TestATopologyGivesUpAStoreWhoseChecksFail(t *testing.T) {
+	kept := only(count("b", 1, "imap"), "node-3")
+	c := running(t, withStores("a", "a", "b"), topologyOf(only(count("a", 2, "imap"), "node-1", "node-2"), kept))
+	c.failChecks("node-1", "node-2")
+	c.adopt(topologyOf(kept))
+	c.expect("drain imap node-1")
+}
+
+func TestANodeWithoutAStoreReplacesSickNodesOfAnyStore(t *testing.T) {
+	for _, stores := range [][]string{{"", "", "a"}, {"a", "a", ""}} {
+		c := running(t, withStores(stores...), topologyOf(all("mail", "imap")))
+		c.failChecks("node-1", "node-2")
+		c.drained("node-1", time.Hour)
+		c.expect("drain imap node-1")
 	}
 }

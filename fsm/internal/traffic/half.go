@@ -115,12 +115,18 @@ func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
 	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", reasons.Number(h.ready), "sick", reasons.Number(h.sick))
 }
 
-// NeedsSick returns why planned work must leave a service whose check fails on a node, or nil. While
+// NeedsSick returns why a service whose check fails must stay on a node, or nil. While
 // no node is ready, it may be the only one that works, and its clients would go to the other sick nodes.
 func (all Half) NeedsSick(n *v1.Node, service string) *v1.Reason {
-	h := all[groupOf(n, service)]
-	if h.ready > 0 || h.sick < 2 || !record.CheckFailed(record.Report(n, service)) || !record.MayWork(n, service) {
+	own := groupOf(n, service)
+	h := all[own]
+	if h.sick < 2 || !record.CheckFailed(record.Report(n, service)) || !record.MayWork(n, service) {
 		return nil
+	}
+	for g, other := range all { // a node without `storage` may have the mailboxes of any store
+		if other.ready > 0 && g.service == service && (g == own || g.store == "" || own.store == "") {
+			return nil
+		}
 	}
 	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", "0", "sick", reasons.Number(h.sick))
 }
