@@ -97,13 +97,14 @@ func (w *wave) keepLast(c change, count storeCount) *refusal {
 }
 
 // standsInAlone reports whether a task stands in for a pool that still has its service, and gets no
-// node for it. That is so while the pool's own nodes are drained.
+// node for it while other nodes of its store are drained.
 func (w *wave) standsInAlone(t *task) bool {
 	pool := slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, t.assignment.GetPool())
 	if !t.assignment.GetStandIn() || t.host.operatorDrains || !slices.Contains(pool.GetServices(), t.service) {
 		return false
 	}
-	return !slices.ContainsFunc(w.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && o.pool == pool.GetName() })
+	return slices.ContainsFunc(w.hosts, func(h *host) bool { return h.operatorDrains && record.Store(h.Node, t.service) == storeOf(t).store }) &&
+		!slices.ContainsFunc(w.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && o.pool == pool.GetName() })
 }
 
 func drainsReady(c change) bool { return c.kind == v1.Action_ACTION_DRAIN && len(c.lost) > 0 }
