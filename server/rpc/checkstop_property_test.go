@@ -210,3 +210,16 @@ func TestTheLastNodeThatDNSCanPublishStays(t *testing.T) {
 		}
 	}
 }
+
+func TestADrainDoesNotWaitForAnOutageThatIsAccepted(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		l := drawCluster(t, r)
+		drain, err := l.nodes().DrainNode(t.Context(), &v1.DrainNodeRequest{RequestId: l.RequestID(), Id: "n-0", AllowStop: true})
+		l.must(err)
+		for _, wait := range stop.Only(drain.GetWarnings(), reasons.DrainWaits) {
+			if len(stop.Outages(wait.GetDetails())) > 0 {
+				r.Fatal(wait)
+			}
+		}
+	})
+}

@@ -79,7 +79,9 @@ func (s Site) Check(q Question) (Answer, error) {
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
-	a.add(check.OK, check.Reasons...)
+	for _, why := range check.Reasons {
+		a.add(check.OK || q.AllowStop && maintenance.IsOutage(why), why)
+	}
 	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
 	if !q.HostsStay {
 		a.Members = slices.Compact(slices.Sorted(slices.Values(append(s.membersOn(asked), q.Members...))))
