@@ -110,6 +110,9 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 			return reasons.Text(why)
 		}
 	}
+	if s.GetSafeMode() != nil {
+		return "safe mode holds it; to go on, run `roster safe-mode exit --reason TEXT`"
+	}
 	return "it waits for its turn, or for its replacement"
 }
 

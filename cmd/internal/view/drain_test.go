@@ -30,3 +30,11 @@ func TestAMaintenanceShowsWhatIsLeftOnDrainingNodes(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestADrainInSafeModeNamesTheCommandThatEndsIt(t *testing.T) {
+	for _, mode := range []*v1.SafeMode{nil, {}} {
+		if got := drainDelayReason(&v1.Node{}, "imap", &v1.Status{SafeMode: mode}); strings.Contains(got, "roster safe-mode exit") != (mode != nil) {
+			t.Errorf("with %v: %s", mode, got)
+		}
+	}
+}
