@@ -121,8 +121,8 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
-	SickNodesNeedIt: `{{.node}} must keep {{.service}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
-		`{{if eq .ready "0"}}this node may be the one that works; repair a node first, or drain with --allow-stop` +
+	SickNodesNeedIt: `{{.service}} needs {{.node}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
+		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
 		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,

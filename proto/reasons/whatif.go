@@ -104,7 +104,7 @@ var whatIfTexts = map[string]string{
 
 	StopKeepsFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{.ready}} ready, and its floor is {{.floor}}`,
 	StopBreaksFloor: `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, below its floor of {{.floor}}`,
-	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} has {{.before}} ready, which is already below its floor of {{.floor}}, and would have {{.ready}}`,
+	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{.ready}} ready, and {{.before}} without this stop; both are below its floor of {{.floor}}`,
 	StopKeepsQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers,
 	StopBreaksQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
 		`, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
