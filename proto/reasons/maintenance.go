@@ -32,6 +32,7 @@ const (
 	DrainTookTooLong    = "DRAIN_TOOK_TOO_LONG"
 	WorkFailed          = "WORK_FAILED"
 	NodeNotBack         = "NODE_NOT_BACK"
+	BakeTestsNothing    = "BAKE_TESTS_NOTHING"
 	BakeFailed          = "BAKE_FAILED"
 )
 
@@ -91,6 +92,7 @@ var maintenanceTexts = map[string]string{
 	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and still serves {{list .}}{{end}}` + afterColon,
 	WorkFailed:          `the work on {{.node}} failed` + afterColon,
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
+	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 
 	ForMaintenance:      `a maintenance takes it`,

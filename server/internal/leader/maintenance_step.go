@@ -265,7 +265,10 @@ func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	switch {
 	case why == nil:
 		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
-		return verdict{advance: baked && v.lags(n) == nil, ready: true, timed: e.GetDeadlineTime() != nil}
+		if !baked && len(n.GetAssignments()) == 0 {
+			why = reasons.New(reasons.BakeTestsNothing, "node", n.GetId())
+		}
+		return verdict{advance: baked && v.lags(n) == nil, ready: true, waiting: why, timed: e.GetDeadlineTime() != nil}
 	case v.hold(n) != nil:
 		return verdict{waiting: v.hold(n)}
 	case failed:

@@ -166,3 +166,12 @@ func TestAnAcceptedOutageEndsWhileNobodyCanDoTheWork(t *testing.T) {
 		s.hasWorked("n1", "n2")
 	})
 }
+
+func TestTheBakeOfANodeWithoutServicesSaysThatItTestsNothing(t *testing.T) {
+	inSite(t, 3, 0, "name: t\npools: [{name: mail, services: [imap], count: 2}]\n", func(s *site) {
+		s.leader = ""
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.await("n1 bakes as a spare", func() bool { return s.entry("n1").GetWaiting().GetCode() == reasons.BakeTestsNothing })
+		s.awaitState(finished)
+	})
+}
