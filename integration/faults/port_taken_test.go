@@ -27,7 +27,12 @@ func TestAPortIsTaken(t *testing.T) {
 		}
 		s.onlyChanged(before, "with a port that is taken", spare)
 		_ = listener.Close() // the fault is over
-		s.CLI("node", "retry", spare).OK(s.t)
+		// The retry is refused if the agent's own attempt has worked first.
+		if retry := s.CLI("node", "retry", spare); retry.Code != 0 {
+			if status, err := s.Status(); err != nil || !slices.Contains(status.Services["imap"].Nodes, spare) {
+				s.t.Fatal(retry, status, err)
+			}
+		}
 		s.settled("with the port free")
 		s.CLI("node", "undrain", drained).OK(s.t)
 	}})
