@@ -118,11 +118,14 @@ func neededBySick(nodes []*v1.Node, stopping map[string]bool) (all []*v1.Reason)
 		return stopping[n.GetId()] && !slices.ContainsFunc(n.GetReports(), record.Serves)
 	}))
 	for _, n := range nodes {
+		if !stopping[n.GetId()] {
+			continue
+		}
 		for _, a := range n.GetAssignments() {
-			if why := before.NeedsSick(n, a.GetService()); why != nil && stopping[n.GetId()] {
+			if why := before.NeedsSick(n, a.GetService()); why != nil {
 				all = append(all, why)
 			}
-			if !stopping[n.GetId()] || !record.Ready(n, a.GetService()) {
+			if !record.Ready(n, a.GetService()) {
 				continue
 			}
 			if why := half.Needs(n, a.GetService()); why != nil {
