@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"roster/integration/cluster"
@@ -43,8 +44,9 @@ func loginWithTLS(t *testing.T, address string) net.Conn {
 	t.Cleanup(func() { _ = plain.Close() })
 	talk := textproto.NewConn(plain)
 	must(t, talk.PrintfLine("a STARTTLS"))
-	for range 2 {
-		_, err := talk.ReadLine()
+	// Dovecot sends a second greeting if its authentication process starts late.
+	for line := ""; !strings.HasPrefix(line, "a "); {
+		line, err = talk.ReadLine()
 		must(t, err)
 	}
 	conn := tls.Client(plain, &tls.Config{InsecureSkipVerify: true})
