@@ -76,6 +76,8 @@ func TestARenamedHostKeepsItsServicesAndCountsOnce(t *testing.T) {
 	if ready := b.m.State().ready["imap"]; ready != 1 {
 		t.Errorf("%d nodes count as ready", ready)
 	}
+	// A late report would give the old name of an observing host its services again.
+	b.refuse(reasons.NodeRenamed, b.reports("node-1", v1.ServiceState_SERVICE_STATE_SERVING, "imap"))
 	b.mustDo(&storev1.RemoveNode{Id: "node-1"})
 }
 

@@ -23,17 +23,8 @@ import (
 // cannot make a service ready, because that set may restart the service.
 func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	before := d.nodes.get(c.GetId())
-	if before == nil {
-		return noNode(c.GetId())
-	}
-	if before.GetInstance() != c.GetInstance() {
-		return refused(codeFailedPrecondition, reasons.OtherInstance, "node", c.GetId())
-	}
-	if d.retired(before) {
-		return refused(codeFailedPrecondition, reasons.NodeRemoved, "node", c.GetId())
-	}
-	if c.GetReportedGeneration() < before.GetReportedGeneration() {
-		return refused(codeAborted, reasons.StaleReport, "node", c.GetId(), "generation", reasons.Number(before.GetReportedGeneration()), "reported", reasons.Number(c.GetReportedGeneration()))
+	if refusal := d.againstReport(before, c); refusal != nil {
+		return refusal
 	}
 	reports, err := normalizeReports(c.GetReports())
 	if err != nil {
@@ -64,6 +55,23 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	return d.putNode(before, after)
+}
+
+// againstReport returns a refusal if a report is old, or is not from the node's present agent.
+func (d *draft) againstReport(before *v1.Node, c *storev1.ReportNode) *storev1.Result {
+	switch {
+	case before == nil:
+		return noNode(c.GetId())
+	case before.GetInstance() != c.GetInstance():
+		return refused(codeFailedPrecondition, reasons.OtherInstance, "node", c.GetId())
+	case d.retired(before):
+		return refused(codeFailedPrecondition, reasons.NodeRemoved, "node", c.GetId())
+	case before.GetRenamedTo() != "" && d.since(schema3):
+		return refused(codeAborted, reasons.NodeRenamed, "node", c.GetId(), "name", before.GetRenamedTo())
+	case c.GetReportedGeneration() < before.GetReportedGeneration():
+		return refused(codeAborted, reasons.StaleReport, "node", c.GetId(), "generation", reasons.Number(before.GetReportedGeneration()), "reported", reasons.Number(c.GetReportedGeneration()))
+	}
+	return nil
 }
 
 // knownMembers returns the ids that belong to members, sorted and each once.
