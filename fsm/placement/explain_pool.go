@@ -89,6 +89,8 @@ func (x *choice) cheapestWith(i, k int) []int {
 			openings[other].refusals = refusals
 		}
 	}
-	members, _ := c.newChoice(x.group, openings, x.keep, x.given).cheapest()
+	with := *x // with the same quotas, so that the costs of both choices can be compared
+	with.cluster, with.openings = &c, openings
+	members, _ := with.cheapest()
 	return members
 }

@@ -202,8 +202,21 @@ func TestExplainAgreesWithThePlanner(t *testing.T) {
 	})
 }
 
+// The floor of pool web is divided among the racks. It must not be divided anew when a node
+// is tried in the other pool. Random clusters seldom have that.
+func TestExplainKeepsTheSharesOfAFloor(t *testing.T) {
+	top := topologyOf(spread(count("web", 1, "jmap"), "rack", "region"), spread(all("relay", "smtp-outbound"), "zone", "rack"))
+	top.Services = []*v1.Service{
+		{Name: "jmap", Floors: []*v1.Floor{{Min: 1, Where: in("region", "a")}}},
+		{Name: "smtp-outbound", Floors: []*v1.Floor{{Min: 2, Where: in("region", "a")}}},
+	}
+	nodes := []*v1.Node{newNode("node-1", "a", "a1"), newNode("node-2", "a", "a1"), newNode("node-3", "b", "b1")}
+	nodes[1].Labels = map[string]string{"rack": "r1"}
+	bestForced(t, View{Topology: top, Nodes: nodes}, "node-1")
+}
+
 // bestForced tries every choice that has the node in a pool.
-func bestForced(t *rapid.T, v View, node string) {
+func bestForced(t rapid.TB, v View, node string) {
 	c, err := newCluster(v)
 	if err != nil {
 		t.Fatal(err)
