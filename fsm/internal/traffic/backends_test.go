@@ -82,6 +82,9 @@ func TestNoNameEndsWhenAStoreComesOrGoes(t *testing.T) {
 	}{
 		{"ready@x ready@a ready@a", "one one one", nil, "imap-x[] imap-a[imap]"},
 		{"ready@a ready@b ready@b ready@x", "one two two two", nil, "imap-one[imap] imap-b[imap-two] imap-x[]"},
+		{"ready@b free@a", "two", nil, "imap[imap-two]"}, // pool one has not started yet
+		{"ready@a free@a", "two", nil, "imap[]"},
+		{"ready@a ready@a free@b", "one two", nil, "imap[]"},
 		{"ready@a", "one", &storev1.FormerPlace{Pool: "two", Store: "b"}, "imap-one[imap]"},
 		{"ready@local", "one", &storev1.FormerPlace{Pool: "one", Store: "local", Node: "9"}, "imap-0[imap]"},
 		{"ready@a", "one", &storev1.FormerPlace{Pool: "two", Store: "a"}, "imap[]"},

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -102,9 +103,26 @@ func (p poolStores) names(service string, t *v1.Topology, servers map[group][]*v
 		}
 	}
 	if len(named) == 1 {
-		return []namedGroup{{name: service, group: all[0].group}}
+		return []namedGroup{{name: service, group: all[0].group, aliases: p.laterNames(all, t, servers)}}
 	}
 	return all
+}
+
+// laterNames returns the names that the only store of a service will have when an empty pool starts
+// on another store. Ports and clients may use them already.
+func (p poolStores) laterNames(only []namedGroup, t *v1.Topology, servers map[group][]*v1.Node) []string {
+	for _, pool := range t.GetPools() {
+		if len(p) == 0 || len(p[pool.GetName()]) > 0 || !slices.Contains(pool.GetServices(), only[0].service) {
+			continue
+		}
+		selects := eligible.Selects(pool)
+		for g, nodes := range servers {
+			if g.service == only[0].service && g != only[0].group && slices.ContainsFunc(nodes, selects) {
+				return slice.Map(only, func(b namedGroup) string { return b.name })
+			}
+		}
+	}
+	return nil
 }
 
 // withAliases returns the backends of a service that have nodes. The shorter names lead to the main
