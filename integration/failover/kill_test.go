@@ -177,7 +177,10 @@ func TestAFreeNodeStandsInAndGivesBackOrKeepsTheSlot(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(now, site.Assignment{Node: free, Service: "imap", Pool: "imap", Wanted: "serving", StandIn: false}) {
+		// The lost node gives up the slot one wave later. If it returns before that, either node may stay.
+		holder, former := standIn, standIn
+		holder.StandIn, former.Node = false, victim
+		if !slices.Contains(now, holder) || !slices.Contains(now, former) {
 			return fmt.Errorf("assigned: %+v", now)
 		}
 		return nil
