@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
@@ -85,8 +86,11 @@ func (p *Peer) isAt(ctx context.Context, member *v1.Member, address string) bool
 	}
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
-	// Connect at once, even if a previous attempt failed a moment ago.
-	other.conn.ResetConnectBackoff()
+	// Connect at once, even if a previous attempt failed a moment ago. While a connection starts, this call
+	// would read a map that gRPC writes, which can end the program.
+	if other.conn.GetState() == connectivity.TransientFailure {
+		other.conn.ResetConnectBackoff()
+	}
 	var there peer.Peer
 	answer, err := other.Reach(ctx, &peerv1.ReachRequest{}, grpc.WaitForReady(true), grpc.Peer(&there))
 	if err != nil || answer.GetMember() != member.GetId() {

@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"net"
+	"sync"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -22,6 +23,18 @@ func (fakePeer) Reach(context.Context, *peerv1.ReachRequest) (*peerv1.ReachRespo
 	return &peerv1.ReachResponse{Member: "m2"}, nil
 }
 
+func servePeer(t *testing.T, address string) {
+	t.Helper()
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	peerv1.RegisterPeerServiceServer(server, fakePeer{})
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(server.Stop)
+}
+
 // If it is not found, it gets a different address, such as its host's IP address
 // instead of a name.
 func TestAMemberThatRestartedIsFoundAtItsOldAddressAtOnce(t *testing.T) {
@@ -36,15 +49,28 @@ func TestAMemberThatRestartedIsFoundAtItsOldAddressAtOnce(t *testing.T) {
 	for other.conn.GetState() != connectivity.TransientFailure {
 		other.conn.WaitForStateChange(t.Context(), other.conn.GetState())
 	}
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := grpc.NewServer()
-	peerv1.RegisterPeerServiceServer(server, fakePeer{})
-	go func() { _ = server.Serve(listener) }()
-	defer server.Stop()
+	servePeer(t, address)
 	if !(&Peer{Peers: peers}).isAt(t.Context(), &v1.Member{Id: "m2"}, address) {
 		t.Error("it is not found")
+	}
+}
+
+// The race detector fails this test if a caller resets the backoff of a connection that is starting.
+func TestSeveralCallersFindAMemberAtANewAddress(t *testing.T) {
+	address := loopback.FreeAddress(t)
+	servePeer(t, address)
+	for range 100 {
+		p := &Peer{Peers: NewPeers(nil)}
+		var callers sync.WaitGroup
+		for range 4 {
+			callers.Go(func() {
+				isAt := func(address string) bool { return p.isAt(t.Context(), &v1.Member{Id: "m2"}, address) }
+				if firstWorking(t.Context(), []string{address, address}, isAt) != address {
+					t.Error("it is not found")
+				}
+			})
+		}
+		callers.Wait()
+		p.Peers.Close()
 	}
 }
