@@ -24,7 +24,7 @@ func TestEverythingHoldsWithDovecot24(t *testing.T) {
 	self, err := os.Executable()
 	must(t, err)
 	const script = `ip link set lo up; mount --bind "$0" "$0"; mount -t proc proc "$0/proc"; mount -t tmpfs shm "$0/dev/shm"
-		cp "$1" "$0/dev/shm/test"; TMPDIR=/tmp chroot "$0" /dev/shm/test -test.v -test.skip "$2"; exit`
+		cp "$1" "$0/dev/shm/test"; TMPDIR=/tmp chroot "$0" /dev/shm/test -test.v -test.timeout 15m -test.skip "$2"; exit`
 	out, err := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--kill-child", "sh", "-ec", script, root, self, t.Name()).CombinedOutput()
 	if t.Logf("%s", out); err != nil || strings.Contains(string(out), "\n--- SKIP") {
 		t.Errorf("a test failed or was skipped: %v", err)

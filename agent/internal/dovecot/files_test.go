@@ -1,12 +1,14 @@
 package dovecot
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"net"
 	"net/smtp"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"sync"
@@ -57,7 +59,12 @@ func passesOn(t *testing.T, first, owner *node) {
 	// The owner's port for doveadm accepts only TLS.
 	for _, users := range []string{"-u" + ann, "-A"} {
 		first.own(none.With(0))
-		if out, err := first.doveadm("mailbox", "status", users, "messages", "INBOX").CombinedOutput(); err != nil || !strings.Contains(string(out), "messages=1") {
+		out, err := first.inboxStatus(users)
+		if users == "-A" && errors.Is(err, context.DeadlineExceeded) {
+			t.Log("doveadm -A hung, as the manual warns; it runs once more")
+			out, err = first.inboxStatus(users)
+		}
+		if err != nil || !strings.Contains(string(out), "messages=1") {
 			t.Errorf("doveadm %s: %v: %s", users, err, out)
 		}
 	}
@@ -70,6 +77,14 @@ func passesOn(t *testing.T, first, owner *node) {
 	if homes, _ := os.ReadDir(first.dir + "/mail"); len(homes) > 0 {
 		t.Errorf("the first node opened %v", homes)
 	}
+}
+
+func (n *node) inboxStatus(users string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
+	defer cancel()
+	cmd := n.doveadm("mailbox", "status", users, "messages", "INBOX")
+	out, err := exec.CommandContext(ctx, cmd.Path, cmd.Args[1:]...).CombinedOutput()
+	return out, errors.Join(err, ctx.Err())
 }
 
 var temporary = regexp.MustCompile(`^$|UNAVAILABLE|SYS/TEMP|TRYLATER|Internal error|^4|` + refusal)
