@@ -226,18 +226,17 @@ func (n *Node) notLeader() error {
 	return fmt.Errorf("%w: no leader is known", ErrNotLeader)
 }
 
-// mayRequestVotes reports whether this member may ask for votes. A member that most peers
-// cannot reach would be a bad leader. So it waits for leaderlessTimeout, to let another
+// mayRequestVotes reports whether this member may ask for votes. A member would be a bad
+// leader if most peers cannot reach it, or if it must still apply committed entries, which
+// can take seconds after a restart. So it waits for leaderlessTimeout, to let another
 // member win the election. Then it asks anyway, in case no other member can lead.
 func (n *Node) mayRequestVotes() bool {
-	if n.cfg.Unreached == nil || !n.cfg.Unreached() {
-		return true
-	}
-	heard := n.began
+	heard, behind := n.began, false
 	if r := n.raft(); r != nil {
-		heard = moment.Later(heard, r.LastContact())
+		heard, behind = moment.Later(heard, r.LastContact()), !n.hasApplied(r.CommitIndex())
 	}
-	return time.Since(heard) >= n.leaderlessTimeout()
+	unreached := n.cfg.Unreached != nil && n.cfg.Unreached()
+	return !behind && !unreached || time.Since(heard) >= n.leaderlessTimeout()
 }
 
 // leading is like readyLeadership, but first waits until raft has started.
