@@ -59,7 +59,9 @@ func Enter(t *testing.T) (*Network, bool) {
 	}
 	n := &Network{t: t}
 	n.run("ip", "link", "set", "lo", "up")
-	n.run("ip", "link", "add", "hub", "type", "bridge")
+	// A bridge without its own MAC address takes the lowest one of its ports. A new host could
+	// change it, and the others would send to the old one.
+	n.run("ip", "link", "add", "hub", "address", "02:00:00:00:00:01", "type", "bridge")
 	n.run("ip", "address", "add", Hub+"/24", "dev", "hub")
 	n.run("ip", "address", "add", HubIPv6+"/64", "dev", "hub", "nodad")
 	n.run("ip", "link", "set", "hub", "up")
