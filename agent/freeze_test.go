@@ -147,6 +147,45 @@ func TestAFreezeEndsTheWaitOfADrainAndItsBoundRunsOn(t *testing.T) {
 	})
 }
 
+func TestADrainThatIsFrozenInItsDelayBeginsAgain(t *testing.T) {
+	drain := func() *v1.AssignmentSet {
+		s := set(8, "imap", draining)
+		s.Assignments[0].DrainDelay = durationpb.New(10 * time.Second)
+		return s
+	}
+	for _, how := range []string{"file", "deleted", "expired"} {
+		t.Run(how, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newFixture(t, "imap")
+				m := r.net.member(t, "127.0.0.1:1")
+				m.sendSet(set(7, "imap", serving))
+				r.start()
+				r.waitFor("imap serves", r.hasState("imap", isServing))
+				m.sendSet(drain())
+				advance(5 * time.Second)
+				switch how {
+				case "file":
+					r.freezeHost("wait")
+					advance(time.Minute)
+					r.unfreezeHost()
+				case "deleted":
+					m.sendSet(frozenFor(drain(), time.Hour, false, "imap"))
+					advance(time.Minute)
+					m.sendSet(drain())
+				case "expired":
+					m.sendSet(frozenFor(drain(), time.Minute, false, "imap"))
+					advance(time.Minute)
+				}
+				advance(9 * time.Second)
+				if got := r.driver.callLog(); got != "start imap" {
+					t.Fatalf("calls before the delay is over: %s", got)
+				}
+				r.waitFor("imap is drained", r.hasState("imap", isDrained))
+			})
+		})
+	}
+}
+
 func TestAFreezeFileWorksWithoutAnyMember(t *testing.T) {
 	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {

@@ -49,6 +49,9 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 	for name, asked := range w.task.Services {
 		switch was, ok := w.drains.values[name]; {
 		case asked.Wanted != v1.Wanted_WANTED_DRAINING:
+		case asked.Blocked.Forbids(asked.Wanted) && seen.Services[name].Mode == daemon.Open:
+			// The drain begins again after the freeze. The leader needs that delay to cancel it,
+			// in case other nodes have failed meanwhile.
 		case seen.Running && !asked.Blocked.Forbids(asked.Wanted) && !(ok && was.Since.Equal(asked.Since)):
 			starts[name] = drainStart{asked.Since, time.Now()}
 			w.a.log.Info("service drains", "service", name, "delay", asked.Delay, "timeout", asked.Timeout)
