@@ -17,6 +17,7 @@ import (
 	"roster/fsm"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
 	"roster/server/expiry"
 	"roster/server/internal/backends"
@@ -95,16 +96,26 @@ func (m *Member) party() identity.Identity {
 
 func (m *Member) uri() string { return m.party().URI() }
 
-// raftAddress is the newest known Raft address of a member.
+// currentRecord returns a member's record, or nil until a leader has confirmed this member's log.
+// Before that, the state is that of the last snapshot, and its addresses may be older than
+// storedPeers and the Raft configuration.
+func (m *Member) currentRecord(id string) *v1.Member {
+	if m.raft.CommitIndex() == 0 {
+		return nil
+	}
+	return m.machine.State().Member(id)
+}
+
+// raftAddress implements raftnode.Config.ResolvePeer.
 func (m *Member) raftAddress(id string) string {
-	return m.machine.State().Member(id).GetRaftAddress()
+	return m.currentRecord(id).GetRaftAddress()
 }
 
 // otherMembers returns the API addresses of the other members of the group, by id.
 func (m *Member) otherMembers() map[string]string {
 	out := map[string]string{}
 	for _, s := range m.raft.Servers() {
-		address := cmp.Or(m.machine.State().Member(s.ID).GetAddress(), m.storedPeers[s.ID])
+		address := cmp.Or(m.currentRecord(s.ID).GetAddress(), m.storedPeers[s.ID], m.machine.State().Member(s.ID).GetAddress())
 		if s.ID != m.identity.ID && address != "" {
 			out[s.ID] = address
 		}
