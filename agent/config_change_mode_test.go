@@ -44,11 +44,7 @@ func TestANewChangeModeIsSentToTheMembers(t *testing.T) {
 		t.Errorf("a partial process changes by %s, a whole one by %s", partial, whole)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		claimedMode := func() v1.ChangeMode {
 			hellos := m.receivedHellos()
 			return hellos[len(hellos)-1].GetClaims().GetServices()[0].GetChangeMode()

@@ -311,3 +311,14 @@ func same(x, y proto.Message) bool { return proto.Equal(x, y) }
 // Reports returns the current reports, sorted by service. They must not be
 // changed.
 func (a *Agent) Reports() []*v1.ServiceReport { return a.reports.peek().GetReports() }
+
+// startServing starts an agent and its member, and waits until imap serves with set 7.
+func startServing(t *testing.T) (*fixture, *member) {
+	t.Helper()
+	r := newFixture(t, "imap")
+	m := r.net.member(t, "127.0.0.1:1")
+	m.sendSet(set(7, "imap", serving))
+	r.start()
+	r.waitFor("imap serves", r.hasState("imap", isServing))
+	return r, m
+}

@@ -127,11 +127,7 @@ func TestAFreezeFileCountsFromTheMomentThatItIsThere(t *testing.T) {
 
 func TestAFreezeEndsTheWaitOfADrainAndItsBoundRunsOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
 		m.sendSet(set(8, "imap", draining))
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
@@ -156,11 +152,7 @@ func TestADrainThatIsFrozenInItsDelayBeginsAgain(t *testing.T) {
 	for _, how := range []string{"file", "deleted", "expired"} {
 		t.Run(how, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newFixture(t, "imap")
-				m := r.net.member(t, "127.0.0.1:1")
-				m.sendSet(set(7, "imap", serving))
-				r.start()
-				r.waitFor("imap serves", r.hasState("imap", isServing))
+				r, m := startServing(t)
 				m.sendSet(drain())
 				advance(5 * time.Second)
 				switch how {
@@ -189,11 +181,7 @@ func TestADrainThatIsFrozenInItsDelayBeginsAgain(t *testing.T) {
 func TestAFreezeFileWorksWithoutAnyMember(t *testing.T) {
 	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		m.stop()
 		r.freezeHost("by hand")
 		advance(time.Minute)

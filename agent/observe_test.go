@@ -200,11 +200,7 @@ func TestAnUnadoptableDaemonIsNeitherStoppedNorStarted(t *testing.T) {
 // cause changes.
 func TestAnAgentSwitchedToObserveDoesNotApplyItsCachedSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		m.stop()
 		r.stop()
 		r.driver.crash("imap")

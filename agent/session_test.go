@@ -183,11 +183,7 @@ func TestARefusedAgentKeepsServingAndRetriesSlowly(t *testing.T) {
 	for _, code := range []codes.Code{codes.AlreadyExists, codes.FailedPrecondition, codes.PermissionDenied} {
 		t.Run(code.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newFixture(t, "imap")
-				m := r.net.member(t, "127.0.0.1:1")
-				m.sendSet(set(7, "imap", serving))
-				r.start()
-				r.waitFor("imap serves", r.hasState("imap", isServing))
+				r, m := startServing(t)
 				m.with(func() { m.refuse = status.Error(code, "no") })
 				r.stop()
 				r.start()

@@ -95,11 +95,7 @@ func TestANewerEpochWinsOverAHigherGeneration(t *testing.T) {
 
 func TestAnEmptySetIsIgnoredUnlessMarkedEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		m.sendSet(&v1.AssignmentSet{Epoch: 1, Generation: 8})
 		advance(time.Minute)
 		if !r.driver.state("imap").running {
@@ -185,11 +181,7 @@ func TestWithoutMembersTheHeldSetIsServedAfterARestart(t *testing.T) {
 func TestTheReturnOfTheMembersChangesNothing(t *testing.T) {
 	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		m.stop()
 		advance(time.Hour)
 		back := r.net.member(t, "127.0.0.1:2")
@@ -211,11 +203,7 @@ func TestTheReturnOfTheMembersChangesNothing(t *testing.T) {
 
 func TestARestartedAgentSaysAtOnceThatItServes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.stop()
 		before := m.count()
 		r.start() // the process continued to run
@@ -309,11 +297,7 @@ func TestASlowDrainDelaysNoOtherService(t *testing.T) {
 
 func TestADrainThatIsTakenBackEndsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
 		m.sendSet(set(8, "imap", draining))
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
@@ -327,11 +311,7 @@ func TestADrainThatIsTakenBackEndsAtOnce(t *testing.T) {
 
 func TestADrainGoesOnWhereAnEarlierAgentLeftIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
 		m.sendSet(set(8, "imap", draining))
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
@@ -348,11 +328,7 @@ func TestADrainGoesOnWhereAnEarlierAgentLeftIt(t *testing.T) {
 
 func TestAnotherPoolTouchesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		next := set(8, "imap", serving)
 		next.Assignments[0].Pool = "other"
 		next.Assignments[0].DrainTimeout = durationpb.New(time.Hour)

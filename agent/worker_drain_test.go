@@ -29,11 +29,7 @@ const live = v1.ChangeMode_CHANGE_MODE_LIVE
 
 func TestADrainAcceptsSessionsForAWhileThenRefusesThemAndThenEndsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 100 })
 		next := set(8, "imap", draining)
 		next.Assignments[0].DrainDelay, next.Assignments[0].DrainTimeout = durationpb.New(10*time.Second), durationpb.New(10*time.Minute)
@@ -73,11 +69,7 @@ func TestADrainAcceptsSessionsForAWhileThenRefusesThemAndThenEndsThem(t *testing
 // name the node during the delay.
 func TestSessionsHaveTheirWholeTimeAfterALongDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 100 })
 		next := set(8, "imap", draining)
 		next.Assignments[0].DrainDelay, next.Assignments[0].DrainTimeout = durationpb.New(10*time.Minute), durationpb.New(5*time.Minute)
@@ -139,11 +131,7 @@ func TestADaemonWithAQueueOfItsOwnRunsUntilItIsEmptyWhateverAskedForTheStop(t *t
 // The agent was killed, or a newer set arrived, while an old process was being stopped.
 func TestAnInterruptedChangeIsFinishedEvenIfAllModesMatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, _ := startServing(t)
 		r.stop()
 		r.driver.change("imap", func(s *fakeService) { s.unfinished = true })
 		r.start()

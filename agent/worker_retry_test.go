@@ -40,11 +40,7 @@ func TestAFailedStartIsReportedAndRetriedWithBackoff(t *testing.T) {
 
 func TestACrashedServiceIsStartedAtOnceAndACrashLoopIsSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, _ := startServing(t)
 		advance(2 * time.Minute)
 		began := time.Now()
 		r.driver.crash("imap")
@@ -65,11 +61,7 @@ func TestACrashedServiceIsStartedAtOnceAndACrashLoopIsSlowedDown(t *testing.T) {
 
 func TestAStoppedServiceIsLeftAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		m := r.net.member(t, "127.0.0.1:1")
-		m.sendSet(set(7, "imap", serving))
-		r.start()
-		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r, m := startServing(t)
 		m.sendSet(set(8, "imap", draining))
 		r.waitFor("imap is drained", r.hasState("imap", isDrained))
 		m.sendSet(set(9))
