@@ -38,7 +38,7 @@ type replica struct {
 	failed     int
 }
 
-var _ raft.FSM = (*replica)(nil)
+var _ raft.ConfigurationStore = (*replica)(nil)
 
 // applyResult is the result of one entry.
 type applyResult struct {
@@ -64,6 +64,10 @@ func (r *replica) Apply(entry *raft.Log) any {
 	}
 	return applyResult{results: results}
 }
+
+// StoreConfiguration implements raft.ConfigurationStore. There is nothing to store, but without
+// this method raft refuses a snapshot between a change of members and the next write.
+func (*replica) StoreConfiguration(uint64, raft.Configuration) {}
 
 func fixBroken(dir string, err error) string {
 	if errors.Is(err, fsm.ErrSchema) {

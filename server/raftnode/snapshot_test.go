@@ -66,6 +66,31 @@ func TestALeaderWithALongerLeaseShortensItsLog(t *testing.T) {
 	})
 }
 
+func TestASnapshotCanEndWithAChangeOfMembers(t *testing.T) {
+	c := newClusterOf(t, 4, patient)
+	c.write("k", "1")
+	gone := c.follower()
+	c.remove(gone)
+	gone.kill()
+	removal := c.leader().node.CommitIndex()
+	stayed := c.live()
+	for _, m := range stayed {
+		eventually(t, "the snapshot has the removal", func() bool {
+			index, _, err := m.node.Snapshot(ctxFor(t))
+			return err == nil && index >= removal
+		})
+	}
+	for _, m := range stayed {
+		must(t, m.halt())
+		m.start()
+		must(t, m.node.WaitApplied(ctxFor(t), removal))
+		if voters, value := m.node.Voters(), get(m.machine, "k"); len(voters) != 3 || value != "1" {
+			t.Errorf("after a restart, %v vote and the value is %q", voters, value)
+		}
+	}
+	c.write("k", "2")
+}
+
 // hookedStore calls a function before it deletes entries, which raft does at the end of a snapshot.
 type hookedStore struct {
 	logStore
