@@ -121,6 +121,12 @@ func TestAStartThatWaitsNeedsItsApproval(t *testing.T) {
 	waits().at(19, Fact{Kind: Ordered, Order: Change}).breaks(t)
 	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n2"}).breaks(t)
 	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n3"}).breaks(t, "consent/start-without-approval/order-for-another-node")
+
+	approval := func(node string) Fact { return Fact{Kind: Ordered, Order: Other, Starts: []Start{{node, "imap"}}} }
+	waits().at(2, approval("n1")).breaks(t)
+	waits().at(2, approval("n3")).breaks(t, "consent/start-without-approval/it-waited")
+	waits().at(2, approval("n1")).at(3, approval("n3")).breaks(t, "consent/start-without-approval/it-waited")
+	waits().at(2, approval("n1")).set(21, "n1", 3, nil).set(22, "n1", 4, serving).breaks(t, "consent/start-without-approval/it-waited")
 }
 
 func TestAMaintenanceFailsOnlyAfterAFault(t *testing.T) {

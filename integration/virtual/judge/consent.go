@@ -19,10 +19,14 @@ type consentState struct {
 	ended map[uint64]bool
 	// granted has the starts of approved plans that have not happened yet. A freeze may hold them.
 	granted []Start
+	// newest has the starts of the last approved plan that has any.
+	newest []Start
 }
 
 func (c *checker) order(f Fact) {
-	c.granted = append(c.granted, f.Starts...)
+	if len(f.Starts) > 0 {
+		c.granted, c.newest = append(c.granted, f.Starts...), f.Starts
+	}
 	switch f.Order {
 	case Change:
 		c.approvedAt = later(c.approvedAt, f.At.Add(f.Unnoticed))
@@ -77,7 +81,7 @@ func (c *checker) approved(set Fact) {
 
 // unapproved returns the cause of a start that needs an approval and has none, or "".
 func (c *checker) unapproved(s Start) string {
-	waited := slices.Contains(c.said.Waiting, s)
+	waited := c.waitsForApproval(s)
 	switch {
 	case waited && c.replacesOrReturns(s), waited && !c.look.NeedsApproval && c.faultsMatter():
 		return "" // the start now has another cause
@@ -91,6 +95,13 @@ func (c *checker) unapproved(s Start) string {
 		return "no-order"
 	}
 	return ""
+}
+
+// waitsForApproval reports whether a start is in a pending plan, and is not approved. An approved
+// plan that gains moves is pending again, but only the new moves wait.
+func (c *checker) waitsForApproval(s Start) bool {
+	approved := slices.Contains(c.newest, s) && slices.Contains(c.granted, s)
+	return slices.Contains(c.said.Waiting, s) && !approved
 }
 
 // faultsMatter reports whether a fault lasts, or has ended so recently that the last status may not know it.
