@@ -15,7 +15,7 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 	for service := range s.services {
 		d := s.floorsWithStandIns(service)
 		s.coverFloorsOf(service, d)
-		s.endDrains(service, d)
+		s.coverSickMembers(service, d)
 		// If a floor is still not met, no other node can help. Keep its failing stand-ins.
 		for _, x := range failing {
 			if x.service == service && slices.ContainsFunc(d.of(s.nodes[x.node].Node), d.isShort) {

@@ -67,9 +67,12 @@ func withSick(t *testing.T, ids ...string) *cluster {
 func (c *cluster) failChecks(ids ...string) {
 	c.noFailures = false
 	for _, id := range ids {
-		record.Report(c.node(id), "imap").CheckFailed = true
-		a := record.Assignment(c.node(id), "imap")
-		a.ChangeTime, a.UnreadyTime = stamp(c.now), stamp(c.now)
+		for _, r := range c.node(id).Reports {
+			r.CheckFailed = true
+		}
+		for _, a := range c.node(id).Assignments {
+			a.ChangeTime, a.UnreadyTime = stamp(c.now), stamp(c.now)
+		}
 	}
 	c.updateFloors()
 }

@@ -1,0 +1,58 @@
+package placement
+
+import (
+	"slices"
+
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/proto/reasons"
+)
+
+// coverSickMembers lets nodes that still have a service stand in for sick members, if its floor needs
+// them. A start waits until such a member counts as lost, since the whole store may be down. These
+// stand-ins start nothing, so they do not wait.
+func (s *standIns) coverSickMembers(service int, d *serviceFloors) {
+	name, all := s.services[service].GetName(), &d.all[0]
+	sick := s.sickMembers(service)
+	for _, from := range sick {
+		if all.have-len(sick) >= all.least {
+			return
+		}
+		if best := s.bestWithoutStart(service, from); best != nil {
+			why := s.forFloorReason(service, all, noNode, best)
+			reasons.With(why, reasons.New(reasons.ServiceCheckFails, "service", name, "node", s.nodes[from.node].GetId()))
+			s.add(standIn{node: best.node, service: service, pool: from.pool, counted: true, reason: why})
+			d.countStandIn(s.nodes[best.node].Node, 1)
+		}
+	}
+}
+
+// sickMembers returns the members whose check fails, and that do not count as lost yet.
+func (s *standIns) sickMembers(service int) (all []lostMember) {
+	for _, k := range s.poolsWith[service] {
+		for _, i := range s.members[k] {
+			n := &s.nodes[i]
+			if !n.host.Ready[service] && !n.hasLost(service) && record.CheckFailed(record.Report(n.Node, s.services[service].GetName())) &&
+				!slices.ContainsFunc(all, func(m lostMember) bool { return m.node == i }) {
+				all = append(all, lostMember{i, k})
+			}
+		}
+	}
+	return all
+}
+
+// bestWithoutStart returns the best healthy stand-in for a member among the nodes that serve or drain
+// a service, or nil. It must consider both, so that the end of a drain does not change the choice.
+func (s *standIns) bestWithoutStart(service int, from lostMember) (best *candidate) {
+	for i := range s.nodes {
+		n := &s.nodes[i]
+		if n.services[service].assigned == absent || record.FailsOrDrainsSick(record.Report(n.Node, s.services[service].GetName())) ||
+			s.standInRefusal(i, service) != eligible.Yes || !s.reaches(i, from.pool, service) {
+			continue
+		}
+		if r := s.rank(from.node, i, []int{service}); best == nil || r.compare(&best.rank) < 0 {
+			best = &candidate{node: i, rank: r}
+		}
+	}
+	return best
+}
