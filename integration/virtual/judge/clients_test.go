@@ -129,6 +129,20 @@ func TestAStartThatWaitsNeedsItsApproval(t *testing.T) {
 	waits().at(2, approval("n1")).set(21, "n1", 3, nil).set(22, "n1", 4, serving).breaks(t, "consent/start-without-approval/it-waited")
 }
 
+func TestMovesDoNotRepeatInALoop(t *testing.T) {
+	returns := func(times uint64, apart float64) *builder {
+		b := newBuilder().look(0, 0, nil)
+		for i := range times {
+			at := 1 + float64(i)*apart
+			b.set(at, "n1", 2*i+1, map[string]Want{"imap": Draining}).set(at+1, "n1", 2*i+2, map[string]Want{"imap": Serving})
+		}
+		return b
+	}
+	returns(maxReturns, 2).breaks(t)
+	returns(maxReturns+1, 20).breaks(t)
+	returns(maxReturns+1, 2).breaks(t, "progress/moves-in-a-loop")
+}
+
 func TestAMaintenanceFailsOnlyAfterAFault(t *testing.T) {
 	failed := func(faults bool) *builder {
 		return newBuilder().look(1, 0, func(l *Observation) { l.Maintenance, l.Faults = Maintenance{ID: 1, Active: true}, faults }).

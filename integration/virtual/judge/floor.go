@@ -110,6 +110,7 @@ func (c *checker) committed(sets []Fact) {
 		}
 		c.wants[f.Node] = f.Wants
 		c.sets[f.Node] = append(c.sets[f.Node], f)
+		c.loops(f)
 	}
 }
 

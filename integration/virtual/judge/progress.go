@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Every wait ends, or status says who must act. After the last fault is repaired, the cluster
@@ -63,6 +64,25 @@ func (c *checker) moves() {
 			c.lasted(key)
 		case m.Failure != "" && undisturbed:
 			c.breaks(RuleProgress, "move-fails", "the queue of %s does not move, although nothing has failed: %s", node, m.Failure)
+		}
+	}
+}
+
+// maxReturns is how often the orders and faults of a story may give a service back to a node in a minute.
+const maxReturns = 4
+
+// loops judges how often a node has been told to serve again, up to its newest set.
+func (c *checker) loops(newest Fact) {
+	sets := c.sets[newest.Node]
+	for _, service := range sortedKeys(newest.Wants) {
+		returns := 0
+		for i := len(sets) - 1; i > 0 && newest.At.Sub(sets[i].At) < time.Minute; i-- {
+			if sets[i].Wants[service] == Serving && sets[i-1].Wants[service] != Serving {
+				returns++
+			}
+		}
+		if returns > maxReturns {
+			c.breaks(RuleProgress, "moves-in-a-loop", "%s returns to %s %d times in a minute", service, newest.Node, returns)
 		}
 	}
 }
