@@ -139,6 +139,7 @@ func TestMovesDoNotRepeatInALoop(t *testing.T) {
 		return b
 	}
 	returns(maxReturns, 2).breaks(t)
+	returns(maxReturns, 2).set(20, "n1", 20, nil).at(21, Fact{Kind: Set, Node: "n1", Version: Version{2, 1}, Wants: map[string]Want{"imap": Serving}}).breaks(t)
 	returns(maxReturns+1, 20).breaks(t)
 	returns(maxReturns+1, 2).breaks(t, "progress/moves-in-a-loop")
 }

@@ -71,12 +71,13 @@ func (c *checker) moves() {
 // maxReturns is how often the orders and faults of a story may give a service back to a node in a minute.
 const maxReturns = 4
 
-// loops judges how often a node has been told to serve again, up to its newest set.
+// loops judges how often a node has been told to serve again, up to its newest set. A restore
+// takes moves back, so the count begins again with each epoch.
 func (c *checker) loops(newest Fact) {
 	sets := c.sets[newest.Node]
 	for _, service := range sortedKeys(newest.Wants) {
 		returns := 0
-		for i := len(sets) - 1; i > 0 && newest.At.Sub(sets[i].At) < time.Minute; i-- {
+		for i := len(sets) - 1; i > 0 && sets[i-1].Version.Epoch == newest.Version.Epoch && newest.At.Sub(sets[i].At) < time.Minute; i-- {
 			if sets[i].Wants[service] == Serving && sets[i-1].Wants[service] != Serving {
 				returns++
 			}
