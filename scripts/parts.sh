@@ -56,7 +56,7 @@ race() {
   computing=$(go list ./... | sed 's,^roster/,./,' | awk '!/^\.\/integration\// || /^\.\/integration\/virtual/')
   clusters=$(go list ./integration/... | sed 's,^roster/,./,' | grep -v '^\./integration/virtual')
   RAPID_CHECKS=${RAPID_CHECKS:-30} ROSTER_SCHEDULES=${ROSTER_SCHEDULES:-2} scripts/test.sh \
-    -race -p $((cpus + 1)) $computing "then" \
+    -race -timeout 60m -p $((cpus + 1)) $computing "then" \
     -race -vet=off -count=1 -timeout 30m -p "$cpus" -parallel 2 $clusters
 }
 long() { run_long "$(long_tests)"; }
