@@ -87,11 +87,8 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) *serviceFloors {
 	with := &serviceFloors{all: slices.Clone(d.all), parts: d.parts, shared: d.shared, counted: map[*floor.Server]bool{}}
 	for i := range nodes {
-		if !counts(i) || !with.addsServer(nodes[i].Node) {
-			continue
-		}
-		for _, at := range d.of(nodes[i].Node) {
-			with.all[at].have++
+		if counts(i) && with.addsServer(nodes[i].Node) {
+			with.countMember(nodes[i].Node, 1)
 		}
 	}
 	return with
@@ -134,6 +131,13 @@ func (d *serviceFloors) short() []int {
 
 // isShort reports whether a floor is not met.
 func (d *serviceFloors) isShort(at int) bool { return d.all[at].have < d.all[at].least }
+
+// countMember adds a member to the floors of its node, or removes it if by is -1.
+func (d *serviceFloors) countMember(n *v1.Node, by int) {
+	for _, at := range d.of(n) {
+		d.all[at].have += by
+	}
+}
 
 // countStandIn adds a stand-in to the floors of its node, or removes it if by is -1.
 func (d *serviceFloors) countStandIn(n *v1.Node, by int) {

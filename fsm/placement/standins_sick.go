@@ -8,22 +8,33 @@ import (
 	"roster/proto/reasons"
 )
 
-// coverSickMembers lets nodes that still have a service stand in for sick members, if its floor needs
+// coverSickMembers lets nodes that still have a service stand in for sick members, if a floor needs
 // them. A start waits until such a member counts as lost, since the whole store may be down. These
 // stand-ins start nothing, so they do not wait.
 func (s *standIns) coverSickMembers(service int, d *serviceFloors) {
-	name, all := s.services[service].GetName(), &d.all[0]
 	sick := s.sickMembers(service)
-	for _, from := range sick {
-		if all.have-len(sick) >= all.least {
-			return
+	for _, m := range sick {
+		d.countMember(s.nodes[m.node].Node, -1)
+	}
+	covered := map[int]bool{} // by node
+	for _, at := range d.short() {
+		inFloor := func(i int) bool { return slices.Contains(d.of(s.nodes[i].Node), at) }
+		for _, from := range sick {
+			if !d.isShort(at) || covered[from.node] || !inFloor(from.node) {
+				continue
+			}
+			if best := s.bestWithoutStart(service, from, inFloor); best != nil {
+				why := s.forFloorReason(service, &d.all[at], noNode, best)
+				reasons.With(why, reasons.New(reasons.ServiceCheckFails, "service", s.services[service].GetName(), "node", s.nodes[from.node].GetId()))
+				s.add(standIn{node: best.node, service: service, pool: from.pool, counted: true, reason: why})
+				d.countStandIn(s.nodes[best.node].Node, 1)
+				covered[from.node] = true
+			}
 		}
-		if best := s.bestWithoutStart(service, from); best != nil {
-			why := s.forFloorReason(service, all, noNode, best)
-			reasons.With(why, reasons.New(reasons.ServiceCheckFails, "service", name, "node", s.nodes[from.node].GetId()))
-			s.add(standIn{node: best.node, service: service, pool: from.pool, counted: true, reason: why})
-			d.countStandIn(s.nodes[best.node].Node, 1)
-		}
+	}
+	// A member that is not lost yet does not cause a shortage.
+	for _, m := range sick {
+		d.countMember(s.nodes[m.node].Node, 1)
 	}
 }
 
@@ -42,12 +53,12 @@ func (s *standIns) sickMembers(service int) (all []lostMember) {
 }
 
 // bestWithoutStart returns the best healthy stand-in for a member among the nodes that serve or drain
-// a service, or nil. It must consider both, so that the end of a drain does not change the choice.
-func (s *standIns) bestWithoutStart(service int, from lostMember) (best *candidate) {
+// a service, or nil. The end of a drain must not change the choice, so a service that starts counts too.
+func (s *standIns) bestWithoutStart(service int, from lostMember, inFloor func(i int) bool) (best *candidate) {
 	for i := range s.nodes {
 		n := &s.nodes[i]
 		if n.services[service].assigned == absent || record.FailsOrDrainsSick(record.Report(n.Node, s.services[service].GetName())) ||
-			s.standInRefusal(i, service) != eligible.Yes || !s.reaches(i, from.pool, service) {
+			s.standInRefusal(i, service) != eligible.Yes || !s.reaches(i, from.pool, service) || !inFloor(i) {
 			continue
 		}
 		if r := s.rank(from.node, i, []int{service}); best == nil || r.compare(&best.rank) < 0 {

@@ -5,28 +5,71 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
+// failCheck makes the first service of a node sick.
+func (w *world) failCheck(id string) {
+	n := w.node(id)
+	n.Reports[0].CheckFailed, n.Assignments[0].UnreadyTime = true, timestamppb.New(w.now)
+}
+
+// assignWebDAV gives a node webdav as its only service, and reports that it serves.
+func (w *world) assignWebDAV(id, pool string, wanted v1.Wanted) {
+	w.node(id).Assignments = []*v1.Assignment{{Service: "webdav", Node: id, Pool: pool, Wanted: wanted, ChangeTime: timestamppb.New(w.now)}}
+	w.report(w.node(id), "webdav", v1.ServiceState_SERVICE_STATE_SERVING)
+}
+
+func (w *world) expectStandIns(when, want string) {
+	w.t.Helper()
+	if got := standInsOf(w.place()); got != want {
+		w.t.Fatalf("%s: stand-ins are %q, want %q", when, got, want)
+	}
+}
+
 func TestTheStandInForASickMemberIsTheSameAfterItsDrainEnds(t *testing.T) {
 	w := newWorld(t, topologyOf(where(count("files", 1, "webdav"), "id", "node-1")), plainNodes(3))
-	sick := w.node("node-1")
-	sick.Reports[0].CheckFailed, sick.Assignments[0].UnreadyTime = true, timestamppb.New(w.now)
-	expect := func(when, want string) {
-		t.Helper()
-		if got := standInsOf(w.place()); got != want {
-			t.Errorf("%s: stand-ins are %q, want %q", when, got, want)
+	w.failCheck("node-1")
+	w.expectStandIns("no other node has the service", "")
+	w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_DRAINING)
+	w.expectStandIns("node-3 drains", "node-3: webdav for files")
+	w.assignWebDAV("node-3", "files", v1.Wanted_WANTED_SERVING)
+	w.expectStandIns("its drain has ended", "node-3: webdav for files")
+	w.assignWebDAV("node-2", "old", v1.Wanted_WANTED_DRAINING)
+	w.expectStandIns("node-2 drains too", "node-3: webdav for files")
+	w.report(w.node("node-3"), "webdav", v1.ServiceState_SERVICE_STATE_STARTING)
+	w.expectStandIns("node-3 opens its port again", "node-3: webdav for files")
+	w.report(w.node("node-3"), "webdav", v1.ServiceState_SERVICE_STATE_FAILING)
+	w.expectStandIns("node-3 fails", "node-2: webdav for files")
+}
+
+func TestTheStandInForASickMemberMeetsTheFloorOfItsZone(t *testing.T) {
+	for _, overall := range []uint32{1, 2} {
+		nodes := plainNodes(4)
+		for i, zone := range []string{"a1", "b1", "b1", "a1"} {
+			nodes[i].Zone = zone
 		}
+		w := newWorld(t, topologyOf(where(count("files", 2, "webdav"), "id", "node-1", "node-2")), nodes)
+		w.floors["webdav"], w.parts = overall, []Part{{"webdav", in("zone", "a1"), 1}}
+		w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_SERVING)
+		w.assignWebDAV("node-4", "old", v1.Wanted_WANTED_DRAINING)
+		w.expectStandIns("all are healthy", "")
+		w.failCheck("node-1")
+		w.expectStandIns("the member in a1 is sick", "node-4: webdav for files")
 	}
-	assign := func(id, pool string, wanted v1.Wanted) {
-		w.node(id).Assignments = []*v1.Assignment{{Service: "webdav", Node: id, Pool: pool, Wanted: wanted, ChangeTime: timestamppb.New(w.now)}}
-		w.report(w.node(id), "webdav", v1.ServiceState_SERVICE_STATE_SERVING)
+}
+
+func TestTheStandInForASickMemberReachesItsStore(t *testing.T) {
+	nodes := plainNodes(4)
+	for i, store := range []string{"a", "b", "b", "a"} {
+		record.Claim(nodes[i], "webdav").Storage = store
 	}
-	expect("no other node has the service", "")
-	assign("node-3", "old", v1.Wanted_WANTED_DRAINING)
-	expect("node-3 drains", "node-3: webdav for files")
-	assign("node-3", "files", v1.Wanted_WANTED_SERVING)
-	expect("its drain has ended", "node-3: webdav for files")
-	assign("node-2", "old", v1.Wanted_WANTED_DRAINING)
-	expect("node-2 drains too", "node-3: webdav for files")
+	w := newWorld(t, topologyOf(where(count("a", 1, "webdav"), "id", "node-1"), where(count("b", 1, "webdav"), "id", "node-2")), nodes)
+	w.floors["webdav"] = 2
+	w.failCheck("node-1")
+	w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_DRAINING)
+	w.expectStandIns("a node of the other store drains", "")
+	w.assignWebDAV("node-4", "old", v1.Wanted_WANTED_DRAINING)
+	w.expectStandIns("a node of its store drains", "node-4: webdav for a")
 }
