@@ -186,15 +186,27 @@ func keepsFloors(t *rapid.T, before, after *State) {
 	}
 }
 
+// nameAfter returns the name of a host after an entry. It reads the events, since another
+// host can take the old name in the same entry.
+func nameAfter(t *rapid.T, id string, before, after *State) string {
+	events, _, err := after.Events(0, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range events {
+		if e.GetIndex() > before.Index() && e.GetKind() == EventNodeRenamed && e.GetNode() == id {
+			id = e.GetMessage().GetArgs()["name"]
+		}
+	}
+	return id
+}
+
 // dataStays checks that a node's record does not lose the list of mailboxes on
 // its disk, and that services are added to it as soon as they are ready.
 func dataStays(t *rapid.T, before, after *State) {
 	for _, n := range before.Nodes() {
-		now := after.Node(n.GetId())
-		for now.GetRenamedTo() != "" {
-			now = after.Node(now.GetRenamedTo()) // the mailboxes are on the same host
-		}
-		if now == nil || after.Removed(n.GetId()).GetIndex() > before.Index() {
+		now := after.Node(nameAfter(t, n.GetId(), before, after))
+		if now == nil || after.Removed(now.GetId()).GetIndex() > before.Index() {
 			continue
 		}
 		for _, service := range n.GetLocalData() {
