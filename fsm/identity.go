@@ -65,10 +65,16 @@ func FormerName(nodes []*v1.Node, id, instance, address string) *v1.Node {
 	return nil
 }
 
+// MayBeRenamed reports whether a registration can be that of a renamed host: the agent has a set,
+// and its name is new or was given up in a rename. named is the record with that name, or nil.
+func MayBeRenamed(named *v1.Node, c *storev1.RegisterNode) bool {
+	return c.GetReportedGeneration() > 0 && (named == nil || named.GetRenamedTo() != "")
+}
+
 // formerName is FormerName for an agent that registers. It returns nil if the old node is
 // still up, because the data folder was then copied to another host.
 func (d *draft) formerName(before *v1.Node, c *storev1.RegisterNode) *v1.Node {
-	if c.GetReportedGeneration() == 0 || before != nil && before.GetRenamedTo() == "" {
+	if !MayBeRenamed(before, c) {
 		return nil
 	}
 	old := FormerName(d.base.Nodes(), c.GetId(), c.GetInstance(), c.GetAddress())

@@ -93,7 +93,7 @@ func (h *Hub) awaitSessionEnd(ctx context.Context, node string) bool {
 // provenAfter heartbeats, it must be a different host, and the agent is accepted.
 func (h *Hub) awaitFormerName(ctx context.Context, c *storev1.RegisterNode) error {
 	state := h.cfg.Machine.State()
-	if c.GetReportedGeneration() == 0 || state.Node(c.GetId()) != nil {
+	if !fsm.MayBeRenamed(state.Node(c.GetId()), c) {
 		return nil
 	}
 	old := fsm.FormerName(state.Nodes(), c.GetId(), c.GetInstance(), c.GetAddress())
