@@ -26,6 +26,9 @@ func (n *Node) ReadIndex(ctx context.Context) (index, term uint64, err error) {
 	if err := n.waitStarted(ctx); err != nil {
 		return 0, 0, err
 	}
+	if err := ctx.Err(); err != nil { // select could choose the answer
+		return 0, 0, fmt.Errorf("read index: %w", err)
+	}
 	answer := make(chan readAnswer, 1)
 	select {
 	case n.reads <- answer:
