@@ -30,6 +30,8 @@ const (
 	// The host's sendmail adds to its queue at any time, and the node looks safe to remove until
 	// that is counted. Other nodes may wait until its permit has seen a new program.
 	lookAtStoppedEvery = 2 * time.Second
+	// slowPhase is how long a phase of a step may take without a warning.
+	slowPhase = 30 * time.Second
 )
 
 // errSuperseded means that the task has changed.
@@ -60,6 +62,8 @@ type worker struct {
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32
+	// unseen is true while the driver cannot observe the daemon.
+	unseen bool
 	// emptied is decide.Emptied for the last observation of a running daemon.
 	emptied bool
 	// end is closed when the process that was last seen alive ends. It may be nil. endTime is
@@ -158,6 +162,14 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open
 	}))
 	return w.act(ctx, t, facts, plan)
+}
+
+// warnIfSlow logs a warning unless done is called within slowPhase. The worker reports nothing
+// while it waits, so only the log can say why a start or a stop does not end.
+func (w *worker) warnIfSlow(phase string) (done func() bool) {
+	return time.AfterFunc(slowPhase, func() {
+		w.a.log.Warn("still waiting for the daemon", "daemon", w.name, "phase", phase, "waited", slowPhase)
+	}).Stop
 }
 
 // sleep waits for the pause, or for a reason to take the next step sooner. current ends with the task.

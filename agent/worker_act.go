@@ -77,6 +77,7 @@ func (w *worker) stillHolds(t task) bool {
 
 // change asks the driver for the chosen set.
 func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide.Choices) {
+	defer w.warnIfSlow("change")()
 	want := all.Set()
 	if !w.stillHolds(t) {
 		return

@@ -20,6 +20,7 @@ type processState struct {
 
 // observe returns the facts for one step. It changes only what the agent remembers and reports.
 func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
+	defer w.warnIfSlow("observe")()
 	if !t.Equal(w.task) {
 		w.retry.reset()
 	}
@@ -65,8 +66,13 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 	}
 	seen, err := w.driver.Observe(ctx)
 	if err != nil {
+		if !w.unseen && ctx.Err() == nil {
+			w.unseen = true
+			w.a.log.Warn("daemon cannot be observed, and is not changed until it can", "daemon", w.name, "error", err)
+		}
 		return w.assumeUnchanged(err), err
 	}
+	w.unseen = false
 	w.meter.observed(seen)
 	was := w.queued
 	if w.queued = nil; !seen.Running {
