@@ -13,6 +13,11 @@ import (
 // stand-ins start nothing, so they do not wait.
 func (s *standIns) coverSickMembers(service int, d *serviceFloors) {
 	sick := s.sickMembers(service)
+	if len(sick) == 0 {
+		return
+	}
+	servers := d.withMembers(nil, nil) // the floors count a shared server once
+	sick = slices.DeleteFunc(sick, func(m lostMember) bool { return !servers.addsServer(s.nodes[m.node].Node) })
 	for _, m := range sick {
 		d.countMember(s.nodes[m.node].Node, -1)
 	}

@@ -73,3 +73,18 @@ func TestTheStandInForASickMemberReachesItsStore(t *testing.T) {
 	w.assignWebDAV("node-4", "old", v1.Wanted_WANTED_DRAINING)
 	w.expectStandIns("a node of its store drains", "node-4: webdav for a")
 }
+
+func TestTheStandInForASickMemberCoversAllNodesOfItsServer(t *testing.T) {
+	nodes := plainNodes(4)
+	for _, n := range nodes[:2] {
+		record.Claim(n, "webdav").Endpoints = []*v1.Endpoint{{Host: "192.0.2.1", Port: 443}}
+	}
+	w := newWorld(t, topologyOf(where(count("files", 2, "webdav"), "id", "node-1", "node-2")), nodes)
+	w.floors["webdav"] = 1
+	w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_DRAINING)
+	w.assignWebDAV("node-4", "old", v1.Wanted_WANTED_DRAINING)
+	for _, id := range []string{"node-2", "node-1"} {
+		w.failCheck(id)
+		w.expectStandIns(id+" is sick", "node-3: webdav for files")
+	}
+}
