@@ -85,7 +85,7 @@ func (d *daemonState) put(runs, shouldRun, down bool) {
 // need says why the daemon must run without a service.
 func (d *daemonState) need() (need decide.Need) {
 	if d.hasUsers.Load() {
-		return decide.Need{Why: "its users have not moved yet", Sure: true}
+		return decide.Need{Why: "its users have not moved yet", Sure: true, HasUsers: true}
 	}
 	if d.keepRunning {
 		return decide.Need{Why: "it has `keep_running`", Sure: true}

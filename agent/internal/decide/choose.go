@@ -55,6 +55,7 @@ func (d Daemon) choose() Choices {
 		all[s.Name] = d.chooseOne(s)
 	}
 	d.keepQueue(all)
+	d.keepUsers(all)
 	d.keepProcess(all)
 	d.keepRunning(all)
 	return all

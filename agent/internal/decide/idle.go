@@ -15,6 +15,22 @@ type Need struct {
 	// Sure is false if the state of a daemon that needs it is unknown. That is enough to keep it,
 	// but not to start it.
 	Sure bool
+	// HasUsers is true if other hosts pass sessions to it, which a new process would end.
+	HasUsers bool
+}
+
+// keepUsers lets the last services of a daemon drain until its users have moved, if their stop
+// would replace its process.
+func (d Daemon) keepUsers(all Choices) {
+	serves := slices.ContainsFunc(d.Services, func(s Service) bool { return all[s.Name].Accepts() })
+	if !d.Need.HasUsers || serves || d.Task.StopsDaemon || !d.Seen.Running || !ReplacesProcess(d.ChangeMode()) {
+		return
+	}
+	for _, s := range d.Services {
+		if all[s.Name].Mode == daemon.Absent && s.Is.Mode != daemon.Absent {
+			all[s.Name] = Choice{Mode: daemon.Closed, Drains: true}
+		}
+	}
 }
 
 // keepRunning adds daemon.Idle to choices that would stop a daemon that must run.

@@ -32,7 +32,12 @@ const dovecotPackages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,iproute2"
 
 func (s *site) drain(h *host, others ...*host) {
 	s.t.Helper()
+	countStarts := "grep -c 'master: .* starting up' /shared/log/" + h.name + ".dovecot"
+	before := h.sh(countStarts)
 	s.long("node", "drain", h.name, "--wait")
+	if h.sh(countStarts) != before {
+		s.t.Errorf("the drain has restarted the Dovecot of %s", h.name)
+	}
 	if open, err := h.ask(patience, "/open", ""); err != nil || open != "" {
 		s.t.Errorf("the drain has ended, and %s has these users open: %s (%v)", h.name, open, err)
 	}
