@@ -100,9 +100,9 @@ func (c *checker) planned(before, a Attempt) {
 // without a store, that must hold for every node that the client had.
 func (c *checker) accepted(a Attempt) bool {
 	if a.Store != "" {
-		return c.outage([]string{a.Store})
+		return c.outage(a.Service, []string{a.Store})
 	}
-	return !slices.ContainsFunc(a.Targets, func(node string) bool { return !c.look.Hosts[node].Outage })
+	return !slices.ContainsFunc(a.Targets, func(node string) bool { return !c.mayBeAway(node, a.Service) })
 }
 
 // splitFailing returns the targets that fail: those that failed such clients before, and the others.

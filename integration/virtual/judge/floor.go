@@ -30,6 +30,8 @@ type serviceState struct {
 	// stopping is true if a command stops the instance. Then it no longer counts,
 	// whatever it does.
 	stopping bool
+	// takenAt is when a set last took it while it counted.
+	takenAt time.Time
 	// unchecked is its last fact of that kind.
 	unchecked Fact
 }
@@ -91,7 +93,7 @@ func (c *checker) committed(sets []Fact) {
 			if f.Wants[service] == Serving || !s.counts(c.now) {
 				continue
 			}
-			taken[service] = append(taken[service], f)
+			taken[service], s.takenAt = append(taken[service], f), c.now
 			if f.SafeMode && s.certain(c.now) {
 				c.breaks(RuleSafeMode, "takes-away", "%s is taken from %s in safe mode", service, f.Node)
 			}
@@ -159,7 +161,7 @@ func (c *checker) take(service string, from []Fact, cause string) {
 		c.breaks(RuleFloor, "broken/"+cause, "%s is taken from %v; %d nodes are left, and its floor in force is %d", service, nodes, left, c.inForce[service])
 		return
 	}
-	if slices.ContainsFunc(from, func(f Fact) bool { return f.Outage }) || c.outage(stores) {
+	if slices.ContainsFunc(from, func(f Fact) bool { return f.Outage }) || c.outage(service, stores) {
 		return
 	}
 	if i := slices.IndexFunc(stores, func(s string) bool { return leftByStore[s] == 0 && slices.Contains(c.h.Stores, s) }); i >= 0 {
@@ -168,8 +170,31 @@ func (c *checker) take(service string, from []Fact, cause string) {
 }
 
 // outage reports whether the operator has accepted an outage for one of the stores.
-func (c *checker) outage(stores []string) bool {
-	return c.anyHost(Client{}, func(_ string, h Host) bool { return h.Outage && slices.Contains(stores, h.Store) })
+func (c *checker) outage(service string, stores []string) bool {
+	return c.anyHost(Client{}, func(node string, h Host) bool { return slices.Contains(stores, h.Store) && c.mayBeAway(node, service) })
+}
+
+// mayBeAway reports whether the operator has accepted an outage for the users of a node. That lasts
+// while its agent is cut off with such a drain, since no cancellation reaches it. The leader must
+// not take another node of the store meanwhile.
+func (c *checker) mayBeAway(node, service string) bool {
+	h, held := c.look.Hosts[node], c.held[node]
+	if h.Outage || h.Heard || len(held) == 0 {
+		return h.Outage
+	}
+	return slices.ContainsFunc(c.sets[node], func(set Fact) bool {
+		return set.Version == held[len(held)-1].Version && set.Outage && !c.takenSince(set, service, h.Store)
+	})
+}
+
+// takenSince reports whether a later set has taken a service from another node of a store.
+func (c *checker) takenSince(set Fact, service, store string) bool {
+	for i, s := range c.instances {
+		if i.Node != set.Node && i.Service == service && s.store == store && s.takenAt.After(set.At) {
+			return true
+		}
+	}
+	return false
 }
 
 // uncheckedSince says what started on a node that passed a probe before its check could fail. It

@@ -35,7 +35,7 @@ func (c *checker) expiredTargets(a Attempt) {
 		}
 		c.tally[RuleClients]++
 		switch {
-		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage([]string{a.Store}):
+		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
 		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
 		case gets:

@@ -218,6 +218,29 @@ func TestAStoreKeepsItsLastNodeAlthoughTheFloorIsKept(t *testing.T) {
 	stores("b").at(20, drained).breaks(t, "floor/last-of-store/maintenance")
 }
 
+func TestAnOutageStaysAcceptedWhileNoCancellationReachesTheAgent(t *testing.T) {
+	holds := func(generation uint64) Fact { return Fact{Kind: Held, Node: "n1", Version: Version{1, generation}} }
+	heard := func(heard bool) func(*Observation) {
+		return func(l *Observation) { l.Hosts = map[string]Host{"n1": {Store: "a", Heard: heard}} }
+	}
+	cancelled := func(floor int, accepted bool) *builder {
+		b := newBuilder().serve("n1", "n2", "n3").floor(floor, 3)
+		for node, store := range map[string]string{"n1": "a", "n2": "a", "n3": "b"} {
+			b.at(2, Fact{Kind: Answers, Node: node, Service: "imap", Store: store})
+		}
+		drain := Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: map[string]Want{"imap": Draining}, Outage: accepted}
+		b.at(20, drain).at(20, holds(2)).look(20.5, 3, heard(false))
+		return b.set(21, "n1", 3, map[string]Want{"imap": Serving}).at(30, stops("n1"))
+	}
+	const lastOfStore = "floor/last-of-store/agent"
+	cancelled(1, true).at(22, fails("n2")).breaks(t)
+	cancelled(1, false).at(22, fails("n2")).breaks(t, lastOfStore)
+	cancelled(1, true).at(22, fails("n2")).at(23, holds(3)).breaks(t, lastOfStore)
+	cancelled(1, true).at(22, fails("n2")).look(23, 2, heard(true)).breaks(t, lastOfStore)
+	cancelled(1, true).set(22, "n2", 2, nothing).breaks(t, lastOfStore)
+	cancelled(2, true).at(22, fails("n2")).breaks(t, "floor/broken/agent")
+}
+
 func TestAServiceThatFailsAndAnswersInOneMomentStillCounts(t *testing.T) {
 	fails, answers := Fact{Kind: Fails, Node: "n1", Service: "imap"}, Fact{Kind: Answers, Node: "n1", Service: "imap"}
 	newBuilder().serve("n1", "n2").floor(1, 1).at(20, fails).at(20, answers).set(50, "n2", 2, nothing).breaks(t)
