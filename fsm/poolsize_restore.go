@@ -6,6 +6,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/internal/poolsize"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,20 +18,21 @@ import (
 // slots count beside those of its replacements. The caller stores n.
 func (d *draft) rejoinScaled(n *v1.Node, undrained bool) {
 	sizes := slices.Clone(d.sizes)
+	others := slice.Filter(d.nodes.list(), func(o *v1.Node) bool { return o.GetId() != n.GetId() })
+	// A drained node keeps its slot until its replacement is ready. A pool does not grow for both.
+	staying := slice.Filter(others, func(o *v1.Node) bool { return o.GetSettings().GetDrain() == nil })
 	for i, old := range sizes {
 		pool, size := d.pool(old.GetPool()), old.GetSize()
-		others := func() uint32 {
-			return poolsize.Members(slices.DeleteFunc(slices.Clone(d.nodes.list()), func(o *v1.Node) bool { return o.GetId() == n.GetId() }), pool.GetName())
-		}
+		grown := max(size, poolsize.Members(staying, pool.GetName())+1)
 		switch {
 		case hasLeft(n, pool):
 			d.takeSlot(n, pool)
-			size = min(size, others())
+			size = min(size, poolsize.Members(others, pool.GetName()))
 		case undrained && poolsize.Members([]*v1.Node{n}, pool.GetName()) > 0:
-			size = max(size, others()+1)
+			size = grown
 		case hasJoined(n, pool):
 			d.giveSlot(n, pool)
-			size = max(size, others()+1)
+			size = grown
 		}
 		if size = poolsize.Within(d.effective, pool, size); size != old.GetSize() {
 			sizes[i] = d.setSize(&v1.PoolSize{Pool: pool.GetName(), Size: size, Reason: reasons.New(reasons.SizeAtRestore)})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
 	"roster/fsm/record"
 	"roster/internal/maintenance"
@@ -166,6 +167,22 @@ func TestAfterARestoreAPoolBeginsWithTheNodesThatServe(t *testing.T) {
 	reports("node-3", serving, stopped, 2, true)
 	reports("node-4", v1.ServiceState_SERVICE_STATE_STARTING, stopped, 3, true)
 	reports("node-5", serving, stopped, 3, true) // that is the max
+}
+
+func TestARestoredPoolDoesNotGrowForADrainedNode(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	b.topology(withFloor(scaled(1, 5), "imap", 0))
+	for _, id := range []string{"drained", "replacement", "added"} {
+		b.register(id, claims("imap"))
+	}
+	b.serve("drained", "imap")
+	b.serve("replacement", "imap")
+	b.mustDo(drainOf("drained", time.Hour))
+	b.wantSize(t, 1)
+	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+	b.mustDo(b.reports("added", serving, "imap"))
+	b.wantSize(t, 2)
 }
 
 func TestARestoredStandInGetsASlotAndThePastKnowsIt(t *testing.T) {
