@@ -63,7 +63,8 @@ func (w *world) learn(state *fsm.State) {
 	w.learnt.state = state
 	w.guardTime()
 	if epoch != was || state.Topology().GetRevision() != before.Topology().GetRevision() {
-		w.log.note(judge.Fact{Kind: judge.Applied, Floors: floorsOf(state.Effective())})
+		usersOff := slices.ContainsFunc(state.Effective().GetPools(), func(p *v1.Pool) bool { return p.GetUsers() == v1.Grouping_GROUPING_OFF })
+		w.log.note(judge.Fact{Kind: judge.Applied, Floors: floorsOf(state.Effective()), UsersOff: usersOff})
 	}
 	if state.Cluster().GetSchema() != before.Cluster().GetSchema() {
 		w.disturb(0)

@@ -32,7 +32,6 @@ func (w *world) observeUsers(look *judge.Observation) {
 	if w.story.Cluster.Users == "" {
 		return
 	}
-	look.UsersOff = slices.ContainsFunc(w.state().Effective().GetPools(), func(p *v1.Pool) bool { return p.GetUsers() == v1.Grouping_GROUPING_OFF })
 	look.Frozen = slices.ContainsFunc(w.state().Freezes(), func(f *v1.Freeze) bool { return f.GetScope() == "all" || f.GetScope() == "service:imap" })
 	for _, store := range w.story.Stores() {
 		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })

@@ -97,6 +97,8 @@ type Fact struct {
 	Outage bool
 	// Observes is true if the agent of a set only observes, so that the set starts nothing.
 	Observes bool
+	// UsersOff is true if a pool of the topology has `users: off`.
+	UsersOff bool
 }
 
 // Order is a kind of order, by the moves that it approves.

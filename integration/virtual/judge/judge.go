@@ -133,6 +133,7 @@ func (c *checker) applyFact(f Fact) {
 	switch f.Kind {
 	case Applied:
 		c.applied(f)
+		c.turnedOff = c.turnedOff || f.UsersOff
 	case Disturbed:
 		c.disturbed(f)
 	case Ordered:

@@ -30,8 +30,8 @@ type Observation struct {
 	// Failed has the stated reason of a start that failed, by service.
 	Failed map[string]string
 
-	// UsersOff is true if a pool has `users: off`. Frozen is true if a freeze covers all of imap.
-	UsersOff, Frozen bool
+	// Frozen is true if a freeze covers all of imap.
+	Frozen bool
 
 	Users       []User
 	Hosts       map[string]Host

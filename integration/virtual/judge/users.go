@@ -78,7 +78,6 @@ func (c *checker) users() {
 			c.noteFailure(fails(key), "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store))
 		}
 	}
-	c.turnedOff = c.turnedOff || c.look.UsersOff
 	c.dovecots()
 	c.replaced = nil
 }
