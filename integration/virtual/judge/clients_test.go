@@ -229,3 +229,19 @@ func TestAllPathsMustNameTheSameNodes(t *testing.T) {
 	newBuilder().looks(1, 50, 0, listed("n1", "n2")).looks(51, 55, 0, listed("n1")).breaks(t)
 	newBuilder().looks(1, 60, 0, both(listed("n1"), host("n2", func(h *Host) { h.Heard = false }))).breaks(t)
 }
+
+func TestTheLastValidCertificateKeepsItsClientsWhileItsAgentRestarts(t *testing.T) {
+	look := func(heard bool, wants Want, target string) func(*Observation) {
+		return both(nodes([]State{Works, Works}, target), func(l *Observation) {
+			l.Attempts[0].Path = Agent
+			l.Hosts["n1"].Services["imap"] = Instance{State: Works, Wants: Serving, Expired: true}
+			host("n2", func(h *Host) { h.Heard, h.Services["imap"] = heard, Instance{State: Works, Wants: wants} })(l)
+		})
+	}
+	valid := func() *builder { return newBuilder().looks(1, 30, 0, look(true, Serving, "n2")) }
+	const lost = "clients/last-valid-certificate"
+	valid().look(31, 0, look(false, Serving, "n2")).breaks(t)
+	valid().look(31, 0, look(false, Serving, "n1")).breaks(t, lost)
+	valid().look(31, 0, look(false, Draining, "n2")).breaks(t, lost)
+	valid().look(31, 0, look(true, Draining, "n2")).breaks(t, lost)
+}

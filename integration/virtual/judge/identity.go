@@ -28,6 +28,8 @@ func (c *checker) expiredTargets(a Attempt) {
 		gets bool
 	}
 	valid := c.look.hasValid(a.Client)
+	restarts := func(h Host) bool { return !h.Heard && h.Services[a.Service].Wants == Serving }
+	lostValid := !valid && c.before.hasValid(a.Client) && !c.look.getsValid(a, restarts)
 	for node, h := range c.look.Hosts {
 		i, gets := h.Services[a.Service], slices.Contains(a.Targets, node)
 		if !i.Expired || !i.otherwiseReady() || !h.Heard || h.Observes || !h.serves(a.Client) {
@@ -35,12 +37,12 @@ func (c *checker) expiredTargets(a Attempt) {
 		}
 		c.tally[RuleClients]++
 		switch {
-		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
+		case lostValid && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
 		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
 		case gets:
 			c.breaks(RuleClients, "expired-certificate", "%s gets %s, although another node has a valid certificate", a.Client, node)
-		case !c.look.mayHearValid(a):
+		case !c.look.getsValid(a, func(h Host) bool { return h.MissesMember }): // the other members may hear that agent
 			c.breaks(RuleClients, "all-expired-close", "%s: %s is closed, although no node has a valid certificate", a.Client, node)
 		}
 	}
@@ -60,11 +62,10 @@ func (o *Observation) hasValid(c Client) bool {
 	return false
 }
 
-// mayHearValid reports whether clients get a valid certificate from a node whose agent misses a member.
-// The other members may hear that agent.
-func (o *Observation) mayHearValid(a Attempt) bool {
+// getsValid reports whether clients get a valid certificate from a host for which a condition holds.
+func (o *Observation) getsValid(a Attempt, holds func(Host) bool) bool {
 	return slices.ContainsFunc(a.Targets, func(node string) bool {
-		return o.Hosts[node].MissesMember && o.works(a.Client, node) && !o.Hosts[node].Services[a.Service].Expired
+		return holds(o.Hosts[node]) && o.works(a.Client, node) && !o.Hosts[node].Services[a.Service].Expired
 	})
 }
 
