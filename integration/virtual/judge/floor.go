@@ -175,7 +175,7 @@ func (c *checker) outage(service string, stores []string) bool {
 }
 
 // mayBeAway reports whether the operator has accepted an outage for the users of a node. That lasts
-// while its agent is cut off with such a drain, since no cancellation reaches it. The leader must
+// while its agent holds such a drain and is not heard, so that it has no cancellation. The leader must
 // not take another node of the store meanwhile.
 func (c *checker) mayBeAway(node, service string) bool {
 	h, held := c.look.Hosts[node], c.held[node]
@@ -183,12 +183,13 @@ func (c *checker) mayBeAway(node, service string) bool {
 		return h.Outage
 	}
 	return slices.ContainsFunc(c.sets[node], func(set Fact) bool {
-		return set.Version == held[len(held)-1].Version && set.Outage && !c.takenSince(set, service, h.Store)
+		return set.Version == held[len(held)-1].Version && set.Outage && !c.takenSince(set, service)
 	})
 }
 
-// takenSince reports whether a later set has taken a service from another node of a store.
-func (c *checker) takenSince(set Fact, service, store string) bool {
+// takenSince reports whether a later set has taken a service from another node of the same store.
+func (c *checker) takenSince(set Fact, service string) bool {
+	store := c.instance(set.Node, service).store // empty for SMTP
 	for i, s := range c.instances {
 		if i.Node != set.Node && i.Service == service && s.store == store && s.takenAt.After(set.At) {
 			return true
