@@ -13,6 +13,9 @@ import (
 // cluster must have noticed it.
 const settles = 5 * time.Second
 
+// setArrives is how long a committed set may take to reach an agent through a follower.
+const setArrives = 100 * time.Millisecond
+
 type floorState struct {
 	instances        map[Start]*serviceState
 	wants            map[string]map[string]Want // by node, from its newest set
@@ -32,6 +35,8 @@ type serviceState struct {
 	stopping bool
 	// takenAt is when a set last took it while it counted.
 	takenAt time.Time
+	// resumedAt is when a set last cancelled its drain.
+	resumedAt time.Time
 	// unchecked is its last fact of that kind.
 	unchecked Fact
 }
@@ -70,6 +75,9 @@ func (c *checker) instanceChanged(f Fact) {
 	case f.Kind == Fails:
 		s.answers, s.known = false, known
 		c.disturbed(f)
+	case c.now.Sub(s.resumedAt) <= setArrives && c.taken[f.Service].Before(s.resumedAt):
+		// The agent may not have the cancellation yet. Its drain was judged, and no set has relied on its end.
+		s.answers, s.known = false, time.Time{}
 	default:
 		c.take(f.Service, []Fact{f}, "agent")
 		s.answers, s.known = false, time.Time{}
@@ -81,8 +89,8 @@ func (c *checker) committed(sets []Fact) {
 	taken := map[string][]Fact{}
 	for _, f := range sets { // a drain that is cancelled at this moment no longer counts
 		for service, want := range f.Wants {
-			if want == Serving {
-				c.instance(f.Node, service).stopping = false
+			if s := c.instance(f.Node, service); want == Serving && s.stopping {
+				s.stopping, s.resumedAt = false, c.now
 			}
 		}
 	}

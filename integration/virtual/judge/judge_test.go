@@ -145,6 +145,16 @@ func TestAnAgentThatStopsWhatItsSetWantsIsFound(t *testing.T) {
 	newBuilder().serve("n1").floor(1, 1).at(20, stops("n1")).breaks(t, "floor/broken/agent")
 }
 
+func TestAnAgentMayCloseAPortUntilTheCancellationOfItsDrainArrives(t *testing.T) {
+	cancelled := func() *builder {
+		b := newBuilder().serve("n1", "n2").floor(1, 2).set(20, "n1", 2, map[string]Want{"imap": Draining})
+		return b.set(30, "n1", 3, map[string]Want{"imap": Serving})
+	}
+	cancelled().at(21, fails("n2")).at(30.09, stops("n1")).breaks(t)
+	cancelled().at(21, fails("n2")).at(30.11, stops("n1")).breaks(t, "floor/broken/agent")
+	cancelled().set(30, "n2", 2, nothing).at(30.09, stops("n1")).breaks(t, "floor/broken/agent")
+}
+
 func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
 	broken := func() *builder { return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")) }
 	broken().looks(20, 32, 0, nil).breaks(t)
