@@ -89,11 +89,21 @@ func (c *checker) planned(before, a Attempt) {
 	}
 	old, fresh := c.splitFailing(before, a)
 	for _, node := range fresh {
-		report(c.whyFails(a, node))
+		if !c.joinsWithoutHeader(a, node) {
+			report(c.whyFails(a, node))
+		}
 	}
 	if len(fresh) == 0 && slices.ContainsFunc(old, func(node string) bool { return c.whyFails(a, node) != "" }) {
 		report("takes-a-node-beside-failing-ones")
 	}
+}
+
+// joinsWithoutHeader reports whether a sick node that already had clients joins a path because the
+// operator has turned off its PROXY header. published judges whether it may have clients at all.
+func (c *checker) joinsWithoutHeader(a Attempt, node string) bool {
+	listed := c.last[Client{Service: a.Service, Store: a.Store, Path: List}].Targets
+	return c.lacksHeader(a.Path, node) && c.look.Hosts[node].Claim != "proxy" &&
+		c.before.Hosts[node].Services[a.Service].State == Sick && slices.Contains(listed, node)
 }
 
 // accepted reports whether the operator has accepted an outage for a client's store. For a service
@@ -239,11 +249,16 @@ func (c *checker) lacksName(client Client) bool {
 }
 
 // anyUsable is like anyWorks, but without the nodes that need a PROXY header which the path may not send.
-// A path learns late that a node no longer needs one.
 func (c *checker) anyUsable(client Client) bool {
 	return c.anyHost(client, func(node string, _ Host) bool {
-		return c.working(client, node) && (c.now.Sub(c.header[node]) > slowestPath || client.Path != DNS && client.Path != Nginx)
+		return c.working(client, node) && !c.lacksHeader(client.Path, node)
 	})
+}
+
+// lacksHeader reports whether a node needs a PROXY header that a path does not send. A path learns
+// late that a node no longer needs one.
+func (c *checker) lacksHeader(path Path, node string) bool {
+	return (path == DNS || path == Nginx) && c.now.Sub(c.header[node]) <= slowestPath
 }
 
 // whyFails returns the cause for which a path offers a node that fails, or "" if the manual allows it.

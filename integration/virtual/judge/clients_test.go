@@ -245,3 +245,17 @@ func TestTheLastValidCertificateKeepsItsClientsWhileItsAgentRestarts(t *testing.
 	valid().look(31, 0, look(false, Draining, "n2")).breaks(t, lost)
 	valid().look(31, 0, look(true, Draining, "n2")).breaks(t, lost)
 }
+
+func TestASickNodeWithClientsMayJoinDNSWhenItsHeaderIsTurnedOff(t *testing.T) {
+	states := []State{Works, Sick, Sick}
+	joins := func(claim string, listed ...string) *builder {
+		before := both(nodes(states, "n1", "n3"), func(l *Observation) {
+			host("n2", func(h *Host) { h.Claim = claim })(l)
+			l.Attempts = append(l.Attempts, Attempt{Client: Client{Service: "imap", Store: "a", Path: List}, Targets: listed})
+		})
+		return newBuilder().look(1, 0, before).look(2, 0, nodes(states, "n1", "n2", "n3"))
+	}
+	joins("proxy", "n1", "n2", "n3").breaks(t)
+	joins("proxy", "n1", "n3").breaks(t, "clients/sick/half-is-tipped")
+	joins("", "n1", "n2", "n3").breaks(t, "clients/sick/half-is-tipped")
+}
