@@ -218,6 +218,20 @@ func TestARestoredPoolMustCountEachNodeThatHasReported(t *testing.T) {
 	restored().look(36, 0, look(2, 2, false)).breaks(t, "load/busy-pool-shrinks/restore")
 }
 
+func TestARestoredPoolGrowsOnlyForNodesThatAreNotDrained(t *testing.T) {
+	grows := func(drain Drainer) *builder {
+		look := func(size int, unconfirmed bool) func(*Observation) {
+			return both(nodes([]State{Works, Works, Works}, "n1"), func(l *Observation) {
+				host("n3", func(h *Host) { h.Registered, h.Heard, h.Unconfirmed, h.Drain = true, false, unconfirmed, drain })(l)
+				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 3, Needed: 1}}
+			})
+		}
+		return newBuilder().look(1, 0, look(1, true)).look(2, 0, look(3, false))
+	}
+	grows("").breaks(t)
+	grows(ByOperator).breaks(t, "load/grows-to-max")
+}
+
 func TestAllPathsMustNameTheSameNodes(t *testing.T) {
 	listed := func(targets ...string) func(*Observation) {
 		return both(nodes([]State{Works, Works}, "n1", "n2"), func(l *Observation) {

@@ -79,11 +79,21 @@ func summary(h Host) (empty, told bool) {
 // restores reports whether a node may just have given its first report after a restore.
 func (c *checker) restores() bool {
 	for node, h := range c.before.Hosts {
-		if h.Registered && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard) {
+		if h.Registered && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard || !c.look.Hosts[node].Unconfirmed) {
 			return true
 		}
 	}
 	return false
+}
+
+// undrained counts the nodes of a pool that were not drained at this observation or the one before.
+func (c *checker) undrained(p Pool) (nodes int) {
+	for node, h := range c.look.Hosts {
+		if h.Services[p.Services[0]].Pool == p.Name && (h.Drain == "" || c.before.Hosts[node].Drain == "") {
+			nodes++
+		}
+	}
+	return nodes
 }
 
 func (c *checker) load() {
@@ -105,7 +115,7 @@ func (c *checker) load() {
 		c.afterRestore(p)
 		switch {
 		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
-		case p.Size > was && c.restores(): // it begins with the nodes that serve
+		case p.Size > was && c.restores() && p.Size <= c.undrained(p): // it begins with the nodes that serve
 		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max && wrong < 2: // two figures confirm each other
 			c.breaks(RuleLoad, "grows-to-max/"+cause, "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
 		case p.Size < min(was, p.Needed, c.keptWorkers(p), c.room(p)) && steady > 2*arrives:
