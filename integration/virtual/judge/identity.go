@@ -28,8 +28,6 @@ func (c *checker) expiredTargets(a Attempt) {
 		gets bool
 	}
 	valid := c.look.hasValid(a.Client)
-	restarts := func(h Host) bool { return !h.Heard && h.Services[a.Service].Wants == Serving }
-	lostValid := !valid && c.before.hasValid(a.Client) && !c.look.getsValid(a, restarts)
 	for node, h := range c.look.Hosts {
 		i, gets := h.Services[a.Service], slices.Contains(a.Targets, node)
 		if !i.Expired || !i.otherwiseReady() || !h.Heard || h.Observes || !h.serves(a.Client) {
@@ -37,7 +35,7 @@ func (c *checker) expiredTargets(a Attempt) {
 		}
 		c.tally[RuleClients]++
 		switch {
-		case lostValid && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
+		case c.lostValid(a) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
 		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
 		case gets:
@@ -46,6 +44,13 @@ func (c *checker) expiredTargets(a Attempt) {
 			c.breaks(RuleClients, "all-expired-close", "%s: %s is closed, although no node has a valid certificate", a.Client, node)
 		}
 	}
+}
+
+// lostValid reports whether clients have just lost the last valid certificate. They keep it while
+// only the agent of its node is away.
+func (c *checker) lostValid(a Attempt) bool {
+	agentAway := func(h Host) bool { return !h.Heard && h.Services[a.Service].Wants == Serving }
+	return c.before.hasValid(a.Client) && !c.look.hasValid(a.Client) && !c.look.getsValid(a, agentAway)
 }
 
 func (i Instance) otherwiseReady() bool {
