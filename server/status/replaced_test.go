@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -62,4 +65,32 @@ func TestAReplacedNodeIsNotFencedByItsName(t *testing.T) {
 			t.Error("the fence goes on")
 		}
 	})
+}
+
+// The host still serves the groups that it owns, and keeps the others from their next node.
+func TestAHostThatFallsSilentWhileItsUsersMoveIsNamedOnce(t *testing.T) {
+	for name, silence := range map[string]func(*site){
+		"removed": func(s *site) { s.Remove("mail-2") },
+		"down":    func(s *site) { s.lose("mail-2") },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, "dovecot", dovecotHosts)
+			s.shareUsers()
+			table := proto.CloneOf(s.Machine.State().UserTable("main"))
+			table.Version, table.Hosts[1].Owned = 2, usergroup.From(table.GetHosts()[1].GetOwned()).First(64).Bytes()
+			s.Must(fsm.Command(&storev1.PutUserTable{Table: table, ExpectedVersion: 1}))
+			silence(s)
+			s.reportAgain("mail-1", func(r *storev1.ReportNode) { r.Daemons[0].Users.Answers = map[string]bool{"mail-2": true} })
+			s.nextUserTable()
+			var said []*v1.Reason
+			for _, f := range of(s.Machine.State()).GetFindings() {
+				said = slices.Concat(said, f.GetEffects(), f.GetActions(), []*v1.Reason{f.GetCause()})
+			}
+			for _, code := range []string{reasons.UsersOffline, reasons.UserHostSilent} {
+				if len(slice.Filter(said, func(r *v1.Reason) bool { return r.GetCode() == code })) != 1 {
+					t.Errorf("%s: want %s once in %q", name, code, reasons.Keys(said))
+				}
+			}
+		})
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -31,7 +33,7 @@ func (c Cluster) Findings() (f Findings) {
 			f.Offline += o.groups.Len()
 			f.Outages = append(f.Outages, reasons.With(t.share(reasons.UsersOffline, o.groups), o.why))
 		}
-		f.Faults = append(f.Faults, t.faults()...)
+		f.Faults = append(f.Faults, t.faults(outages)...)
 		switch why := t.progress(); {
 		case why == nil, len(outages) > 0:
 		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !record.Live(h.node) }):
@@ -63,7 +65,8 @@ func (t *table) staysOn() *v1.Reason {
 }
 
 // faults names the hosts that cannot get groups, and those that keep groups without an agent.
-func (t *table) faults() (all []*v1.Reason) {
+// It leaves out the causes of outages.
+func (t *table) faults(outages []outage) (all []*v1.Reason) {
 	for _, h := range t.hosts {
 		fault := t.fault(h, max(t.GetGrouping(), t.wanted()))
 		switch {
@@ -74,6 +77,9 @@ func (t *table) faults() (all []*v1.Reason) {
 		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
 			all = append(all, t.brokenLinks(h)...)
 		}
+	}
+	for _, o := range outages {
+		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return proto.Equal(r, o.why) })
 	}
 	return reasons.Merged(append(all, t.outsiders()...))
 }
