@@ -37,14 +37,19 @@ func Open(t testing.TB, address string) *Session {
 	return s
 }
 
-// Ping sends a command, and returns an error if the server does not answer it.
-func (s *Session) Ping() error {
+// Ping sends a command, and returns an error if the server does not accept it.
+func (s *Session) Ping() error { return s.do("NOOP") }
+
+// Login logs in. Without it, Dovecot ends the session after three minutes.
+func (s *Session) Login(user, password string) error { return s.do("LOGIN " + user + " " + password) }
+
+func (s *Session) do(command string) error {
 	s.tag++
 	tag := fmt.Sprintf("a%d", s.tag)
 	if err := s.conn.SetDeadline(time.Now().Add(answerWithin)); err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(s.conn, "%s NOOP\r\n", tag); err != nil {
+	if _, err := fmt.Fprintf(s.conn, "%s %s\r\n", tag, command); err != nil {
 		return err
 	}
 	for {
@@ -55,8 +60,11 @@ func (s *Session) Ping() error {
 		if strings.HasPrefix(line, "* BYE") {
 			return fmt.Errorf("the session ended: %q", line)
 		}
-		if strings.HasPrefix(line, tag+" ") {
+		if strings.HasPrefix(line, tag+" OK") {
 			return nil
+		}
+		if strings.HasPrefix(line, tag+" ") {
+			return fmt.Errorf("the server answers %q", line)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"roster/agent"
 	"roster/fsm"
 	"roster/integration/cluster"
+	"roster/integration/daemons"
 	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/integration/session"
@@ -57,15 +58,18 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	c.CLI("topology", "apply", "--yes", "-f", c.File("first.yaml", fmt.Sprintf(topology, "first", 1))).OK(t)
 	c.Settled(bound, "first")
 	u := &upgrade{t: t, c: c, current: current, released: from.Version}
-	daemons, imap := u.daemons(), session.Open(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
+	pids, imap := u.daemons(), session.Open(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
 	defer imap.End()
+	if err := imap.Login("ann", daemons.Password); err != nil {
+		t.Fatal(err)
+	}
 	check := func(when string, schema int) {
 		t.Helper()
 		u.checkState(when, schema)
 		now := u.daemons()
-		maps.DeleteFunc(now, func(name string, _ int) bool { return daemons[name] == 0 })
-		if err := imap.Ping(); err != nil || !maps.Equal(now, daemons) {
-			t.Fatalf("%s: the daemons are %v, and were %v; the IMAP session: %v", when, now, daemons, err)
+		maps.DeleteFunc(now, func(name string, _ int) bool { return pids[name] == 0 })
+		if err := imap.Ping(); err != nil || !maps.Equal(now, pids) {
+			t.Fatalf("%s: the daemons are %v, and were %v; the IMAP session: %v", when, now, pids, err)
 		}
 	}
 
