@@ -142,6 +142,13 @@ func (u *upgrade) useSchema2() {
 	u.t.Helper()
 	u.c.CLI("topology", "apply", "--yes", "-f", u.c.File("scaled.yaml", topologyOfSchema2)).OK(u.t)
 	u.c.Settled(bound, "scaled")
+	// A node without services may still be connecting in a settled cluster.
+	cluster.Until(u.t, bound, "every node is up", func() error {
+		if nodes := u.nodes(); slices.ContainsFunc(nodes, func(n node) bool { return n.State != "up" }) {
+			return fmt.Errorf("the nodes are %+v", nodes)
+		}
+		return nil
+	})
 	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--", "true").OK(u.t)
 	var status struct {
 		Serial uint32 `json:"dns_serial"`
@@ -223,7 +230,7 @@ func (u *upgrade) lead(m *cluster.Member) {
 }
 
 type node struct {
-	ID         string
+	ID, State  string
 	Labels     map[string]string
 	Version    string `json:"agent_version"`
 	Capability uint32 `json:"agent_capability"`
