@@ -57,6 +57,21 @@ func TestWithoutADrainDelayClientsMayFailAsADrainBegins(t *testing.T) {
 	drains(5*time.Second, 30.5).breaks(t, "clients/closed/dns")
 }
 
+func TestAnOutageOfAServiceWithoutAStoreEndsIfAnotherNodeIsTaken(t *testing.T) {
+	// The hosts have a store, and the service has none, as with SMTP.
+	cutOff := func(state State, targets ...string) func(*Observation) {
+		return both(both(nodes([]State{state, Works}, targets...), host("n1", func(h *Host) { h.Heard = false })),
+			func(l *Observation) { l.Attempts[0].Store = "" })
+	}
+	drained := func() *builder {
+		drain := Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: map[string]Want{"imap": Draining}, Outage: true}
+		return newBuilder().serve("n1", "n2").at(10, drain).at(10, Fact{Kind: Held, Node: "n1", Version: drain.Version}).
+			looks(11, 60, 0, cutOff(Works, "n1")).look(61, 0, cutOff(Closed))
+	}
+	drained().breaks(t)
+	drained().set(20, "n2", 2, nothing).breaks(t, "clients/left-out/dns")
+}
+
 func TestOnlyDoubtFailsOpen(t *testing.T) {
 	all := []string{"n1", "n2", "n3"}
 	for name, c := range map[string]struct {
