@@ -77,7 +77,7 @@ func (a *Agent) answer(service string) balancer.Answer {
 	switch answer, is := a.reports.admit(t.Task, service); {
 	case answer.Admission == decide.Leaves, answer.Admission == decide.Refused:
 		return balancer.Answer{State: balancer.Drain}
-	case answer.Admission == decide.Takes && !is.refuses: // the gate opens first
+	case answer.Admission == decide.Takes && !is.mayRefuse(): // the gate opens first
 		full := time.Duration(cmp.Or(a.reports.weight(service), 100))
 		if is.daemon.stalled() { // if all nodes stall, their shares stay equal
 			full = 1

@@ -50,7 +50,7 @@ func (g *gatekeeper) update(ctx context.Context) (renew <-chan time.Time) {
 	t, _ := g.a.held.taskOf(g.spec.Name)
 	want, lasts, wasClosed := make(daemon.Set), time.Duration(0), !g.renewed.IsZero()
 	for _, name := range g.spec.Names() {
-		answer, is := g.a.reports.admit(t.Task, name)
+		answer, is := g.a.reports.admitAtGate(t.Task, name)
 		if wasClosed = wasClosed || is.refuses; answer.Gate > 0 {
 			want[name], lasts = daemon.Closed, min(answer.Gate, cmp.Or(lasts, answer.Gate))
 		} else if is.judged.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED {

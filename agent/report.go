@@ -61,7 +61,9 @@ type serviceReport struct {
 	daemon *daemonState
 	// seen is true after the worker's first report. refuses is true while clients are kept away.
 	seen, refuses bool
-	certificate   v1.Validity
+	// closing is true from the decision to close its gate until the result is known.
+	closing     bool
+	certificate v1.Validity
 	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
 	answered time.Time
 	// checkFailed is since when its check fails. It is zero if the check does not.
@@ -273,14 +275,17 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.services[service]
-	if s.refuses == refuses {
-		return false
+	changed := s.refuses != refuses
+	if changed || s.closing {
+		s.refuses, s.closing = refuses, false
+		r.replace(s, s.probed)
+		r.broadcast()
 	}
-	s.refuses = refuses
-	r.replace(s, s.probed)
-	r.broadcast()
-	return true
+	return changed
 }
+
+// mayRefuse reports whether the gate of the service is closed, or is about to close.
+func (s *serviceReport) mayRefuse() bool { return s.refuses || s.closing }
 
 // replace replaces a report, and asks for a heartbeat if members must know of the change.
 func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
@@ -303,7 +308,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 		s.closed, s.closedAlone = time.Time{}, time.Time{}
 	}
 	// Members hear that a service is ready only after its gate has opened.
-	if was := s.ServiceReport; s.seen && !(isReady(judged) && s.refuses) {
+	if was := s.ServiceReport; s.seen && !(isReady(judged) && s.mayRefuse()) {
 		if s.publish(); differs(was, s.ServiceReport) {
 			r.notify()
 		}

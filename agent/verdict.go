@@ -164,14 +164,33 @@ func (r *reports) standing(s *serviceReport) decide.Standing {
 func (r *reports) admit(t decide.Task, service string) (decide.Answer, serviceReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s, now := r.services[service], time.Now()
+	s := r.services[service]
+	answer := r.admitLocked(t, s)
+	return answer, *s
+}
+
+// admitAtGate is admit for the caller that changes the gate. That takes time, so a service whose gate
+// must close does not become ready before the next putRefusal.
+func (r *reports) admitAtGate(t decide.Task, service string) (decide.Answer, serviceReport) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	answer := r.admitLocked(t, s)
+	if answer.Gate > 0 && !s.refuses {
+		s.closing = true
+	}
+	return answer, *s
+}
+
+func (r *reports) admitLocked(t decide.Task, s *serviceReport) decide.Answer {
+	now := time.Now()
 	answer := decide.Clients(t, r.standing(s), now)
 	if decide.CountsAsClosed(t, r.standing(s), now) {
 		if s.closed = now; answer.Admission != decide.Refused {
 			s.closedAlone = now
 		}
 	}
-	return answer, *s
+	return answer
 }
 
 // weight returns the weight of a service in the last acknowledgement, however old that is, or 0.

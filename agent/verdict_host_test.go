@@ -24,6 +24,8 @@ type checkedHost struct {
 	// probeErr replaces the result of a probe that passes.
 	probeErr error
 	closed   map[string]time.Time
+	// beforeGate is called before each change of a gate, unless it is nil.
+	beforeGate func()
 }
 
 var errHangs = errors.New("it hangs")
@@ -35,6 +37,10 @@ type gated struct {
 }
 
 func (g gated) Refuse(_ context.Context, want daemon.Set, lasts time.Duration) (map[string][]*v1.Endpoint, error) {
+	var before func()
+	if g.h.with(func() { before = g.h.beforeGate }); before != nil {
+		before()
+	}
 	name := g.names[0]
 	g.h.with(func() { g.h.closed[name] = time.Now().Add(lasts) })
 	if want[name] != daemon.Closed {
