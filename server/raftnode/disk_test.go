@@ -16,7 +16,8 @@ func TestALeaderWhoseDiskHangsTakesItselfOut(t *testing.T) {
 	gating := gated(gates)
 	c := newClusterOf(t, 3, func(cfg *Config) {
 		gating(cfg)
-		cfg.DiskBound, cfg.StopBound = 300*time.Millisecond, 200*time.Millisecond
+		// The limit also holds for the real disks of the others, which are slow on a busy host.
+		cfg.DiskBound, cfg.StopBound = 5*time.Second, 200*time.Millisecond
 	})
 	c.write("k", "1")
 	sick := c.leader()

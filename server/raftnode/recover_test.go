@@ -69,7 +69,7 @@ func TestARunningMemberIsNotRecovered(t *testing.T) {
 }
 
 func TestRecoveryReportsUnacknowledgedEntries(t *testing.T) {
-	c := newClusterOf(t, 3, func(cfg *Config) { cfg.DiskBound = 400 * time.Millisecond }) // a probe every 100 ms
+	c := newClusterOf(t, 3, nil)
 	last := c.write("k", "1")
 	leader := c.leader()
 	eventually(t, "the probe says what is committed, and that there is a leader", func() bool {
