@@ -121,7 +121,8 @@ func (t *Secondaries) Problems(state *fsm.State, stale bool, now time.Time) (fau
 // Confirmation returns the command that says which zone all secondaries have, or nil if that is unknown.
 func (t *Secondaries) Confirmation(state *fsm.State, now time.Time) *storev1.ConfirmZone {
 	all, complete := t.views(state, now)
-	if len(all) == 0 && !complete {
+	// After a restore, the members that have secondaries may still be joining.
+	if len(all) == 0 && (!complete || state.HasSecondaries() && !t.overdue(now)) {
 		return nil
 	}
 	var lag uint64

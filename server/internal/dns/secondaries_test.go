@@ -81,6 +81,22 @@ func TestANewLeaderConfirmsNothingBeforeItHasReports(t *testing.T) {
 	}
 }
 
+func TestAMemberThatHasJustStartedKeepsTheStoredSecondaries(t *testing.T) {
+	l, now := twoMembers(t), time.Now()
+	l.Must(fsm.Command(&storev1.ConfirmZone{HasSecondaries: true}))
+	state := l.Machine.State()
+	var table Secondaries
+	for _, m := range state.Members() {
+		table.Note(m.GetId(), nil, state, now)
+	}
+	if c := table.Confirmation(state, now.Add(time.Second)); c != nil {
+		t.Errorf("after a second, it confirms {%v}", c)
+	}
+	if c := table.Confirmation(state, now.Add(time.Minute)); c == nil || c.GetHasSecondaries() {
+		t.Errorf("after a minute, it confirms {%v}", c)
+	}
+}
+
 func TestSecondariesAreUnknownWhileTheirMembersWereNeverHeard(t *testing.T) {
 	l, now := twoMembers(t), time.Now()
 	var table Secondaries
