@@ -279,6 +279,8 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 	if changed || s.closing {
 		s.refuses, s.closing = refuses, false
 		r.replace(s, s.probed)
+	}
+	if changed {
 		r.broadcast()
 	}
 	return changed
