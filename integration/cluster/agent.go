@@ -187,15 +187,21 @@ func (c *Cluster) StartAgents(bound time.Duration, nodes ...Node) []*Agent {
 		a.Start()
 		agents = append(agents, a)
 	}
+	c.AwaitAgents(bound, agents...)
+	return agents
+}
+
+// AwaitAgents waits until the nodes of the agents are up.
+func (c *Cluster) AwaitAgents(bound time.Duration, agents ...*Agent) {
+	c.t.Helper()
 	c.Until(bound, "every agent is up", func(s *Status) error {
-		for _, n := range nodes {
-			if state, ok := s.node(n.ID); !ok || state != "up" {
-				return fmt.Errorf("%s is %q", n.ID, state)
+		for _, a := range agents {
+			if state, ok := s.node(a.Node.ID); !ok || state != "up" {
+				return fmt.Errorf("%s is %q", a.Node.ID, state)
 			}
 		}
 		return nil
 	})
-	return agents
 }
 
 // UseDefaultProbes makes the agents of a test probe as rarely as those of users do. The test must not be parallel.

@@ -83,7 +83,7 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	check("with one new member", oldSchema)
 	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
 	if oldSchema >= 2 {
-		u.useSchema2()
+		u.useSchema2(agents)
 	}
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
@@ -138,17 +138,12 @@ type upgrade struct {
 
 // useSchema2 uses features that need schema 2. So the release later reads what this build
 // has stored for them.
-func (u *upgrade) useSchema2() {
+func (u *upgrade) useSchema2(agents []*cluster.Agent) {
 	u.t.Helper()
 	u.c.CLI("topology", "apply", "--yes", "-f", u.c.File("scaled.yaml", topologyOfSchema2)).OK(u.t)
 	u.c.Settled(bound, "scaled")
 	// A node without services may still be connecting in a settled cluster.
-	cluster.Until(u.t, bound, "every node is up", func() error {
-		if nodes := u.nodes(); slices.ContainsFunc(nodes, func(n node) bool { return n.State != "up" }) {
-			return fmt.Errorf("the nodes are %+v", nodes)
-		}
-		return nil
-	})
+	u.c.AwaitAgents(bound, agents...)
 	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--", "true").OK(u.t)
 	var status struct {
 		Serial uint32 `json:"dns_serial"`
@@ -230,7 +225,7 @@ func (u *upgrade) lead(m *cluster.Member) {
 }
 
 type node struct {
-	ID, State  string
+	ID         string
 	Labels     map[string]string
 	Version    string `json:"agent_version"`
 	Capability uint32 `json:"agent_capability"`
