@@ -91,6 +91,11 @@ func (sh *shell) printLine(format string, a ...any) {
 	fmt.Fprintf(sh.messageStream(), format+"\n", a...)
 }
 
+// printProse is printLine for a sentence that may need several lines.
+func (sh *shell) printProse(format string, a ...any) {
+	fmt.Fprint(sh.messageStream(), view.Prose(lookOf(sh.messageStream()), fmt.Sprintf(format+"\n", a...)))
+}
+
 // messageStream returns the stream for sentences.
 func (sh *shell) messageStream() io.Writer {
 	if sh.format == output.Table {

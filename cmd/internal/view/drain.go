@@ -120,6 +120,7 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 // ready nodes would be left.
 func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckStopResponse) string {
 	var out strings.Builder
+	look = look.forText()
 	what, when := word.List(asked), "now"
 	if afterDrain {
 		when = "after a drain"
@@ -139,12 +140,12 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 		t.Row(service, response.GetReady()[service])
 	}
 	section(&out, t)
-	return out.String()
+	return look.wrapped(out.String())
 }
 
 // warnings writes each reason as a warning.
 func (l Look) warnings(out *strings.Builder, all []*v1.Reason) {
 	for _, text := range reasons.Texts(all) {
-		l.flow(out, l.Paint.Warn("Warning:")+" ", strings.Fields(text), " ")
+		l.text(out, l.Paint.Warn("Warning:")+" ", text)
 	}
 }

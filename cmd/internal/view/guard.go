@@ -96,5 +96,5 @@ func SafeMode(look Look, guard *v1.GetSafeModeResponse) string {
 	if o := guard.GetOverride(); o != nil {
 		fmt.Fprintf(&out, "Roster does not enter safe mode until %s: %s.\n", word.Time(o.GetExpireTime()), word.By(o.GetActor(), reasons.Text(o.GetReason())))
 	}
-	return look.forText().wrapped(out.String())
+	return Prose(look, out.String())
 }

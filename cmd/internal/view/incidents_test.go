@@ -48,6 +48,8 @@ func TestLongSentencesAreWrappedAlsoInAPipe(t *testing.T) {
 	oneScreen(t, view.Explain(view.Look{}, "imap", "mail-1", &v1.ExplainResponse{Reason: long}))
 	oneScreen(t, view.UserPlaces(view.Look{}, "ann", []*v1.UserPlace{{Offline: long}}))
 	oneScreen(t, view.Maintenance(view.Look{}, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}, nil))
+	refusal := &v1.CheckStopResponse{Reasons: []*v1.Reason{long}, Warnings: []*v1.Reason{long}}
+	oneScreen(t, view.StopCheck(view.Look{}, slices.Repeat([]string{"mail-1.example.org"}, 6), false, refusal))
 	oneScreen(t, view.SafeMode(view.Look{}, &v1.GetSafeModeResponse{SafeMode: &v1.SafeMode{Reason: long}}))
 }
 

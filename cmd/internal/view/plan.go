@@ -60,7 +60,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	if wide {
 		return out.String()
 	}
-	return look.forText().wrapped(out.String())
+	return Prose(look, out.String())
 }
 
 func action(look Look, move *v1.Move) table.Styled {

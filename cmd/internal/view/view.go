@@ -73,6 +73,9 @@ func (l Look) text(out *strings.Builder, lead, text string) {
 	l.flow(out, lead, words.FindAllString(text, -1), " ")
 }
 
+// Prose breaks the long lines of a text for people.
+func Prose(look Look, text string) string { return look.forText().wrapped(text) }
+
 // wrapped breaks the lines of a text that are too long.
 func (l Look) wrapped(text string) string {
 	var out strings.Builder
