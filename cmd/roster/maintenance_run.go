@@ -93,7 +93,7 @@ If this command ends early, no further work begins until "roster maintenance res
 			if err != nil {
 				return err
 			}
-			if err := sh.confirmMaintenance(ctx, &write, plan, command); err != nil {
+			if err := sh.confirmMaintenance(ctx, link, &write, plan, command); err != nil {
 				return err
 			}
 			nodes = plan.GetNodes()
@@ -140,7 +140,7 @@ func workOf(command []string, reboot bool) v1.MaintenanceWork {
 	return maintenance.Restart
 }
 
-func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan *v1.PlanMaintenanceResponse, command []string) error {
+func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, write *writeFlags, plan *v1.PlanMaintenanceResponse, command []string) error {
 	if against := plan.GetObstacles(); len(against) > 0 {
 		text := "the maintenance cannot start, and nothing was changed:\n  " + strings.Join(reasons.Texts(against), "\n  ")
 		if against[0].GetCode() == reasons.NodeNotTaken {
@@ -151,7 +151,11 @@ func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan
 		}
 		return errors.New(text)
 	}
-	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan) }); err != nil {
+	status, err := sh.status(ctx, link, false)
+	if err != nil {
+		return err
+	}
+	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan, status) }); err != nil {
 		return err
 	}
 	if len(command) > 0 && !strings.Contains(strings.Join(command, " "), maintain.Placeholder) {

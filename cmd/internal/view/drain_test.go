@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/maintenance"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,6 +28,16 @@ func TestAMaintenanceShowsWhatIsLeftOnDrainingNodes(t *testing.T) {
 	m := &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "a", Phase: maintenance.Draining}, {Node: "b", Phase: maintenance.Pending}}}
 	got := Maintenance(Look{}, m, func(node string) string { return "left-on-" + node })
 	if !strings.Contains(got, "left-on-a") || strings.Contains(got, "left-on-b") {
+		t.Error(got)
+	}
+}
+
+func TestThePlanOfAMaintenanceNamesFaultsButNoNotes(t *testing.T) {
+	effects := []*v1.Reason{reasons.Quote("an effect")}
+	got := MaintenancePlan(Look{}, &v1.PlanMaintenanceResponse{}, &v1.Status{Findings: []*v1.Finding{
+		{Cause: reasons.Quote("sick-node"), Effects: effects}, {Cause: reasons.Quote("a-note")}, {Cause: reasons.Quote("lost-member"), Effects: effects},
+	}})
+	if !strings.Contains(got, "sick-node") || !strings.Contains(got, "lost-member") || strings.Contains(got, "a-note") {
 		t.Error(got)
 	}
 }

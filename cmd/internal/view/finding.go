@@ -16,12 +16,12 @@ func Findings(look Look, s *v1.Status, lines int) string {
 	all, noted := findingsOf(s), map[string]bool{}
 	shown := slice.Filter(all, func(f *v1.Finding) bool {
 		first := !noted[f.GetCause().GetCode()]
-		noted[f.GetCause().GetCode()] = len(f.GetEffects()) == 0 && len(s.GetFindings()) > 0
+		noted[f.GetCause().GetCode()] = !isFault(f) && len(s.GetFindings()) > 0
 		return first
 	})
 	text, complete := "", 0
 	for i, f := range shown {
-		faults := slice.Filter(shown[i+1:], func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
+		faults := slice.Filter(shown[i+1:], isFault)
 		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
 			text, complete = longer, complete+1
 		} else if look.height(text)+2 <= lines {
@@ -33,6 +33,9 @@ func Findings(look Look, s *v1.Status, lines int) string {
 	}
 	return text
 }
+
+// isFault reports whether a finding is more than a note.
+func isFault(f *v1.Finding) bool { return len(f.GetEffects()) > 0 }
 
 // findingsOf returns the findings of a status. Older members send only sentences, which become notes.
 func findingsOf(s *v1.Status) []*v1.Finding {
@@ -50,7 +53,7 @@ func (l Look) finding(f *v1.Finding) string {
 			l.text(&out, lead, strings.Join(texts, "; "))
 		}
 	}
-	if len(f.GetEffects()) == 0 {
+	if !isFault(f) {
 		add("• ", f.GetCause(), f.GetFix())
 		return out.String()
 	}

@@ -11,6 +11,7 @@ import (
 	"roster/internal/maintenance"
 	"roster/proto/duration"
 	"roster/proto/english"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,7 +38,8 @@ func maintenanceSteps(s *v1.MaintenanceSettings) string {
 }
 
 // MaintenancePlan returns the order of a maintenance, its steps and its longest time.
-func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse) string {
+// It warns of each fault in the status, since a drain then leaves less reserve.
+func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse, s *v1.Status) string {
 	var out strings.Builder
 	look = look.forText()
 	look.flow(&out, "Order: ", plan.GetNodes(), " ")
@@ -46,6 +48,7 @@ func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse) string {
 		maintenance.Reboot:  ", plus the time of the commands and reboots",
 	}[plan.GetSettings().GetWork()]
 	look.sentences(&out, "", append([]string{maintenanceSteps(plan.GetSettings()), longest + "."}, reasons.Texts(plan.GetNotices())...))
+	look.warnings(&out, slice.Map(slice.Filter(s.GetFindings(), isFault), (*v1.Finding).GetCause))
 	return out.String()
 }
 
