@@ -72,7 +72,7 @@ func (w *world) pools() (all []judge.Pool) {
 }
 
 func maintenanceOf(m *v1.Maintenance) judge.Maintenance {
-	seen := judge.Maintenance{ID: m.GetId(), Active: maintenance.Active(m)}
+	seen := judge.Maintenance{ID: m.GetId(), Active: maintenance.Active(m), Done: maintenance.In(m, maintenance.Done)}
 	seen.Away, seen.Back = maintenance.In(m, maintenance.Working, maintenance.Returning), maintenance.In(m, maintenance.Baking)
 	for _, n := range m.GetNodes() {
 		if n.GetFailure() != nil && n.GetOutcome() != v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED {
@@ -100,7 +100,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
 		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim, Dovecot: h.dovecot(),
-		Registered: n != nil, Unconfirmed: unconfirmed(n),
+		Registered: n != nil, Unconfirmed: unconfirmed(n), Cordoned: n.GetSettings().GetCordoned(),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.MissesMember = slices.ContainsFunc(w.members, func(m *member) bool { return w.net.IsCut(h.ID, m.name) })

@@ -34,6 +34,7 @@ const (
 	NodeNotBack         = "NODE_NOT_BACK"
 	BakeTestsNothing    = "BAKE_TESTS_NOTHING"
 	BakeFailed          = "BAKE_FAILED"
+	DoneNodeNotReady    = "DONE_NODE_NOT_READY"
 )
 
 // Sentences of status about planned work.
@@ -94,6 +95,8 @@ var maintenanceTexts = map[string]string{
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
 	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
+	DoneNodeNotReady: `{{.node}} is done, and must be ready first` + afterColon +
+		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
 
 	ForMaintenance:      `a maintenance takes it`,
 	PlannedWork:         `this is planned work; nothing has failed`,

@@ -272,6 +272,18 @@ func TestAHostWithoutPowerIsNotBack(t *testing.T) {
 	back(Host{}).breaks(t)
 }
 
+func TestNoWorkIsGrantedWhileAFinishedNodeFails(t *testing.T) {
+	granted := func(h Host) *builder {
+		h.Services = map[string]Instance{"imap": {State: Refused, Wants: Serving, Told: true}}
+		fails := func(l *Observation) { l.Hosts, l.Maintenance.Done = map[string]Host{"n2": h}, []string{"n2"} }
+		return newBuilder().serve("n1").floor(1, 1).looks(20, 31, 1, fails).
+			looks(32, 33, 1, func(l *Observation) { fails(l); l.Maintenance.Away = []string{"n3"} })
+	}
+	granted(Host{Heard: true}).breaks(t, "progress/work-after-a-failure")
+	granted(Host{Heard: true, Cordoned: true}).breaks(t)
+	granted(Host{}).breaks(t)
+}
+
 func TestAHealthyNodeDoesNotStayClosedBelowAFloor(t *testing.T) {
 	closed := func(h Host) *builder {
 		h.Healthy, h.Heard, h.Services = true, true, map[string]Instance{"imap": {State: Closed}}

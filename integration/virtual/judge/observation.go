@@ -56,6 +56,7 @@ type Host struct {
 	// Healthy is true if the host has no fault.
 	Healthy  bool
 	Observes bool
+	Cordoned bool
 	// Claim names its odd claim, if it has one.
 	Claim string
 	Drain Drainer
@@ -185,6 +186,7 @@ type Maintenance struct {
 	TooSlow bool
 	// Away has the nodes whose work was granted, and Back those that count as back from it.
 	Away, Back []string
+	Done       []string
 }
 
 // Status is what a member answered.

@@ -24,6 +24,7 @@ func (c *checker) maintenance() {
 	}
 	c.faultless, c.canary = c.faultless && !c.look.Faults && c.calm(), c.canary || c.look.Canary
 	c.returned()
+	c.spreads()
 	if m.Failure == "" || !c.faultless {
 		return
 	}
@@ -40,6 +41,26 @@ func (c *checker) returned() {
 	for _, node := range c.look.Maintenance.Back {
 		if c.look.Hosts[node].Off && c.look.Epoch == c.before.Epoch && slices.Contains(c.before.Maintenance.Away, node) {
 			c.breaks(RuleProgress, "dead-host-is-back", "%s counts as back, and has been off since its command ended", node)
+		}
+	}
+}
+
+// failsWhenDone is the condition that the cluster hears of a failing service on a node whose maintenance is done.
+type failsWhenDone struct{ node, service string }
+
+// spreads judges the grants since the last observation. The same work may have broken an earlier node.
+func (c *checker) spreads() {
+	m := c.look.Maintenance
+	granted := slices.ContainsFunc(m.Away, func(node string) bool { return !slices.Contains(c.before.Maintenance.Away, node) })
+	for _, node := range m.Done {
+		h := c.look.Hosts[node]
+		if !h.Heard || h.MissesMember || h.Drain != "" || h.Cordoned {
+			continue
+		}
+		for _, service := range sortedKeys(h.Services) {
+			if i := h.Services[service]; i.Wants == Serving && i.Told && c.lasted(failsWhenDone{node, service}) > arrives && granted {
+				c.breaks(RuleProgress, "work-after-a-failure", "work is granted while %s fails on %s, which is done", service, node)
+			}
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
@@ -30,8 +29,6 @@ const (
 	outlivesBy = 3 * time.Second
 	// usersMoveWithin is how long the users of a node may take to leave it.
 	usersMoveWithin = 5 * time.Minute
-	// keptDaemonDown is the code of an agent's notice that a daemon with `keep_running` does not start.
-	keptDaemonDown = "KEPT_DAEMON_DOWN"
 )
 
 // verdict is the decision about one node. The zero value means that it waits, and that no time runs.
@@ -78,10 +75,13 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
-	if why = append(why, v.state.BrokenFloor()); why[0] == nil {
-		return nil
+	if why = append(why, v.state.BrokenFloor()); why[0] != nil {
+		return notTaken(n, why[0])
 	}
-	return notTaken(n, why[0])
+	if why, failed := v.unreadyDone(); failed {
+		return why
+	}
+	return nil
 }
 
 // change returns the command for a node, or nil if its entry is up to date.
@@ -141,6 +141,9 @@ func (v *maintenanceView) mayBegin() bool {
 // against returns why a node is not taken now, or nil. A record must stay small.
 func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason {
 	if why := v.hold(n); why != nil {
+		return why
+	}
+	if why, _ := v.unreadyDone(); why != nil {
 		return why
 	}
 	against, outages := v.obstacles(n, e.GetAllowStop())
@@ -256,64 +259,4 @@ func (v *maintenanceView) notBack(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 		return nil
 	}
 	return reasons.New(reasons.MemberNotBack, "members", reasons.List(slice.Map(away, v.memberName)))
-}
-
-// baking waits until everything that a node has or is about to get has been ready for the bake time.
-func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
-	why, failed := v.unready(n)
-	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
-	switch {
-	case why == nil:
-		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
-		if !baked && len(n.GetAssignments()) == 0 {
-			why = reasons.New(reasons.BakeTestsNothing, "node", n.GetId())
-		}
-		return verdict{advance: baked && v.lags(n) == nil, ready: true, waiting: why, timed: e.GetDeadlineTime() != nil}
-	case v.hold(n) != nil:
-		return verdict{waiting: v.hold(n)}
-	case failed:
-		return verdict{failure: late}
-	}
-	return verdict{timed: true, waiting: why, late: late}
-}
-
-// unready returns what is not ready on a node, or nil. failed means that waiting does not help.
-func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
-	if !record.Live(n) {
-		return unreachable(n), true
-	}
-	notReady := func(service string) *v1.Reason {
-		return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId())
-	}
-	for _, a := range n.GetAssignments() {
-		if r := record.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
-			return reasons.With(notReady(a.GetService()), reasons.Quote(r.GetDetail())), true
-		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Serves(r) {
-			why = cmp.Or(why, notReady(a.GetService()))
-		}
-	}
-	for _, b := range n.GetBackoffs() {
-		if n.GetSettings().GetDrain() == nil && !n.GetSettings().GetCordoned() { // otherwise it may be an old one
-			return reasons.With(notReady(b.GetService()), b.GetReason()), true
-		}
-	}
-	for _, notice := range record.Notices(n) {
-		if notice.GetCode() == keptDaemonDown {
-			why = cmp.Or(why, notice.Reason())
-		}
-	}
-	if why != nil || v.cluster.Topology == nil {
-		return why, false
-	}
-	target, err := placement.Place(v.cluster.Placement(v.cluster.Topology))
-	if err != nil {
-		return reasons.Quote(err.Error()), false
-	}
-	wanted := target.Wanted(v.cluster.Topology)[n.GetId()]
-	for _, c := range n.GetClaims().GetServices() {
-		if wanted[c.GetName()] != "" && !record.Ready(n, c.GetName()) {
-			return notReady(c.GetName()), false
-		}
-	}
-	return stop.Unfit(n, v.cluster.Topology, target.Shortages), false
 }

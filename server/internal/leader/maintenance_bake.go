@@ -1,0 +1,109 @@
+package leader
+
+import (
+	"cmp"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/stop"
+)
+
+// keptDaemonDown is the code of an agent's notice that a daemon with `keep_running` does not start.
+const keptDaemonDown = "KEPT_DAEMON_DOWN"
+
+// baking waits until everything that a node has or is about to get has been ready for the bake time.
+func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
+	why, failed := v.unready(n)
+	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
+	switch {
+	case why == nil:
+		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
+		if !baked && len(n.GetAssignments()) == 0 {
+			why = reasons.New(reasons.BakeTestsNothing, "node", n.GetId())
+		}
+		return verdict{advance: baked && v.lags(n) == nil, ready: true, waiting: why, timed: e.GetDeadlineTime() != nil}
+	case v.hold(n) != nil:
+		return verdict{waiting: v.hold(n)}
+	case failed:
+		return verdict{failure: late}
+	}
+	return verdict{timed: true, waiting: why, late: late}
+}
+
+// unready returns what is not ready on a node, or nil. failed means that waiting does not help.
+func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
+	if !record.Live(n) {
+		return unreachable(n), true
+	}
+	if why, failed = v.unreadyService(n); failed {
+		return why, true
+	}
+	for _, notice := range record.Notices(n) {
+		if notice.GetCode() == keptDaemonDown {
+			why = cmp.Or(why, notice.Reason())
+		}
+	}
+	if why != nil || v.cluster.Topology == nil {
+		return why, false
+	}
+	target, err := placement.Place(v.cluster.Placement(v.cluster.Topology))
+	if err != nil {
+		return reasons.Quote(err.Error()), false
+	}
+	wanted := target.Wanted(v.cluster.Topology)[n.GetId()]
+	for _, c := range n.GetClaims().GetServices() {
+		if wanted[c.GetName()] != "" && !record.Ready(n, c.GetName()) {
+			return notReady(n, c.GetName()), false
+		}
+	}
+	return stop.Unfit(n, v.cluster.Topology, target.Shortages), false
+}
+
+// unreadyService is like unready, for the services that a live node has, or has lost since its undrain.
+func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed bool) {
+	for _, a := range n.GetAssignments() {
+		if r := record.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
+			return reasons.With(notReady(n, a.GetService()), reasons.Quote(r.GetDetail())), true
+		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Serves(r) {
+			why = cmp.Or(why, notReady(n, a.GetService()))
+		}
+	}
+	for _, b := range n.GetBackoffs() {
+		if !takenOut(n) { // otherwise it may be an old one
+			return reasons.With(notReady(n, b.GetService()), b.GetReason()), true
+		}
+	}
+	return why, false
+}
+
+// unreadyDone is like unready, for the nodes that are done. A node that baked as a spare first starts
+// its services when the next one drains. If the work has broken them, it must not reach another node.
+func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
+	for _, id := range maintenance.In(v.m, maintenance.Done) {
+		n := v.state.Node(id)
+		if n == nil || !record.Live(n) || takenOut(n) {
+			continue
+		}
+		why, failed := v.unreadyService(n)
+		if why == nil {
+			continue
+		}
+		why = reasons.With(reasons.New(reasons.DoneNodeNotReady, "node", id, "failed", reasons.Flag(failed)), why)
+		if failed {
+			return why, true
+		}
+		first = cmp.Or(first, why)
+	}
+	return first, false
+}
+
+func takenOut(n *v1.Node) bool {
+	return n.GetSettings().GetDrain() != nil || n.GetSettings().GetCordoned()
+}
+
+func notReady(n *v1.Node, service string) *v1.Reason {
+	return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId())
+}
