@@ -31,7 +31,9 @@ func (c *Check) command(ctx context.Context, env ...string) error {
 	}
 	output = bytes.TrimSpace(output)
 	output = output[max(0, len(output)-maxOutput):]
-	err = fmt.Errorf("%s: %w: %q", argv[0], err, output)
+	if err = fmt.Errorf("%s: %w", argv[0], err); len(output) > 0 {
+		err = fmt.Errorf("%w: %q", err, output)
+	}
 	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 {
 		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	}
