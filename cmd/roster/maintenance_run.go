@@ -141,7 +141,12 @@ func workOf(command []string, reboot bool) v1.MaintenanceWork {
 }
 
 func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, write *writeFlags, plan *v1.PlanMaintenanceResponse, command []string) error {
+	status, err := sh.status(ctx, link, false)
+	if err != nil {
+		return err
+	}
 	if against := plan.GetObstacles(); len(against) > 0 {
+		fmt.Fprint(sh.err, view.Faults(lookOf(sh.err), status))
 		text := "the maintenance cannot start, and nothing was changed:\n  " + strings.Join(reasons.Texts(against), "\n  ")
 		if against[0].GetCode() == reasons.NodeNotTaken {
 			text += "\n  fix: remove the causes, or leave these nodes out with --nodes"
@@ -151,11 +156,7 @@ func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, wri
 		}
 		return errors.New(text)
 	}
-	status, err := sh.status(ctx, link, false)
-	if err != nil {
-		return err
-	}
-	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan, status) }); err != nil {
+	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan) + view.Faults(look, status) }); err != nil {
 		return err
 	}
 	if len(command) > 0 && !strings.Contains(strings.Join(command, " "), maintain.Placeholder) {

@@ -32,12 +32,12 @@ func TestAMaintenanceShowsWhatIsLeftOnDrainingNodes(t *testing.T) {
 	}
 }
 
-func TestThePlanOfAMaintenanceNamesFaultsButNoNotes(t *testing.T) {
-	effects := []*v1.Reason{reasons.Quote("an effect")}
-	got := MaintenancePlan(Look{}, &v1.PlanMaintenanceResponse{}, &v1.Status{Findings: []*v1.Finding{
+func TestFaultsBecomeWarningsButNotesDoNot(t *testing.T) {
+	effects := []*v1.Reason{reasons.Quote("an-effect")}
+	got := Faults(Look{}, &v1.Status{Findings: []*v1.Finding{
 		{Cause: reasons.Quote("sick-node"), Effects: effects}, {Cause: reasons.Quote("a-note")}, {Cause: reasons.Quote("lost-member"), Effects: effects},
 	}})
-	if !strings.Contains(got, "sick-node") || !strings.Contains(got, "lost-member") || strings.Contains(got, "a-note") {
+	if !strings.Contains(got, "sick-node") || !strings.Contains(got, "lost-member") || strings.Count(got, "an-effect") != 2 || strings.Contains(got, "a-note") {
 		t.Error(got)
 	}
 }

@@ -34,6 +34,16 @@ func Findings(look Look, s *v1.Status, lines int) string {
 	return text
 }
 
+// Faults returns a warning for each fault in a status, with its effects.
+func Faults(look Look, s *v1.Status) string {
+	var out strings.Builder
+	for _, f := range slice.Filter(s.GetFindings(), isFault) {
+		text := reasons.Text(f.GetCause()) + ". Users: " + strings.Join(reasons.Texts(f.GetEffects()), "; ")
+		look.forText().text(&out, look.Paint.Warn("Warning:")+" ", text)
+	}
+	return out.String()
+}
+
 // isFault reports whether a finding is more than a note.
 func isFault(f *v1.Finding) bool { return len(f.GetEffects()) > 0 }
 

@@ -11,7 +11,6 @@ import (
 	"roster/internal/maintenance"
 	"roster/proto/duration"
 	"roster/proto/english"
-	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -38,8 +37,7 @@ func maintenanceSteps(s *v1.MaintenanceSettings) string {
 }
 
 // MaintenancePlan returns the order of a maintenance, its steps and its longest time.
-// It warns of each fault in the status, since a drain then leaves less reserve.
-func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse, s *v1.Status) string {
+func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse) string {
 	var out strings.Builder
 	look = look.forText()
 	look.flow(&out, "Order: ", plan.GetNodes(), " ")
@@ -48,7 +46,6 @@ func MaintenancePlan(look Look, plan *v1.PlanMaintenanceResponse, s *v1.Status) 
 		maintenance.Reboot:  ", plus the time of the commands and reboots",
 	}[plan.GetSettings().GetWork()]
 	look.sentences(&out, "", append([]string{maintenanceSteps(plan.GetSettings()), longest + "."}, reasons.Texts(plan.GetNotices())...))
-	look.warnings(&out, slice.Map(slice.Filter(s.GetFindings(), isFault), (*v1.Finding).GetCause))
 	return out.String()
 }
 
