@@ -95,7 +95,7 @@ var maintenanceTexts = map[string]string{
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
 	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
-	DoneNodeNotReady: `{{.node}} is done, and must be ready first` + afterColon +
+	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first` +
 		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
 
 	ForMaintenance:      `a maintenance takes it`,

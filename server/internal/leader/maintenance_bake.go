@@ -91,7 +91,7 @@ func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
 		if why == nil {
 			continue
 		}
-		why = reasons.With(reasons.New(reasons.DoneNodeNotReady, "node", id, "failed", reasons.Flag(failed)), why)
+		why = reasons.New(reasons.DoneNodeNotReady, "node", id, "service", why.GetArgs()["service"], "failed", reasons.Flag(failed))
 		if failed {
 			return why, true
 		}
