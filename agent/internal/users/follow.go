@@ -9,6 +9,16 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// catchUp is follow, but twice for the first table of a boot. That one takes as long to write as
+// another host needs to give up its groups and stop, so its routes may already lead nowhere.
+func (k *Keeper) catchUp(ctx context.Context) error {
+	was := k.state.Confirmed
+	if err := k.follow(ctx); err != nil || was == k.state.Confirmed {
+		return err
+	}
+	return k.follow(ctx)
+}
+
 // follow applies the newest table. It stores that first, so that a new process never goes back.
 func (k *Keeper) follow(ctx context.Context) (err error) {
 	s, before := &k.state, k.state.Table

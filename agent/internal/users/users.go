@@ -151,7 +151,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		})
 	}
 	for ctx.Err() == nil {
-		if err := k.follow(ctx); ctx.Err() == nil {
+		if err := k.catchUp(ctx); ctx.Err() == nil {
 			k.publish(err)
 		}
 		rest := lookEvery

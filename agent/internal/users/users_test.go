@@ -28,6 +28,8 @@ type host struct {
 	disconnected []string
 	fences       int
 	hangs        bool
+	// routing is how long Route takes.
+	routing time.Duration
 
 	unproven, mute, checkFails bool
 }
@@ -44,9 +46,11 @@ func (h *host) Answers(_ context.Context, address string) bool {
 
 func (h *host) Route(ctx context.Context, _ usergroup.Routes) error {
 	var hangs bool
-	if h.with(func() { hangs = h.hangs }); hangs {
+	var takes time.Duration
+	if h.with(func() { hangs, takes = h.hangs, h.routing }); hangs {
 		<-ctx.Done()
 	}
+	time.Sleep(takes)
 	return nil
 }
 
@@ -130,6 +134,28 @@ func TestOnlyANewerTableOfThisBootCounts(t *testing.T) {
 		h = start(t, dir, "second")
 		want("table from before the boot", beforeBoot, 0, ErrNotYet)
 		want("confirmed", h.table(7, 10), 10, nil)
+	})
+}
+
+func TestABootedHostOpensWithTheTableThatCameDuringItsFirstWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		h.Welcome(&v1.Welcome{UserGroupings: map[string]v1.Grouping{"nfs": v1.Grouping_GROUPING_BY_NAME}})
+		h.after(nil, func() { h.routing = 2 * time.Second })
+		h.Hear(&v1.HeartbeatAck{UserTable: h.table(1, 0), HasLeader: true})
+		var opened uint64
+		for version := uint64(2); opened == 0 && version < 100; version++ { // a busy cluster must not keep it closed
+			time.Sleep(300 * time.Millisecond)
+			h.Hear(&v1.HeartbeatAck{UserTable: h.table(version, 0), HasLeader: true})
+			h.with(func() {
+				if h.closed == nil {
+					opened = h.last.GetVersion()
+				}
+			})
+		}
+		if opened <= 1 {
+			t.Errorf("it opened with version %d", opened)
+		}
 	})
 }
 
