@@ -69,18 +69,18 @@ func (w *world) learn(state *fsm.State) {
 	if state.Cluster().GetSchema() != before.Cluster().GetSchema() {
 		w.disturb(0)
 	}
+	var events []*v1.Event
+	if epoch == was {
+		events, _, _ = state.Events(before.Index(), 1000) // a member that lacks old events has no new ones
+	}
+	w.learnDrains(before, state, events)
 	for _, n := range state.Nodes() {
-		if drainer(n) != drainer(before.Node(n.GetId())) {
-			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId()})
-		}
 		if h := w.host(n.GetId()); h != nil && n.GetQueueMove().GetId() != before.Node(n.GetId()).GetQueueMove().GetId() {
 			h.moveBegan = time.Now()
 		}
 		w.learnSet(state, n)
 	}
-	if epoch == was {
-		w.learnEvents(state, before.Index())
-	}
+	w.learnEvents(events)
 }
 
 // guardTime ends a run in which the cluster writes without end, so that no time passes.
@@ -121,11 +121,20 @@ func (w *world) learnSet(state *fsm.State, n *v1.Node) {
 	})
 }
 
+// learnDrains notes drains and undrains. Only the events show a drain that began and ended between two states.
+func (w *world) learnDrains(before, state *fsm.State, events []*v1.Event) {
+	for _, n := range state.Nodes() {
+		drains := func(e *v1.Event) bool { return e.GetKind() == fsm.EventNodeDrain && e.GetNode() == n.GetId() }
+		if drainer(n) != drainer(before.Node(n.GetId())) || slices.ContainsFunc(events, drains) {
+			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId()})
+		}
+	}
+}
+
 // quietEvents are left out of the timeline.
 var quietEvents = []string{"node.update", "node.register", "node.suspect", "member.update"}
 
-func (w *world) learnEvents(state *fsm.State, after uint64) {
-	events, _, _ := state.Events(after, 1000) // a member that lacks old events has no new ones
+func (w *world) learnEvents(events []*v1.Event) {
 	for _, e := range events {
 		if slices.Contains(quietEvents, e.GetKind()) || w.host(e.GetNode()) == nil && e.GetNode() != "" {
 			continue
