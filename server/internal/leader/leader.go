@@ -37,6 +37,8 @@ type Proposer interface {
 type Config struct {
 	Machine  *fsm.Machine
 	Proposer Proposer
+	// ReadIndex fails unless a majority confirms the leadership now. It is nil without Raft.
+	ReadIndex func(context.Context) (index, term uint64, err error)
 	// Planner is the one that checks topologies on this member. It may be nil.
 	Planner *Planner
 	// Caller is the member's identity.

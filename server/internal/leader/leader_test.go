@@ -23,6 +23,8 @@ type harness struct {
 	*fixture.Log
 	t    *testing.T
 	view *Liveness
+	// quorum is the answer of the other members.
+	quorum error
 }
 
 func newHarness(t *testing.T) *harness {
@@ -49,7 +51,8 @@ func (h *harness) run(d time.Duration, step func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = New(Config{Machine: h.Machine, Proposer: h, Caller: "roster://test/member/m1"}).Run(ctx, h.view)
+		readIndex := func(context.Context) (_, _ uint64, _ error) { return 0, 0, h.quorum }
+		_ = New(Config{Machine: h.Machine, Proposer: h, ReadIndex: readIndex, Caller: "roster://test/member/m1"}).Run(ctx, h.view)
 	}()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		synctest.Wait()
@@ -101,6 +104,24 @@ func TestTheLoopReachesTheTargetAndNeverGoesBelowTheFloor(t *testing.T) {
 		}
 		if got := h.ready()["imap"]; got != 2 || lowest < 2 {
 			t.Errorf("ready %d at the end, %d at the lowest; want 2 and 2", got, lowest)
+		}
+	})
+}
+
+func TestNoWaveIsAppendedWithoutAQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		for i := range 4 {
+			h.Register(fmt.Sprintf("node-%d", i+1), "imap")
+		}
+		h.Apply(two)
+		h.run(10*time.Second, h.obey)
+		h.Apply(moved)
+		for _, h.quorum = range []error{context.DeadlineExceeded, nil} {
+			h.run(2*time.Minute, h.obey)
+			if stays := record.Ready(h.Machine.State().Node("node-1"), "imap"); stays != (h.quorum != nil) {
+				t.Errorf("the members answer %v, and imap stays on node-1: %t", h.quorum, stays)
+			}
 		}
 	})
 }

@@ -50,7 +50,9 @@ func (l *Loop) advance(ctx context.Context, state *fsm.State, view rollout.View,
 		l.settleRollout(ctx, state, view, step, now)
 		return
 	}
-	l.writeWave(ctx, state, step)
+	if l.hasQuorum(ctx) {
+		l.writeWave(ctx, state, step)
+	}
 }
 
 // waits reports whether a whole step must wait. It removes the moves that wait for balancers.

@@ -31,6 +31,21 @@ func (l *Loop) write(ctx context.Context, command *storev1.Command) (changed boo
 	return l.accepted(result)
 }
 
+// hasQuorum asks the other members. A leader notices a lost quorum only after its lease. An entry that
+// it appends meanwhile commits when the quorum returns, although the nodes that it counts may be gone.
+func (l *Loop) hasQuorum(ctx context.Context) bool {
+	if l.cfg.ReadIndex == nil {
+		return true
+	}
+	limited, cancel := context.WithTimeout(ctx, proposalTimeout)
+	defer cancel()
+	_, _, err := l.cfg.ReadIndex(limited)
+	if err != nil && ctx.Err() == nil {
+		l.cfg.Logger.Warn("moves wait for a quorum", "error", err)
+	}
+	return err == nil
+}
+
 // accepted logs the refusals in a result, and reports whether the command changed anything.
 func (l *Loop) accepted(result *storev1.Result) bool {
 	if refusal := result.GetRefusal(); refusal != nil {
