@@ -25,6 +25,7 @@ const (
 	PoolKeepsNodes   = "POOL_KEEPS_NODES"
 	PoolNeedsStandIn = "POOL_NEEDS_STAND_IN"
 	LoadUnconfirmed  = "LOAD_UNCONFIRMED"
+	LoadOfSickNodes  = "LOAD_OF_SICK_NODES"
 	EmptiestLeaves   = "EMPTIEST_LEAVES"
 	PoolScales       = "POOL_SCALES"
 	PoolMayShrink    = "POOL_MAY_SHRINK"
@@ -64,6 +65,7 @@ var scaleTexts = map[string]string{
 	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for it{{end}}`,
 	PoolNeedsStandIn: `a floor or local mailboxes would need a stand-in`,
 	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
+	LoadOfSickNodes:  `only sick nodes have reported this load`,
 	EmptiestLeaves:   `a pool that shrinks gives up the nodes with the fewest sessions`,
 	PoolScales:       `pool {{.pool}} begins with {{plural .size "node"}}, and follows its load up to {{.most}}{{with .max}}; the other pools leave too few nodes for its max of {{.}}{{end}}`,
 	PoolMayShrink:    `if the pools with scale grow as far as they can, pool {{.pool}} keeps {{.least}} of its {{plural .size "node"}}`,

@@ -31,6 +31,8 @@ type pool struct {
 	record  *v1.PoolSize
 	history *history
 	placed  whatif.ResizedPool
+	// automatic is true if its new nodes start without the operator.
+	automatic bool
 }
 
 // perNode returns the load that one of its nodes should carry, on average.

@@ -33,6 +33,8 @@ type Demand struct {
 	// Ready is the number of ready nodes. Weight is the sum over those that have a figure.
 	Ready  uint32
 	Weight float64
+	// Sick is the load on the sick nodes of a pool without a ready node, or nil. They take its clients.
+	Sick *Demand
 }
 
 // Report is the figure of one node. Its zero value is no figure.
@@ -73,7 +75,14 @@ func weightOf(n *v1.Node) float64 { return float64(max(1, n.GetCapacity())) / 10
 // DemandOf adds up the figures of a pool's ready nodes, stand-ins included.
 func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 	target := pool.GetScale().GetTarget()
-	got := collect(pool, nodes, figures)
+	d := collect(pool, nodes, figures, record.Ready).sum(target)
+	if d.Ready == 0 {
+		d.Sick = new(collect(pool, nodes, figures, record.MayWork).sum(target))
+	}
+	return d
+}
+
+func (got collected) sum(target float64) Demand {
 	var shared [][]Share
 	for _, store := range slices.Sorted(maps.Keys(got.stores)) {
 		if seen := got.stores[store]; len(seen) > 1 {
@@ -93,7 +102,7 @@ func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 	return d
 }
 
-// collected has the figures of a pool's ready nodes.
+// collected has the figures of those nodes of a pool that count as ready.
 type collected struct {
 	// own are the loads of single nodes. In stores, each node reports the load of the whole store.
 	own, absurd []Share
@@ -102,10 +111,10 @@ type collected struct {
 	complete    bool
 }
 
-func collect(pool *v1.Pool, nodes []*v1.Node, figures Figures) collected {
+func collect(pool *v1.Pool, nodes []*v1.Node, figures Figures, counts func(*v1.Node, string) bool) collected {
 	got := collected{stores: map[string][]Share{}, complete: true}
 	for _, n := range nodes {
-		ready, all := servicesIn(n, pool.GetName())
+		ready, all := servicesIn(n, pool.GetName(), counts)
 		got.complete = got.complete && len(ready) == all
 		if len(ready) == 0 {
 			continue
@@ -182,13 +191,13 @@ func (d Demand) CappedReason(pool *v1.Pool) *v1.Reason {
 		"pool", pool.GetName(), "load", reasons.Decimal(d.Likely), "metric", pool.GetScale().GetMetric())
 }
 
-// servicesIn returns the ready services that a node has for a pool, and the number of all of them.
-func servicesIn(n *v1.Node, pool string) (ready []string, all int) {
+// servicesIn returns a node's services for a pool that count as ready, and the number of all of them.
+func servicesIn(n *v1.Node, pool string, counts func(*v1.Node, string) bool) (ready []string, all int) {
 	for _, a := range n.GetAssignments() {
 		if a.GetPool() != pool {
 			continue
 		}
-		if all++; record.Ready(n, a.GetService()) {
+		if all++; counts(n, a.GetService()) {
 			ready = append(ready, a.GetService())
 		}
 	}
@@ -229,7 +238,7 @@ func Emptiest(pool string, nodes []*v1.Node, figures Figures) []string {
 	}
 	var all []ranked
 	for _, n := range nodes {
-		if ready, _ := servicesIn(n, pool); len(ready) > 0 {
+		if ready, _ := servicesIn(n, pool, record.Ready); len(ready) > 0 {
 			sessions := loadOf(n, figures(n.GetId()), metric.Sessions, ready)
 			if all = append(all, ranked{id: n.GetId(), sessions: sessions.value}); !sessions.whole {
 				all[len(all)-1].unknown = 1

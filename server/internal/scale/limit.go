@@ -39,6 +39,9 @@ func (d *decision) limitOf(k int, size, goal uint32) limit {
 	if l := p.belowSize(size); l.reason != nil {
 		return l
 	}
+	if l := p.whileSick(); l.reason != nil {
+		return l
+	}
 	if h := p.history; h.now.Sub(h.began) < firstFigures && (!h.last.Complete || !h.before.Complete) {
 		return p.recordedLimit() // a new leader does not know yet whether it has ended
 	}
@@ -83,7 +86,7 @@ func (d *decision) belowLoad(k int, size, goal uint32) limit {
 func (p *pool) belowSize(size uint32) limit {
 	h, target := p.history, p.GetScale().GetTarget()
 	wait := Every // one odd demand changes nothing
-	if size > p.record.GetSize() || h.grown.Equal(h.now) {
+	if p.automatic && (size > p.record.GetSize() || h.grown.Equal(h.now)) {
 		wait = startGrace
 	}
 	begins := !h.overloaded.IsZero() && h.now.Sub(h.overloaded) >= wait
@@ -96,4 +99,20 @@ func (p *pool) belowSize(size uint32) limit {
 		needed = max(needed, min(size, p.record.GetNeeded()))
 	}
 	return limit{p.figures(reasons.PoolOverloaded, h.last, "pool", p.GetName(), "needed", reasons.Number(needed), "ready", reasons.Number(h.last.Ready)), needed, 0}
+}
+
+// whileSick returns the limit of a pool whose nodes are all sick and overloaded. The load may be why
+// their checks fail. It may also be the retries of clients that fail, so the pool does not grow for it.
+func (p *pool) whileSick() limit {
+	last, before, target := p.history.last.Sick, p.history.before.Sick, p.GetScale().GetTarget()
+	if last == nil || !last.above(target) {
+		return limit{}
+	}
+	begins := before != nil && before.above(Overloaded*target) && last.above(Overloaded*target)
+	if !begins && p.record.GetLimit() == nil {
+		return limit{}
+	}
+	needed := max(p.nodesFor(last.Likely), p.record.GetNeeded())
+	waits := p.figures(reasons.PoolWaits, *last, "pool", p.GetName(), "needed", reasons.Number(needed))
+	return limit{reasons.With(waits, reasons.New(reasons.LoadOfSickNodes)), needed, 0}
 }

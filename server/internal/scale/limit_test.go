@@ -7,8 +7,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,6 +40,53 @@ func TestAPoolWhoseMovesWaitHasALimitUntilItsLoadFits(t *testing.T) {
 	w.run(Every)
 	w.wantLimit("")
 	w.run(Every)
+	w.wantLimit(reasons.PoolOverloaded)
+}
+
+func TestGrowthThatNeedsTheOperatorHasALimitAtOnce(t *testing.T) {
+	for _, rebalance := range []v1.Automation{v1.Automation_AUTOMATION_APPROVE, v1.Automation_AUTOMATION_OFF} {
+		w := newWorld(t, three, topology.SampleNodes(10))
+		w.Topology.Policy.Rebalance = rebalance
+		w.load["imap"], w.held = 9100, true
+		want(t, w.run(2*Every), change{"mailbox", 2, 5})
+		w.wantLimit(reasons.PoolOverloaded)
+	}
+}
+
+func TestSickNodesShowTheirOverloadAndGrowNoPool(t *testing.T) {
+	w := newWorld(t, three, topology.SampleNodes(10))
+	w.run(firstFigures)
+	nodes := w.with("imap")
+	set := func(sick bool, load float64) {
+		for _, id := range nodes {
+			n := slice.Find(w.Nodes, (*v1.Node).GetId, id)
+			record.Report(n, "imap").CheckFailed, record.Assignment(n, "imap").UnreadyTime = sick, nil
+			if sick {
+				record.Assignment(n, "imap").UnreadyTime = timestamppb.New(w.Now)
+			}
+			w.wrong[id] = sessions("imap", load)
+		}
+	}
+	for _, step := range []struct {
+		sick  bool
+		load  float64
+		limit string
+	}{
+		{true, 100, ""},
+		{true, 4550, ""}, // one odd demand changes nothing
+		{true, 4550, reasons.PoolWaits},
+		{true, 2100, reasons.PoolWaits},
+		{true, 2000, ""},
+		{true, 4550, ""},
+		{true, 4550, reasons.PoolWaits},
+		{false, 4550, reasons.PoolWaits},
+	} {
+		set(step.sick, step.load)
+		want(t, w.run(Every))
+		w.wantLimit(step.limit)
+	}
+	w.held = true
+	want(t, w.run(Every), change{"mailbox", 2, 5})
 	w.wantLimit(reasons.PoolOverloaded)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/location"
+	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -29,7 +30,7 @@ func loadedPools(top *v1.Topology, nodes []*v1.Node, figures Figures) (all []loa
 
 func readyIn(nodes []*v1.Node, pool string) []*v1.Node {
 	return slice.Filter(nodes, func(n *v1.Node) bool {
-		services, _ := servicesIn(n, pool)
+		services, _ := servicesIn(n, pool, record.Ready)
 		return len(services) > 0
 	})
 }

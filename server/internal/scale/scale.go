@@ -59,16 +59,17 @@ func (s *Scaler) Decide(in Input) ([]*v1.PoolSize, error) {
 		s.trials = &trials{version: in.Version, resizer: resizer, tried: map[string]whatif.Resized{}, ranked: map[string][]string{}}
 		s.forgetOthers(in.Sizes)
 	}
+	automatic := in.Topology.GetPolicy().GetRebalance() == v1.Automation_AUTOMATION_AUTO
 	pools := make([]pool, len(in.Sizes))
 	for k, record := range in.Sizes {
 		rule := slice.Find(in.Topology.GetPools(), (*v1.Pool).GetName, record.GetPool())
 		h := s.histories[record.GetPool()].follow(rule)
 		s.histories[record.GetPool()] = h
 		h.add(in.Now, record.GetSize(), rule.GetScale().GetTarget(), in.Demands[k])
-		pools[k] = pool{Pool: rule, record: record, history: h, placed: s.trials.resizer.Now.Pools[record.GetPool()]}
+		pools[k] = pool{Pool: rule, record: record, history: h, placed: s.trials.resizer.Now.Pools[record.GetPool()], automatic: automatic}
 	}
 	// While an order is open, moves need no approval. So growth that needs one must wait.
-	frozen := in.Keeps != nil && in.Topology.GetPolicy().GetRebalance() != v1.Automation_AUTOMATION_AUTO
+	frozen := in.Keeps != nil && !automatic
 	changed := decide(pools, in.Keeps, in.Reserve, func(sizes []uint32) whatif.Resized {
 		if frozen {
 			return whatif.Resized{Takes: true}
