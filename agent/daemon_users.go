@@ -76,7 +76,7 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	c := users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
 		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: state.putUsers, Logger: a.log.With("daemon", w.spec.Name),
-		Unproven: state.unproven, CheckFails: func() bool { return state.leaves() && state.health().Status == check.Fails },
+		Set: a.held.newest, Unproven: state.unproven, CheckFails: func() bool { return state.leaves() && state.health().Status == check.Fails },
 	}
 	if isSimulated {
 		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir

@@ -53,10 +53,12 @@ func newHeldSet(claims []*v1.ServiceClaim, observes bool) *heldSet {
 }
 
 // version returns the version of the held set, or zero if no set is held.
-func (h *heldSet) version() version {
+func (h *heldSet) version() version { return versionOf(h.newest()) }
+
+func (h *heldSet) newest() *v1.AssignmentSet {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return versionOf(h.set)
+	return h.set
 }
 
 // validate returns why a set must not be accepted, or nil if it may be.

@@ -37,6 +37,8 @@ type Config struct {
 	Server          usergroup.Server
 	// Fence powers the host of a node off. It may be nil.
 	Fence func(ctx context.Context, node string) error
+	// Set returns the agent's newest set, or nil.
+	Set func() *v1.AssignmentSet
 	// Acts reports whether the agent may end processes, and run fences.
 	Acts func() bool
 	// Unproven reports whether the server has users, and no probe shows that it works, as in a drain.
@@ -110,8 +112,7 @@ func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
 	k.announce(t.GetGrouping()) // a recovery may have found the groups on since the welcome
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	older := cmp.Or(cmp.Compare(t.GetEpoch(), k.newest.GetEpoch()), cmp.Compare(t.GetVersion(), k.newest.GetVersion())) < 0
-	if older || t.GetStore() != k.cfg.Store || k.own(t) == nil {
+	if k.outdated(t) || t.GetStore() != k.cfg.Store || k.own(t) == nil {
 		return
 	}
 	if t.GetEpoch() != k.newest.GetEpoch() {
@@ -124,6 +125,16 @@ func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
 		k.heard = time.Now()
 	}
 	k.wake()
+}
+
+// outdated reports whether a table must not replace the newest one.
+func (k *Keeper) outdated(t *v1.UserTable) bool {
+	held := k.cfg.Set()
+	superseded := func(epoch uint64) bool { return held.GetEpoch() < epoch && epoch <= held.GetSupersedes().GetEpoch() }
+	if superseded(t.GetEpoch()) || superseded(k.newest.GetEpoch()) { // `node adopt` has gone back to a lower epoch
+		return t.GetEpoch() != held.GetEpoch()
+	}
+	return cmp.Or(cmp.Compare(t.GetEpoch(), k.newest.GetEpoch()), cmp.Compare(t.GetVersion(), k.newest.GetVersion())) < 0
 }
 
 // wake makes Run follow the table, and store the state, now.

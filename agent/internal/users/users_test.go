@@ -20,6 +20,7 @@ type host struct {
 	stop func()
 
 	sync.Mutex
+	set          *v1.AssignmentSet
 	owned        usergroup.Set
 	guard        *v1.UserGuard
 	last         *v1.UserReport
@@ -78,6 +79,7 @@ func start(t *testing.T, dir, boot string) *host {
 	h.Keeper = New(Config{
 		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
 		Acts: func() bool { return true }, Unproven: h.reads(&h.unproven), CheckFails: h.reads(&h.checkFails),
+		Set: func() *v1.AssignmentSet { h.Lock(); defer h.Unlock(); return h.set },
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
 		},
@@ -134,6 +136,36 @@ func TestOnlyANewerTableOfThisBootCounts(t *testing.T) {
 		h = start(t, dir, "second")
 		want("table from before the boot", beforeBoot, 0, ErrNotYet)
 		want("confirmed", h.table(7, 10), 10, nil)
+	})
+}
+
+func TestAnAdoptedHostFollowsTheLowerEpochAndDoesNotGoBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		ahead, adopted := &v1.AssignmentSet{Epoch: 7}, &v1.AssignmentSet{Epoch: 3, Supersedes: &v1.SetVersion{Epoch: 7}}
+		for i, step := range []struct {
+			set            *v1.AssignmentSet
+			epoch, version uint64
+			follows        bool
+		}{
+			{ahead, 7, 5, true},
+			{ahead, 3, 9, false},
+			{adopted, 2, 9, false},
+			{adopted, 3, 2, true},
+			{adopted, 3, 1, false},
+			{adopted, 7, 6, false},
+			{adopted, 8, 1, true},
+			{adopted, 3, 9, false},
+		} {
+			h.with(func() { h.set = step.set })
+			table := h.table(step.version, i+1)
+			table.Epoch = step.epoch
+			h.after(table, func() {
+				if follows := h.owned.Len() == i+1; follows != step.follows {
+					t.Errorf("%+v: it follows: %t", step, follows)
+				}
+			})
+		}
 	})
 }
 
