@@ -57,6 +57,18 @@ func TestWithoutADrainDelayClientsMayFailAsADrainBegins(t *testing.T) {
 	drains(5*time.Second, 30.5).breaks(t, "clients/closed/dns")
 }
 
+func TestOnlyTheDrainOfARemovedServiceMayLeaveNoNode(t *testing.T) {
+	with, without := Fact{Kind: Applied, Floors: map[string]int{"imap": 1}}, Fact{Kind: Applied, Floors: map[string]int{}}
+	drains := func() *builder {
+		return newBuilder().at(0, with).serve("n1").set(30.5, "n1", 2, map[string]Want{"imap": Draining}).
+			looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works}))
+	}
+	drains().at(30.5, without).breaks(t)
+	drains().at(30.5, without).at(30.5, with).breaks(t)
+	drains().at(30.4, without).at(30.4, with).breaks(t, "clients/left-out/dns")
+	drains().at(30.5, with).breaks(t, "clients/left-out/dns")
+}
+
 func TestAnOutageOfAServiceWithoutAStoreEndsIfAnotherNodeIsTaken(t *testing.T) {
 	// The hosts have a store, and the service has none, as with SMTP.
 	cutOff := func(state State, targets ...string) func(*Observation) {

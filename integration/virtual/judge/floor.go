@@ -22,6 +22,8 @@ type floorState struct {
 	inForce, desired map[string]int
 	// taken is when each service was last taken from a node.
 	taken map[string]time.Time
+	// added is when a topology last added each service. A set of that moment may be for the topology before.
+	added map[string]time.Time
 }
 
 // serviceState is the known state of one service on one node.
@@ -61,7 +63,18 @@ func (c *checker) applied(f Fact) {
 	for s, floor := range c.inForce {
 		c.inForce[s] = min(floor, f.Floors[s])
 	}
+	for s := range f.Floors {
+		if c.unplaced(s) {
+			c.added[s] = f.At
+		}
+	}
 	c.desired, c.approvedAt = f.Floors, later(c.approvedAt, f.At)
+}
+
+// unplaced reports whether the topology lacks a service.
+func (c *checker) unplaced(service string) bool {
+	_, placed := c.desired[service]
+	return !placed && c.desired != nil
 }
 
 func (c *checker) instanceChanged(f Fact) {
@@ -135,7 +148,7 @@ func (c *checker) noteDrains(set Fact) {
 			c.taken[service] = c.now
 		}
 		// drain_delay counts from the set that follows the secondaries' confirmation.
-		if _, placed := c.desired[service]; !placed && c.desired != nil {
+		if c.unplaced(service) || c.added[service].Equal(c.now) {
 			c.removed[service] = c.now
 		}
 	}

@@ -112,7 +112,7 @@ type checker struct {
 func newChecker(h History) *checker {
 	return &checker{
 		h: h, tally: Tally{}, look: &Observation{}, before: &Observation{},
-		floorState:   floorState{instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[string]int{}, taken: map[string]time.Time{}},
+		floorState:   floorState{instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[string]int{}, taken: map[string]time.Time{}, added: map[string]time.Time{}},
 		setState:     setState{sets: map[string][]Fact{}, held: map[string][]Fact{}},
 		mailState:    mailState{messages: map[int]*message{}},
 		clientState:  clientState{last: map[Client]Attempt{}, removed: map[string]time.Time{}, header: map[string]time.Time{}},
