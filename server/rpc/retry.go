@@ -147,7 +147,7 @@ func (l *LeaderClient) noLeader() error {
 			"member %s leads, and did not confirm it within %s: nothing was written; nodes keep serving. See `roster status` on each member", id, leaderTimeout)
 	}
 	return problem.New(codes.Unavailable, problem.NoLeader,
-		"the members have had no leader for %s: nothing was written; nodes keep serving. See `roster status` on each member", leaderTimeout)
+		"the members have had no leader for %s or more: nothing was written; nodes keep serving. See `roster status` on each member", leaderTimeout)
 }
 
 func unknownOutcome(policy retryPolicy, err error) error {
