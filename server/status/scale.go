@@ -1,6 +1,7 @@
 package status
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -22,7 +23,7 @@ func (t *sentenceWriter) addSizes() {
 	for _, s := range t.s.GetScaledPools() {
 		byLoad := s.GetReason().GetArgs()["load"] != ""
 		if lacksNodes(s) {
-			all = append(all, s.GetLimit())
+			all = append(all, t.withDrained(s.GetLimit()))
 		} else if byLoad && t.in.Now.Sub(s.GetChangeTime().AsTime()) < resizeShown {
 			size := reasons.New(reasons.PoolHasSize, t.since(s.GetChangeTime(), "pool", s.GetPool(), "size", reasons.Number(s.GetSize()))...)
 			all = append(all, reasons.With(size, s.GetReason()))
@@ -30,6 +31,17 @@ func (t *sentenceWriter) addSizes() {
 	}
 	addEach(t, all, itself)
 	addEach(t, t.in.Capped, itself)
+}
+
+// withDrained names the drained nodes in the advice to add nodes, which may be needless then.
+func (t *sentenceWriter) withDrained(limit *v1.Reason) *v1.Reason {
+	drained := slice.Filter(t.in.State.Nodes(), isDrained)
+	if limit.GetCode() != reasons.PoolLacksNodes || len(drained) == 0 {
+		return limit
+	}
+	named := reasons.New(limit.GetCode(), "drained", reasons.List(slice.Map(drained, (*v1.Node).GetId)))
+	maps.Copy(named.Args, limit.GetArgs())
+	return reasons.With(named, limit.GetDetails()...)
 }
 
 // addMissingFigures names the nodes that lack the metric by which their pool scales. That does not

@@ -1,15 +1,70 @@
 package status
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
+
+// scaledSite returns a site whose only pool has some of its five nodes, and may grow to all.
+func scaledSite(t *testing.T, least int, policy string) *site {
+	return newSite(t, "stalwart", fmt.Sprintf("name: t\npolicy: {%s}\n"+
+		"pools: [{name: mailbox, services: [imap], scale: {metric: sessions, target: 10, min: %d, max: 5}}]", policy, least))
+}
+
+// limit gives the pool a size and a limit, and returns the only fault of the status.
+func (s *site) limit(size uint32, code string, args ...string) *v1.Finding {
+	s.t.Helper()
+	limit := reasons.New(code, append(args, "pool", "mailbox", "needed", "5", "load", "50", "metric", "sessions")...)
+	s.Must(fsm.Command(&storev1.ResizePools{Basis: s.Machine.State().PlanningIndex(), Sizes: []*v1.PoolSize{{Pool: "mailbox", Size: size, Needed: 5, Limit: limit}}}))
+	s.in.State, s.in.Now = s.Machine.State(), time.Now()
+	faults := slice.Filter(new(Cache).Compute(s.in).GetFindings(), func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
+	if len(faults) != 1 || faults[0].GetEffects()[0].GetCode() != reasons.EffectMayBeSlow {
+		s.t.Fatalf("want one fault that slows clients: %v", faults)
+	}
+	return faults[0]
+}
+
+func (s *site) drain(id string) *site {
+	s.Must(fsm.Command(&storev1.DrainNode{Id: id, Drained: true}))
+	advance(s.t, s.Log)
+	settleOrder(s.Log)
+	return s
+}
+
+func TestTheNextStepOfAnOverloadIsItsPlan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if f := scaledSite(t, 2, "rebalance: approve").limit(5, reasons.PoolOverloaded, "ready", "2"); f.GetFix().GetCode() != reasons.FixDecidePlan {
+			t.Error(f)
+		}
+	})
+}
+
+func TestAShortageAndItsOverloadAreOneFinding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if f := scaledSite(t, 5, "").drain("mail-5").limit(5, reasons.PoolOverloaded, "ready", "4"); f.GetCause().GetCode() != reasons.PoolShort {
+			t.Error(f)
+		}
+	})
+}
+
+func TestAPoolThatCannotGrowNamesTheDrainedNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := scaledSite(t, 4, "").drain("mail-5").limit(4, reasons.PoolLacksNodes, "missing", "1", "services", "imap")
+		if f.GetCause().GetArgs()["drained"] != "mail-5" || !strings.Contains(reasons.Text(f.GetFix()), "mail-5") {
+			t.Error(f)
+		}
+	})
+}
 
 func TestAPoolThatLacksNodesIsNeitherOKNorPlannedWork(t *testing.T) {
 	log := serving(t)

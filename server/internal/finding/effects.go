@@ -131,7 +131,7 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 		g.take(is(reasons.PoolShort), has(is(reasons.NodeDrained))) // its own finding has the cause and the next step
 	}
 	for _, r := range g.take(is(reasons.PoolShort)) {
-		all = append(all, &v1.Finding{Effects: list(reasons.New(reasons.EffectNone)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
+		all = append(all, &v1.Finding{Effects: list(g.effectOfShortage(r)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
 	}
 	floors := g.take(is(reasons.FloorBroken, reasons.FloorNotReached))
 	if len(floors) == 0 {
@@ -149,6 +149,17 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 	g.take(is(reasons.FloorShort), explainedBy(all))
 	g.addRestraints(all[0])
 	return all
+}
+
+// effectOfShortage takes the overload of a pool if all the nodes that it gets are ready.
+func (g *grouping) effectOfShortage(short *v1.Reason) *v1.Reason {
+	follows := func(r *v1.Reason) bool {
+		return r.GetArgs()["pool"] == short.GetArgs()["pool"] && r.GetArgs()["ready"] == short.GetArgs()["got"]
+	}
+	if g.first(is(reasons.PoolOverloaded), follows) != nil {
+		return reasons.New(reasons.EffectMayBeSlow)
+	}
+	return reasons.New(reasons.EffectNone)
 }
 
 func ofServices(code string, services []string) *v1.Reason {

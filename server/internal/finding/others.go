@@ -65,7 +65,7 @@ var kinds = map[string]kind{
 	reasons.PoolAtMax:      {effect: reasons.EffectMayBeSlow, command: explain},
 	reasons.PoolLacksNodes: {effect: reasons.EffectMayBeSlow, command: explain},
 	reasons.PoolWaits:      {effect: reasons.EffectMayBeSlow, fix: reasons.FixDecidePlan, command: explain},
-	reasons.PoolOverloaded: {effect: reasons.EffectMayBeSlow, command: explain},
+	reasons.PoolOverloaded: {effect: reasons.EffectMayBeSlow, fix: reasons.FixDecidePlan, command: explain},
 
 	reasons.MemberSilent:                 {effect: reasons.EffectNone, command: members},
 	reasons.MemberUnreached:              {effect: reasons.EffectNone, command: members, with: []string{reasons.LeaderUnreached}},
