@@ -40,9 +40,25 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		}
 		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime(), AllowStop: slices.Contains(c.GetOutages(), id)})
 	}
+	if d.since(schema3) {
+		m.UncheckedServices = uncheckedServices(d.nodes.list())
+	}
 	d.maintenance = m
 	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())))})
 	return &storev1.Result{Changed: true}
+}
+
+// uncheckedServices returns the services whose health is unknown on a live node.
+func uncheckedServices(nodes []*v1.Node) (all []string) {
+	for _, n := range nodes {
+		for _, r := range n.GetReports() {
+			if record.Live(n) && record.IsUnknown(r, v1.Observed_OBSERVED_HEALTH) && !slices.Contains(all, r.GetService()) {
+				all = append(all, r.GetService())
+			}
+		}
+	}
+	slices.Sort(all)
+	return all
 }
 
 // otherRun refuses a command that does not belong to the current run. It returns nil otherwise.

@@ -552,9 +552,12 @@ type Maintenance struct {
 	// That caller asked in the last 15 s. Computed for each answer.
 	Connected bool `protobuf:"varint,11,opt,name=connected,proto3" json:"connected,omitempty"`
 	// Ids of the members with a vote at the last grant.
-	Voters        []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Voters []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The services whose health was unknown on some node at its start. For all
+	// others, unknown health after the work counts as not ready.
+	UncheckedServices []string `protobuf:"bytes,13,rep,name=unchecked_services,json=uncheckedServices,proto3" json:"unchecked_services,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Maintenance) Reset() {
@@ -667,6 +670,13 @@ func (x *Maintenance) GetConnected() bool {
 func (x *Maintenance) GetVoters() []string {
 	if x != nil {
 		return x.Voters
+	}
+	return nil
+}
+
+func (x *Maintenance) GetUncheckedServices() []string {
+	if x != nil {
+		return x.UncheckedServices
 	}
 	return nil
 }
@@ -1543,7 +1553,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\aoverdue\x18\f \x01(\bR\aoverdue\x12\x1b\n" +
 	"\tno_reboot\x18\r \x01(\bR\bnoReboot\x12\x1d\n" +
 	"\n" +
-	"allow_stop\x18\x0e \x01(\bR\tallowStop\"\xf2\x03\n" +
+	"allow_stop\x18\x0e \x01(\bR\tallowStop\"\xa1\x04\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1558,7 +1568,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\bask_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\aaskTime\x12\x1c\n" +
 	"\tconnected\x18\v \x01(\bR\tconnected\x12\x16\n" +
-	"\x06voters\x18\f \x03(\tR\x06voters\"j\n" +
+	"\x06voters\x18\f \x03(\tR\x06voters\x12-\n" +
+	"\x12unchecked_services\x18\r \x03(\tR\x11uncheckedServices\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\x87\x03\n" +

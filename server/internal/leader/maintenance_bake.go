@@ -2,6 +2,7 @@ package leader
 
 import (
 	"cmp"
+	"slices"
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
@@ -41,6 +42,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
+	why = cmp.Or(why, v.unknownHealth(n))
 	for _, notice := range record.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
 			why = cmp.Or(why, notice.Reason())
@@ -82,22 +84,49 @@ func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed boo
 // unreadyDone is like unready, for the nodes that are done. A node that baked as a spare first starts
 // its services when the next one drains. If the work has broken them, it must not reach another node.
 func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
-	for _, id := range maintenance.In(v.m, maintenance.Done) {
-		n := v.state.Node(id)
-		if n == nil || !record.Live(n) || takenOut(n) {
-			continue
-		}
+	for _, n := range v.doneNodes() {
 		why, failed := v.unreadyService(n)
 		if why == nil {
 			continue
 		}
-		why = reasons.New(reasons.DoneNodeNotReady, "node", id, "service", why.GetArgs()["service"], "failed", reasons.Flag(failed))
-		if failed {
+		if why = doneButNotReady(n, why.GetArgs()["service"], failed); failed {
 			return why, true
 		}
 		first = cmp.Or(first, why)
 	}
-	return first, false
+	return cmp.Or(v.unknownDone(), first), false
+}
+
+// unknownDone is like unknownHealth, for the nodes that are done. Such a node keeps its services and
+// gets no backoff, so to give the next node back would only repeat its drain.
+func (v *maintenanceView) unknownDone() *v1.Reason {
+	for _, n := range v.doneNodes() {
+		if why := v.unknownHealth(n); why != nil {
+			return doneButNotReady(n, why.GetArgs()["services"], true)
+		}
+	}
+	return nil
+}
+
+// unknownHealth names a service whose check does not pass, although it counts as ready. The work may
+// have broken its logins, unless that was so before. Older schemas do not record that.
+func (v *maintenanceView) unknownHealth(n *v1.Node) *v1.Reason {
+	for _, notice := range record.Notices(n) {
+		i := slices.IndexFunc(notice.Services, func(s string) bool { return !slices.Contains(v.m.GetUncheckedServices(), s) })
+		if i >= 0 && notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH && v.state.Cluster().GetSchema() >= 3 {
+			return reasons.OfNotice(notice.Notice, n.GetId(), notice.Services[i])
+		}
+	}
+	return nil
+}
+
+// doneNodes returns the nodes that are done and may get services.
+func (v *maintenanceView) doneNodes() []*v1.Node {
+	return slices.DeleteFunc(v.nodes(maintenance.In(v.m, maintenance.Done)), func(n *v1.Node) bool { return !record.Live(n) || takenOut(n) })
+}
+
+func doneButNotReady(n *v1.Node, service string, failed bool) *v1.Reason {
+	return reasons.New(reasons.DoneNodeNotReady, "node", n.GetId(), "service", service, "failed", reasons.Flag(failed))
 }
 
 func takenOut(n *v1.Node) bool {

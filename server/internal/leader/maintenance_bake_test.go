@@ -21,7 +21,7 @@ func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 		"cordoned": func(s *site) { s.Must(fsm.Command(&storev1.CordonNode{Id: "n1", Cordoned: true})) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inSite(t, 5, 0, "name: t\npools: [{name: mail, services: [imap], count: 4}]\nservices: [{name: imap, floor: 1}]\n", func(s *site) {
+			inSite(t, 5, 0, withASpare, func(s *site) {
 				s.leader = ""
 				s.work = func(id string) v1.MaintenanceOutcome {
 					s.hosts[id].broken["imap"] = true
@@ -39,4 +39,66 @@ func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+// refusingLogins starts a maintenance whose work leaves each node with unknown health.
+func (s *site) refusingLogins() {
+	s.leader = ""
+	s.work = func(id string) v1.MaintenanceOutcome {
+		s.hosts[id].unknownHealth = true
+		return succeeded
+	}
+	s.start(settingsOf(maintenance.Command, 1))
+}
+
+const (
+	withASpare    = "name: t\npools: [{name: mail, services: [imap], count: 4}]\nservices: [{name: imap, floor: 1}]\n"
+	withoutASpare = "name: t\npools: [{name: mail, services: [imap], all: true}]\nservices: [{name: imap, floor: 1}]\n"
+)
+
+func TestNewUnknownHealthFailsTheBake(t *testing.T) {
+	inSite(t, 5, 0, withoutASpare, func(s *site) {
+		s.refusingLogins()
+		s.pass(15 * time.Minute)
+		if s.hasWorked("n1"); s.entry("n1").GetFailure().GetCode() != reasons.BakeFailed {
+			t.Fatal(s.story())
+		}
+	})
+}
+
+func TestNewUnknownHealthOfASpareHoldsTheOthers(t *testing.T) {
+	inSite(t, 5, 0, withASpare, func(s *site) {
+		s.refusingLogins()
+		s.pass(15 * time.Minute)
+		s.hasWorked("n1")
+		if why := s.entry("n2").GetWaiting(); why.GetCode() != reasons.DoneNodeNotReady || why.GetArgs()["failed"] == "" {
+			t.Fatalf("n2 waits for %v\n%s", why, s.story())
+		}
+		s.hosts["n1"].unknownHealth, s.work = false, func(string) v1.MaintenanceOutcome { return succeeded }
+		s.awaitState(finished)
+	})
+}
+
+func TestHealthThatWasUnknownAtTheStartHoldsNothing(t *testing.T) {
+	inSite(t, 5, 0, withASpare, func(s *site) {
+		s.hosts["n3"].unknownHealth = true
+		s.pass(time.Minute)
+		s.refusingLogins()
+		s.awaitState(finished)
+	})
+}
+
+func TestAnAcceptedOutageEndsWhileAFinishedNodeHasUnknownHealth(t *testing.T) {
+	inSite(t, 2, 0, allNodes, func(s *site) {
+		s.useStore("local", "n1", "n2")
+		settings := settingsOf(maintenance.Command, 1)
+		settings.AllowStop, s.work = true, s.succeeds
+		s.start(settings)
+		s.await("the second drain", func() bool { return s.entry("n2").GetPhase() == maintenance.Draining })
+		s.hosts["n1"].unknownHealth = true
+		s.pass(time.Minute)
+		if s.hasWorked("n1"); s.answering()["imap"] != 2 {
+			t.Fatal(s.story())
+		}
+	})
 }

@@ -72,7 +72,7 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 		return nil
 	}
 	// The operator has accepted an outage for the work, and not for a wait without an end.
-	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil
+	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unknownDone() == nil
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
 	if why = append(why, v.state.BrokenFloor()); why[0] != nil {

@@ -22,6 +22,8 @@ type host struct {
 	services   map[string]*service
 	// Services that never become ready here.
 	broken map[string]bool
+	// unknownHealth is true if its check is refused, or has never passed.
+	unknownHealth bool
 	// members run on the host. stopsDaemons is the flag of the set. queued messages wait on it.
 	members      []string
 	stopsDaemons bool
@@ -81,7 +83,11 @@ func (h *host) act() {
 
 func (h *host) reports() (reports []*v1.ServiceReport) {
 	for name, s := range h.services {
-		reports = append(reports, &v1.ServiceReport{Service: name, State: s.state, ChangeTime: timestamppb.New(s.since)})
+		r := &v1.ServiceReport{Service: name, State: s.state, ChangeTime: timestamppb.New(s.since)}
+		if h.unknownHealth && s.state == v1.ServiceState_SERVICE_STATE_SERVING {
+			r.Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Text: "the login is refused"}}
+		}
+		reports = append(reports, r)
 	}
 	if len(reports) == 0 && h.queued > 0 {
 		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, QueuedMessages: &h.queued})
