@@ -341,3 +341,22 @@ func TestARenewedCertificateDegradesNothingWhileItsServicesFollow(t *testing.T) 
 		}
 	})
 }
+
+func TestAMaintenanceDoesNotRepeatTheUnknownHealthThatItWaitsFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: x, pools: [{name: all, services: [imap], count: 5}]}")
+		notice := &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: "refused-login"}
+		run := s.maintain(maintenance.Working)
+		s.Must(fsm.Command(&storev1.ReportMaintenance{Run: run, Node: "mail-5", Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED, NoReboot: true}))
+		s.Must(fsm.Command(&storev1.AdvanceMaintenance{Run: run, Node: "mail-5", Phase: maintenance.Returning, NextPhase: maintenance.Baking}))
+		advance(t, s.Log)
+		report(s.Log, "mail-5", func(r *storev1.ReportNode) { r.Reports[0].Notices = []*v1.Notice{notice} })
+		s.Must(fsm.Command(&storev1.AdvanceMaintenance{
+			Run: run, Node: "mail-5", Phase: maintenance.Baking, NextPhase: maintenance.Baking, Waiting: reasons.OfNotice(notice, "mail-5", "imap"),
+		}))
+		causes := reasons.Texts(slice.Map(of(s.Machine.State()).GetFindings(), (*v1.Finding).GetCause))
+		if strings.Count(strings.Join(causes, " "), notice.GetText()) != 1 {
+			t.Error(causes)
+		}
+	})
+}

@@ -43,8 +43,10 @@ func (s *site) drain(id string) *site {
 
 func TestTheNextStepOfAnOverloadIsItsPlan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if f := scaledSite(t, 2, "rebalance: approve").limit(5, reasons.PoolOverloaded, "ready", "2"); f.GetFix().GetCode() != reasons.FixDecidePlan {
-			t.Error(f)
+		for _, code := range []string{reasons.PoolOverloaded, reasons.PoolAtMax, reasons.PoolLacksNodes} {
+			if f := scaledSite(t, 2, "rebalance: approve").limit(5, code); f.GetFix().GetCode() != reasons.FixDecidePlan {
+				t.Error(f)
+			}
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/fsm/rollout"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -65,7 +66,7 @@ var kinds = map[string]kind{
 	reasons.PoolAtMax:      {effect: reasons.EffectMayBeSlow, command: explain},
 	reasons.PoolLacksNodes: {effect: reasons.EffectMayBeSlow, command: explain},
 	reasons.PoolWaits:      {effect: reasons.EffectMayBeSlow, fix: reasons.FixDecidePlan, command: explain},
-	reasons.PoolOverloaded: {effect: reasons.EffectMayBeSlow, fix: reasons.FixDecidePlan, command: explain},
+	reasons.PoolOverloaded: {effect: reasons.EffectMayBeSlow, command: explain},
 
 	reasons.MemberSilent:                 {effect: reasons.EffectNone, command: members},
 	reasons.MemberUnreached:              {effect: reasons.EffectNone, command: members, with: []string{reasons.LeaderUnreached}},
@@ -116,7 +117,8 @@ func (g *grouping) others() (all []*v1.Finding) {
 }
 
 // hasOwnFinding matches the reasons for a wait that another finding names. That one says whether they are planned.
-var hasOwnFinding = has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds, reasons.NoUserGuard, reasons.UsersOffline))
+var hasOwnFinding = has(is(reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds, reasons.NoUserGuard, reasons.UsersOffline,
+	reasons.ObservationUnknown))
 
 // withoutCause returns the sentence of a maintenance with the nodes that wait for such a reason, instead of the reason.
 func (g *grouping) withoutCause(runs *v1.Reason) *v1.Reason {
@@ -158,8 +160,20 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 	}
 	if k.fix != "" {
 		f.Fix = cmp.Or(g.first(is(k.fix), about(r)), f.GetFix())
+	} else if k.effect == reasons.EffectMayBeSlow {
+		f.Fix = cmp.Or(g.first(is(reasons.FixDecidePlan), g.startsFor(r.GetArgs()["pool"])), f.GetFix())
 	}
 	return f
+}
+
+// startsFor matches the sentence of a plan that starts a service for a pool.
+func (g *grouping) startsFor(pool string) match {
+	return func(r *v1.Reason) bool {
+		p := slice.Find(g.Status.GetPlans(), (*v1.ProposedPlan).GetId, r.GetArgs()["plan"])
+		return slices.ContainsFunc(rollout.PlanMoves(p.GetPlan()), func(m *v1.Move) bool {
+			return m.GetAction() == v1.Action_ACTION_START && m.GetPool() == pool
+		})
+	}
 }
 
 // effectOf corrects the effect of a kind for one sentence.
