@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -41,24 +42,30 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime(), AllowStop: slices.Contains(c.GetOutages(), id)})
 	}
 	if d.since(schema3) {
-		m.UncheckedServices = uncheckedServices(d.nodes.list())
+		d.noteUnchecked(m)
 	}
 	d.maintenance = m
 	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())))})
 	return &storev1.Result{Changed: true}
 }
 
-// uncheckedServices returns the services whose health is unknown on a live node.
-func uncheckedServices(nodes []*v1.Node) (all []string) {
-	for _, n := range nodes {
+// noteUnchecked sets the unchecked services of a new maintenance's nodes.
+func (d *draft) noteUnchecked(m *v1.Maintenance) {
+	known := map[string]bool{} // for each service that runs, whether its health is known on some node
+	for _, n := range d.nodes.list() {
 		for _, r := range n.GetReports() {
-			if record.Live(n) && record.IsUnknown(r, v1.Observed_OBSERVED_HEALTH) && !slices.Contains(all, r.GetService()) {
-				all = append(all, r.GetService())
+			if record.Live(n) && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
+				known[r.GetService()] = known[r.GetService()] || !record.IsUnknown(r, v1.Observed_OBSERVED_HEALTH)
 			}
 		}
 	}
-	slices.Sort(all)
-	return all
+	for _, service := range slices.Sorted(maps.Keys(known)) {
+		for _, e := range m.GetNodes() {
+			if !known[service] || record.IsUnknown(record.Report(d.nodes.get(e.GetNode()), service), v1.Observed_OBSERVED_HEALTH) {
+				e.UncheckedServices = append(e.UncheckedServices, service)
+			}
+		}
+	}
 }
 
 // otherRun refuses a command that does not belong to the current run. It returns nil otherwise.

@@ -57,7 +57,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceReport.gone":                    {schema: schema3},
 	"roster.v1.ServiceReport.unplaced":                {schema: schema3},
 	"roster.v1.ServiceReport.standby":                 {schema: schema3},
-	"roster.v1.Maintenance.unchecked_services":        {schema: schema3},
+	"roster.v1.MaintenanceNode.unchecked_services":    {schema: schema3},
 	"roster.v1.ServiceReport.check_failed_long":       {schema: schema3},
 	"roster.v1.ServiceReport.unchecked":               {schema: schema3},
 	"roster.v1.Node.needs_pool":                       {schema: schema3},

@@ -395,9 +395,12 @@ type MaintenanceNode struct {
 	// The caller reported that its host needs no reboot.
 	NoReboot bool `protobuf:"varint,13,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
 	// The operator has accepted an outage for the users of this node.
-	AllowStop     bool `protobuf:"varint,14,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AllowStop bool `protobuf:"varint,14,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
+	// The services whose health was unknown at the start: on this node, or on
+	// all that served them. For others, unknown health counts as not ready.
+	UncheckedServices []string `protobuf:"bytes,15,rep,name=unchecked_services,json=uncheckedServices,proto3" json:"unchecked_services,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MaintenanceNode) Reset() {
@@ -528,6 +531,13 @@ func (x *MaintenanceNode) GetAllowStop() bool {
 	return false
 }
 
+func (x *MaintenanceNode) GetUncheckedServices() []string {
+	if x != nil {
+		return x.UncheckedServices
+	}
+	return nil
+}
+
 // Maintenance is the cluster's one maintenance: the current one, or the last.
 type Maintenance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -552,12 +562,9 @@ type Maintenance struct {
 	// That caller asked in the last 15 s. Computed for each answer.
 	Connected bool `protobuf:"varint,11,opt,name=connected,proto3" json:"connected,omitempty"`
 	// Ids of the members with a vote at the last grant.
-	Voters []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
-	// The services whose health was unknown on some node at its start. For all
-	// others, unknown health after the work counts as not ready.
-	UncheckedServices []string `protobuf:"bytes,13,rep,name=unchecked_services,json=uncheckedServices,proto3" json:"unchecked_services,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Voters        []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Maintenance) Reset() {
@@ -670,13 +677,6 @@ func (x *Maintenance) GetConnected() bool {
 func (x *Maintenance) GetVoters() []string {
 	if x != nil {
 		return x.Voters
-	}
-	return nil
-}
-
-func (x *Maintenance) GetUncheckedServices() []string {
-	if x != nil {
-		return x.UncheckedServices
 	}
 	return nil
 }
@@ -1534,7 +1534,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
-	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xc9\x04\n" +
+	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xf8\x04\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1553,7 +1553,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\aoverdue\x18\f \x01(\bR\aoverdue\x12\x1b\n" +
 	"\tno_reboot\x18\r \x01(\bR\bnoReboot\x12\x1d\n" +
 	"\n" +
-	"allow_stop\x18\x0e \x01(\bR\tallowStop\"\xa1\x04\n" +
+	"allow_stop\x18\x0e \x01(\bR\tallowStop\x12-\n" +
+	"\x12unchecked_services\x18\x0f \x03(\tR\x11uncheckedServices\"\xf2\x03\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1568,8 +1569,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\bask_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\aaskTime\x12\x1c\n" +
 	"\tconnected\x18\v \x01(\bR\tconnected\x12\x16\n" +
-	"\x06voters\x18\f \x03(\tR\x06voters\x12-\n" +
-	"\x12unchecked_services\x18\r \x03(\tR\x11uncheckedServices\"j\n" +
+	"\x06voters\x18\f \x03(\tR\x06voters\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\x87\x03\n" +

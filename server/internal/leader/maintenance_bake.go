@@ -112,7 +112,8 @@ func (v *maintenanceView) unknownDone() *v1.Reason {
 // have broken its logins, unless that was so before. Older schemas do not record that.
 func (v *maintenanceView) unknownHealth(n *v1.Node) *v1.Reason {
 	for _, notice := range record.Notices(n) {
-		i := slices.IndexFunc(notice.Services, func(s string) bool { return !slices.Contains(v.m.GetUncheckedServices(), s) })
+		unchecked := maintenance.Find(v.m, n.GetId()).GetUncheckedServices()
+		i := slices.IndexFunc(notice.Services, func(s string) bool { return !slices.Contains(unchecked, s) })
 		if i >= 0 && notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH && v.state.Cluster().GetSchema() >= 3 {
 			return reasons.OfNotice(notice.Notice, n.GetId(), notice.Services[i])
 		}

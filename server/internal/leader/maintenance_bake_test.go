@@ -79,9 +79,22 @@ func TestNewUnknownHealthOfASpareHoldsTheOthers(t *testing.T) {
 	})
 }
 
-func TestHealthThatWasUnknownAtTheStartHoldsNothing(t *testing.T) {
+// The operator has aborted the maintenance that broke n1, and runs it again.
+func TestUnknownHealthAtTheStartExcusesOnlyItsNode(t *testing.T) {
+	inSite(t, 5, 0, withoutASpare, func(s *site) {
+		s.hosts["n1"].unknownHealth = true
+		s.pass(time.Minute)
+		s.refusingLogins()
+		s.pass(15 * time.Minute)
+		s.hasWorked("n1", "n2")
+	})
+}
+
+func TestACheckThatPassesNowhereHoldsNothing(t *testing.T) {
 	inSite(t, 5, 0, withASpare, func(s *site) {
-		s.hosts["n3"].unknownHealth = true
+		for _, h := range s.hosts {
+			h.unknownHealth = true
+		}
 		s.pass(time.Minute)
 		s.refusingLogins()
 		s.awaitState(finished)
