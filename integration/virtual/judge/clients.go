@@ -18,6 +18,8 @@ type clientState struct {
 	removed map[string]time.Time
 	// header is when each host last needed a PROXY header.
 	header map[string]time.Time
+	// lostToHeader is when the operator last turned on a PROXY header on the only nodes of a client.
+	lostToHeader map[Client]time.Time
 }
 
 // String names the client for people.
@@ -42,7 +44,7 @@ func (c *checker) clients() {
 			continue
 		}
 		attempts[a.Client] = a
-		if before, tried := c.last[a.Client]; tried && c.calm() {
+		if before, tried := c.last[a.Client]; !c.followsHeader(a.Client) && tried && c.calm() {
 			c.planned(before, a)
 		}
 		c.flapping(a)
@@ -66,6 +68,26 @@ func (c *checker) givenUp(client Client) bool {
 	}
 	c.lasted(removed(client))
 	return c.anyHost(Client{}, unknown)
+}
+
+// followsHeader reports whether a path may still show that a new PROXY header left it no node,
+// although another node has begun to serve since.
+func (c *checker) followsHeader(client Client) bool {
+	leaves := func(node string, h Host) bool {
+		return c.before.offers(client, node) && c.before.Hosts[node].Claim != "proxy" && h.Claim == "proxy" && c.lacksHeader(client.Path, node)
+	}
+	stays := func(node string, _ Host) bool {
+		return c.before.offers(client, node) && c.look.offers(client, node) && !c.lacksHeader(client.Path, node)
+	}
+	if c.anyHost(client, leaves) && !c.anyHost(client, stays) {
+		c.lostToHeader[client] = c.now
+	}
+	return c.now.Sub(c.lostToHeader[client]) <= slowestPath
+}
+
+// offers reports whether a node works for a client, and is not told to drain or stop.
+func (o *Observation) offers(client Client, node string) bool {
+	return o.works(client, node) && o.Hosts[node].Services[client.Service].Wants == Serving
 }
 
 // planned judges two attempts between which only Roster has acted.
@@ -188,7 +210,7 @@ func mustBeOut(h Host, c Client, ready, others int) bool {
 // working reports whether a node works for a client, and Roster has placed the service there.
 func (c *checker) working(client Client, node string) bool {
 	h := c.look.Hosts[node]
-	return c.look.works(client, node) && h.Heard && !h.Observes && h.Services[client.Service].Wants == Serving
+	return c.look.offers(client, node) && h.Heard && !h.Observes
 }
 
 func (c *checker) anyWorks(client Client) bool {
@@ -208,9 +230,7 @@ func (c *checker) anyHost(client Client, holds func(string, Host) bool) bool {
 // whyNoTarget returns the cause for which a path offers no node, or "" if the manual allows it.
 func (c *checker) whyNoTarget(a Attempt) string {
 	wrongCheck := func(_ string, h Host) bool { return h.Services[a.Service].WrongCheck }
-	servedBefore := func(node string, _ Host) bool { // a path may be one observation late
-		return c.before.works(a.Client, node) && c.before.Hosts[node].Services[a.Service].Wants == Serving
-	}
+	servedBefore := func(node string, _ Host) bool { return c.before.offers(a.Client, node) } // a path may be one observation late
 	switch {
 	case a.NoName && c.h.OldSchema:
 		return ""

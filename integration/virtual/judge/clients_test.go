@@ -300,3 +300,16 @@ func TestASickNodeWithClientsMayJoinDNSWhenItsHeaderIsTurnedOff(t *testing.T) {
 	joins("proxy", "n1", "n3").breaks(t, "clients/sick/half-is-tipped")
 	joins("", "n1", "n2", "n3").breaks(t, "clients/sick/half-is-tipped")
 }
+
+func TestAPathIsBrieflyLateWhenItsOnlyNodeGetsAHeader(t *testing.T) {
+	const leftOut = "clients/left-out-for-one-claim/dns"
+	header := func(targets ...string) func(*Observation) {
+		return both(nodes([]State{Works, Works, Closed}, targets...), host("n1", func(h *Host) { h.Claim = "proxy" }))
+	}
+	beside := func(n2 State) *builder { return newBuilder().looks(1, 30, 0, nodes([]State{Works, n2}, "n1")) }
+	beside(Closed).look(31, 0, header()).breaks(t)
+	beside(Closed).look(31, 0, header("n1")).look(32, 0, header("n2", "n3")).breaks(t)
+	beside(Works).look(31, 0, header()).breaks(t, leftOut)
+	beside(Closed).looks(31, 45, 0, header()).breaks(t, leftOut)
+	beside(Closed).looks(31, 35, 0, header("n2")).look(36, 0, header()).breaks(t, leftOut)
+}

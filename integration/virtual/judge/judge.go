@@ -115,7 +115,7 @@ func newChecker(h History) *checker {
 		floorState:   floorState{instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[string]int{}, taken: map[string]time.Time{}, added: map[string]time.Time{}},
 		setState:     setState{sets: map[string][]Fact{}, held: map[string][]Fact{}},
 		mailState:    mailState{messages: map[int]*message{}},
-		clientState:  clientState{last: map[Client]Attempt{}, removed: map[string]time.Time{}, header: map[string]time.Time{}},
+		clientState:  clientState{last: map[Client]Attempt{}, removed: map[string]time.Time{}, header: map[string]time.Time{}, lostToHeader: map[Client]time.Time{}},
 		consentState: consentState{ordered: map[string]time.Time{}, ended: map[uint64]bool{}},
 		guardState:   guardState{troubled: map[string]time.Time{}, lastClaims: map[claimed]time.Time{}, restored: map[string]*restoredPool{}},
 	}
