@@ -80,18 +80,25 @@ services:
   - {name: imap, floor: 2}
 `
 
+// beforeTheMove returns a cluster in which imap is ready on two nodes, and must move to two others.
+func beforeTheMove(t *testing.T) *harness {
+	t.Helper()
+	h := newHarness(t)
+	for i := range 4 {
+		h.Register(fmt.Sprintf("node-%d", i+1), "imap")
+	}
+	h.Apply(two)
+	h.run(10*time.Second, h.obey)
+	if got := h.ready()["imap"]; got != 2 {
+		t.Fatalf("ready after the first placement: %d", got)
+	}
+	h.Apply(moved)
+	return h
+}
+
 func TestTheLoopReachesTheTargetAndNeverGoesBelowTheFloor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		for i := range 4 {
-			h.Register(fmt.Sprintf("node-%d", i+1), "imap")
-		}
-		h.Apply(two)
-		h.run(10*time.Second, h.obey)
-		if got := h.ready()["imap"]; got != 2 {
-			t.Fatalf("ready after the first placement: %d", got)
-		}
-		h.Apply(moved)
+		h := beforeTheMove(t)
 		lowest := uint32(99)
 		h.run(2*time.Minute, func() {
 			lowest = min(lowest, h.ready()["imap"])
@@ -110,13 +117,7 @@ func TestTheLoopReachesTheTargetAndNeverGoesBelowTheFloor(t *testing.T) {
 
 func TestNoWaveIsAppendedWithoutAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		for i := range 4 {
-			h.Register(fmt.Sprintf("node-%d", i+1), "imap")
-		}
-		h.Apply(two)
-		h.run(10*time.Second, h.obey)
-		h.Apply(moved)
+		h := beforeTheMove(t)
 		for _, h.quorum = range []error{context.DeadlineExceeded, nil} {
 			h.run(2*time.Minute, h.obey)
 			if stays := record.Ready(h.Machine.State().Node("node-1"), "imap"); stays != (h.quorum != nil) {

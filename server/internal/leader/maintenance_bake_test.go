@@ -103,10 +103,7 @@ func TestACheckThatPassesNowhereHoldsNothing(t *testing.T) {
 
 func TestAnAcceptedOutageEndsWhileAFinishedNodeHasUnknownHealth(t *testing.T) {
 	inSite(t, 2, 0, allNodes, func(s *site) {
-		s.useStore("local", "n1", "n2")
-		settings := settingsOf(maintenance.Command, 1)
-		settings.AllowStop, s.work = true, s.succeeds
-		s.start(settings)
+		s.startWithOutages()
 		s.await("the second drain", func() bool { return s.entry("n2").GetPhase() == maintenance.Draining })
 		s.hosts["n1"].unknownHealth = true
 		s.pass(time.Minute)

@@ -149,12 +149,17 @@ func TestTheMemberOfARemovedNodeMayStillGoDown(t *testing.T) {
 	})
 }
 
+// startWithOutages starts a maintenance of two nodes whose users have no other node.
+func (s *site) startWithOutages() {
+	s.useStore("local", "n1", "n2")
+	settings := settingsOf(maintenance.Command, 1)
+	settings.AllowStop, s.work = true, s.succeeds
+	s.start(settings)
+}
+
 func TestAnAcceptedOutageEndsWhileNobodyCanDoTheWork(t *testing.T) {
 	inSite(t, 2, 0, allNodes, func(s *site) {
-		s.useStore("local", "n1", "n2")
-		settings := settingsOf(maintenance.Command, 1)
-		settings.AllowStop, s.work = true, s.succeeds
-		s.start(settings)
+		s.startWithOutages()
 		s.await("a drain", func() bool { return len(maintenance.Taken(s.m())) > 0 })
 		s.try(&storev1.AskMaintenance{Run: s.run, Leave: true})
 		s.run = 0

@@ -2,7 +2,6 @@ package leader
 
 import (
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -30,13 +29,7 @@ func named(w *storev1.MoveAssignments) map[string]bool {
 
 func TestAWaveNamesEveryNodeThatItsStopsCountOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		for i := range 4 {
-			h.Register(fmt.Sprintf("node-%d", i+1), "imap")
-		}
-		h.Apply(two)
-		h.run(5*time.Second, h.obey)
-		h.Apply(moved)
+		h := beforeTheMove(t)
 		// Readiness before each wave, as the state machine saw it.
 		checked := 0
 		ready := h.readyNodes("imap")
