@@ -15,6 +15,9 @@ import (
 // still waits for its store, so the last result holds.
 const quickCheck = 500 * time.Millisecond
 
+// pausedAfter is a time that this wait takes only on a host that was paused meanwhile.
+const pausedAfter = 3 * time.Second
+
 // runCheck runs the check while a service of the daemon answers, or one of a daemon that needs it, or
 // while its users leave. It reports each result at once, also while the worker waits for a daemon
 // that hangs.

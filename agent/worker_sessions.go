@@ -167,8 +167,12 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 		}
 		count = len(sockets.Remote(open))
 	}
+	asked := time.Now()
 	if count == 0 || r.GetCheckFailed() && !w.state.failsAgain(ctx, ordered) || !r.GetCheckFailed() && s.answersNow(ctx) {
 		return nil
+	}
+	if time.Since(asked) > pausedAfter {
+		return nil // the daemon may have recovered since
 	}
 	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
 		// A sick daemon may be unable to say goodbye.

@@ -249,6 +249,10 @@ func (d *mailDaemon) probe(ctx context.Context) (err error) {
 	}
 	d.noteUnchecked()
 	d.told = err != nil && d.wants == judge.Serving
+	if d.h.has(frozen) { // the agent reads the result when its host runs again
+		w.mu.Unlock()
+		d.h.enter()
+	}
 	return err
 }
 

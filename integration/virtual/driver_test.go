@@ -131,6 +131,10 @@ func (d *mailDaemon) remove() error {
 
 // EndSessions implements daemon.SessionEnder.
 func (r driver) EndSessions(_ context.Context, _ string, most int) error {
+	var paused bool
+	if r.d.h.w.locked(func() { paused = r.d.h.has(frozen) }); paused {
+		return nil // only simulated timers run on a frozen host, so a real agent could not have decided this
+	}
 	return r.do(func(d *mailDaemon) error {
 		if len(d.sessions) > 0 && d.wants == judge.Serving && d.greets() && !d.checkFails() {
 			d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service})

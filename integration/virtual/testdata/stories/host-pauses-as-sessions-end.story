@@ -1,0 +1,52 @@
+# Hosts are paused during the last probe before they end sessions. Their hang has ended when they run again.
+cluster imap patient=yes seed=1
+host mail-1 store=a
+host mail-2 store=a
+host mail-3 store=a
+host mail-4 store=a
+host mail-5 store=a
+host mail-6 store=a
+host mail-7 store=a
+9s hang mail-1 mail-2 mail-3 for=23s service=imap
+27s freeze-host mail-1 for=7s
+27.5s freeze-host mail-2 for=7s
+28s freeze-host mail-3 for=7s
+59s hang mail-4 mail-5 mail-6 for=23s service=imap
+77s freeze-host mail-4 for=7s
+77.5s freeze-host mail-5 for=7s
+78s freeze-host mail-6 for=7s
+109s hang mail-1 mail-2 mail-3 for=23s service=imap
+127s freeze-host mail-1 for=7s
+127.5s freeze-host mail-2 for=7s
+128s freeze-host mail-3 for=7s
+159s hang mail-4 mail-5 mail-6 for=23s service=imap
+177s freeze-host mail-4 for=7s
+177.5s freeze-host mail-5 for=7s
+178s freeze-host mail-6 for=7s
+209s hang mail-1 mail-2 mail-3 for=23s service=imap
+227s freeze-host mail-1 for=7s
+227.5s freeze-host mail-2 for=7s
+228s freeze-host mail-3 for=7s
+259s hang mail-4 mail-5 mail-6 for=23s service=imap
+277s freeze-host mail-4 for=7s
+277.5s freeze-host mail-5 for=7s
+278s freeze-host mail-6 for=7s
+-- t1 --
+name: t1
+pools:
+  - name: all
+    services: [imap]
+    all: true
+services:
+  - name: imap
+    drain_timeout: 10s
+policy:
+  max_moving: 100%
+  down_after: 10s
+  replace_after: 31s
+  return_after: 5s
+  safe_mode_max: 1m
+  drain_delay: 5s
+dns:
+  zone: cluster.test
+  ttl: 2s
