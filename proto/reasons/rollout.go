@@ -115,7 +115,7 @@ var rolloutTexts = map[string]string{
 	RolloutPaused:       `{{if .actor}}{{.actor}}{{else}}Roster{{end}} paused the rollout at {{.since}}{{if .canary}}, because the canary failed{{end}}`,
 	CanaryFirst:         `the canary must pass first{{if .nodes}} on {{list .nodes}}{{end}}`,
 	PolicyOff:           `policy.{{.policy}} is off`,
-	PolicyNeedsApproval: `policy.{{.policy}} waits for an approval`,
+	PolicyNeedsApproval: `policy.{{.policy}} needs an approval`,
 
 	LastNodeOfStore: `{{.node}} must keep {{.service}}: no other node serves it{{with .store}} from store {{.}}{{end}}; ` +
 		`add such a node, or drain with --allow-stop`,
