@@ -131,10 +131,21 @@ func (c *checker) joinsWithoutHeader(a Attempt, node string) bool {
 // accepted reports whether the operator has accepted an outage for a client's store. For a service
 // without a store, that must hold for every node that the client had.
 func (c *checker) accepted(a Attempt) bool {
+	if len(a.Targets) == 1 && c.drainMayArrive(a.Targets[0], a.Service) {
+		return true
+	}
 	if a.Store != "" {
 		return c.outage(a.Service, []string{a.Store})
 	}
 	return !slices.ContainsFunc(a.Targets, func(node string) bool { return !c.mayBeAway(node, a.Service) })
+}
+
+// drainMayArrive reports whether a drain with an accepted outage is so new that a path may show it
+// only now, even if the operator has cancelled it.
+func (c *checker) drainMayArrive(node, service string) bool {
+	return slices.ContainsFunc(c.sets[node], func(set Fact) bool {
+		return set.Outage && set.Wants[service] == Draining && c.now.Sub(set.At) <= slowestPath
+	})
 }
 
 // splitFailing returns the targets that fail: those that failed such clients before, and the others.

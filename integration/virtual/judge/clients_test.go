@@ -313,3 +313,14 @@ func TestAPathIsBrieflyLateWhenItsOnlyNodeGetsAHeader(t *testing.T) {
 	beside(Closed).looks(31, 45, 0, header()).breaks(t, leftOut)
 	beside(Closed).looks(31, 35, 0, header("n2")).look(36, 0, header()).breaks(t, leftOut)
 }
+
+func TestAnAcceptedOutageMayReachAPathAfterItsAbort(t *testing.T) {
+	aborted := func(second float64, accepted bool) *builder {
+		drain := Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: map[string]Want{"imap": Draining}, Outage: accepted}
+		return newBuilder().serve("n1").at(second, drain).set(second+0.4, "n1", 3, map[string]Want{"imap": Serving}).
+			looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works}))
+	}
+	aborted(30.1, true).breaks(t)
+	aborted(30.1, false).breaks(t, "clients/left-out/dns")
+	aborted(26, true).breaks(t, "clients/left-out/dns")
+}
