@@ -144,7 +144,7 @@ func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon)
 		look.Failed[d.service] = n.GetBackoffs()[i].GetReason().GetCode()
 		return
 	}
-	if d.mayNotSend() {
+	if d.mayNotSend() || w.waitsForGroups(d) {
 		return
 	}
 	h := d.h
@@ -152,6 +152,15 @@ func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon)
 	if available && w.lostInStore(d) && w.heard(h) && h.healthy() && !h.observes && !d.running && !slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn) {
 		look.Eligible[d.service] = append(look.Eligible[d.service], h.ID)
 	}
+}
+
+// waitsForGroups reports whether a Dovecot must not start: the topology turns the groups on, and that
+// change waits for a silent host that may have any user open.
+func (w *world) waitsForGroups(d *mailDaemon) bool {
+	silent := func(h *host) bool {
+		return h.Store == d.h.Store && !w.heard(h) && !h.dovecot().Grouped && h.daemon(d.service).wants != judge.Nothing
+	}
+	return d.isDovecot() && !d.h.dovecot().Grouped && record.AsksForUsers(w.state().Effective()) && slices.ContainsFunc(w.hosts, silent)
 }
 
 // lostInStore reports whether a daemon has the mailboxes of a lost one. With one store, that is
