@@ -1,6 +1,8 @@
 package record
 
 import (
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,6 +33,12 @@ func CopyAssignment(a *v1.Assignment) *v1.Assignment {
 		UnreadyTime: a.GetUnreadyTime(), RestartTime: a.GetRestartTime(), RetryTime: a.GetRetryTime(), DrainIdle: a.GetDrainIdle(),
 		DnsWait: a.GetDnsWait(), AwaitedZone: a.GetAwaitedZone(),
 	}
+}
+
+// Assume returns the reports of a node as a forecast expects them after a start or a drain. Neither
+// changes the certificate of the service.
+func Assume(n *v1.Node, service string, state v1.ServiceState, since *timestamppb.Timestamp) []*v1.ServiceReport {
+	return With(n.GetReports(), &v1.ServiceReport{Service: service, State: state, ChangeTime: since, Certificate: Report(n, service).GetCertificate()})
 }
 
 // With returns the reports with r in place of the old report for its service. It does

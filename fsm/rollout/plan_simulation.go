@@ -143,7 +143,7 @@ func (s *simulation) settle() bool {
 				after, changed = record.Copy(n), true
 				after.ReportedGeneration = after.GetGeneration()
 			}
-			after.Reports = record.With(after.GetReports(), &v1.ServiceReport{Service: a.GetService(), State: state, ChangeTime: s.since})
+			after.Reports = record.Assume(after, a.GetService(), state, s.since)
 		}
 		if after != n {
 			s.put(after)

@@ -76,9 +76,7 @@ func (c *Cluster) reached(target *placement.Target) (nodes []*v1.Node, certain b
 		after, _ := effect.Moves(n, moves, at)
 		for _, m := range moves {
 			if m.GetAction() == v1.Action_ACTION_START {
-				after.Reports = record.With(after.GetReports(), &v1.ServiceReport{
-					Service: m.GetService(), State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: timestamppb.New(c.Now),
-				})
+				after.Reports = record.Assume(after, m.GetService(), v1.ServiceState_SERVICE_STATE_SERVING, timestamppb.New(c.Now))
 			}
 		}
 		effect.Follow(n, after, c.Now)

@@ -12,8 +12,10 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
+	"roster/fsm"
 	"roster/fsm/record"
 	"roster/server/internal/fixture"
+	"roster/server/internal/stop"
 )
 
 const twoFloor = `name: two
@@ -131,6 +133,45 @@ func TestAStopNamesSessionsMessagesAndMailboxesThatExistThereOnly(t *testing.T) 
 			})
 			if got := strings.Join(keys, "\n"); answer.GetOk() != c.ok || got != c.says {
 				t.Errorf("ok %v, want %v:\n%s\nwant\n%s", answer.GetOk(), c.ok, got, c.says)
+			}
+		})
+	}
+}
+
+// n-1 has a valid certificate, and the spare takes its place. n-2 serves beside it.
+func TestAStopAfterADrainCountsTheCertificateOfTheSpare(t *testing.T) {
+	const valid, expired = v1.Validity_VALIDITY_VALID, v1.Validity_VALIDITY_EXPIRED
+	for _, c := range []struct {
+		name         string
+		other, spare v1.Validity
+		ok           bool
+	}{
+		{"the spare brings an expired certificate", v1.Validity_VALIDITY_UNSPECIFIED, expired, false},
+		{"the spare brings a valid certificate", expired, valid, true},
+		{"no other certificate is valid", expired, expired, false},
+		{"a valid certificate stays", valid, expired, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := serve(t)
+			certificates := map[string]v1.Validity{"n-1": valid, "n-2": c.other, "spare": c.spare}
+			for id := range certificates {
+				l.log.RegisterAs(id, fixture.Instance(id), fixture.Claims("imap"))
+			}
+			l.log.Apply("{name: t, pools: [{name: imap, services: [imap], count: 2}], services: [{name: imap, floor: 2}]}")
+			l.serves("imap", "imap", "n-1", "n-2")
+			l.settle()
+			for id, certificate := range certificates {
+				reports := fixture.Reports(l.node(id))
+				if id == "spare" {
+					reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED}}
+				}
+				reports[0].Certificate = certificate
+				l.log.Must(fsm.Command(&storev1.ReportNode{Id: id, Instance: fixture.Instance(id), ReportedGeneration: l.node(id).GetGeneration(), Reports: reports}))
+			}
+			answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n-1"}, Drain: true})
+			l.must(err)
+			if last := stop.Only(answer.GetReasons(), reasons.LastValidCertificate); answer.GetOk() != c.ok || (len(last) == 0) != c.ok {
+				t.Errorf("ok %v, want %v: %v", answer.GetOk(), c.ok, reasons.Keys(answer.GetReasons()))
 			}
 		})
 	}

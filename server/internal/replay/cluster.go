@@ -111,7 +111,7 @@ func (c *cluster) report() (changed bool) {
 			}
 			after := record.Copy(c.Nodes[i])
 			after.ReportedGeneration = after.GetGeneration()
-			after.Reports = record.With(after.GetReports(), &v1.ServiceReport{Service: a.GetService(), State: state, ChangeTime: timestamppb.New(c.Now)})
+			after.Reports = record.Assume(after, a.GetService(), state, timestamppb.New(c.Now))
 			effect.Follow(c.Nodes[i], after, c.Now)
 			c.Nodes[i], changed = after, true
 		}

@@ -53,7 +53,7 @@ func beforeDrain(c *whatif.Cluster, ids []string) []*v1.Node {
 			n = record.Copy(n)
 			others := slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetService() != service })
 			n.Assignments = append(others, &v1.Assignment{Service: service, Node: n.GetId(), Wanted: v1.Wanted_WANTED_SERVING})
-			n.Reports = record.With(n.GetReports(), &v1.ServiceReport{Service: service, State: v1.ServiceState_SERVICE_STATE_SERVING})
+			n.Reports = record.Assume(n, service, v1.ServiceState_SERVICE_STATE_SERVING, nil)
 		}
 		return n
 	})
