@@ -42,6 +42,8 @@ type host struct {
 	observes bool
 	// moveBegan is when the last move of its queue was ordered.
 	moveBegan time.Time
+	// retried is when the operator last ended its backoffs. Only settle uses it.
+	retried time.Time
 	// fencedBy has the hosts whose fence of this one runs.
 	fencedBy []*host
 	// old is the last machine with its id that was given up without a drain.
