@@ -74,6 +74,9 @@ type scenario struct {
 	preset topology.PresetOptions
 	// tasks gives the nodes indexing and housekeeping.
 	tasks bool
+	// purgeEvery makes the fake run housekeeping that often. Do not set it if a stop follows a crash:
+	// a task that the crash cuts stays due for an hour, and each stop waits two minutes for it.
+	purgeEvery time.Duration
 	// settings changes the new database of 0.16. It may be nil.
 	settings func(program.Settings) error
 	// program is the path of roster, if that is not this build.
@@ -128,6 +131,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		preset: o.preset, hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
 	}
 	s.servers = newMailServers(t, s.Dir, o.as, o.proxied, o.settings)
+	s.servers.purgeEvery = o.purgeEvery
 	header := map[bool]v1.ProxyProtocol{true: v1.ProxyProtocol_PROXY_PROTOCOL_V2}[o.proxied]
 	var all []cluster.Node
 	for i, l := range s.like {

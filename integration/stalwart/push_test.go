@@ -188,6 +188,9 @@ func TestEachPushArrivesOnceAlsoAfterItsNodeIsLost(t *testing.T) {
 	s.subscribe()
 	first := s.expectOnce("at first", "")
 
+	if got := s.purges(); len(got) > 0 && !s.servers.Real() {
+		t.Fatalf("the crash could cut one of the purges %v, and the drain would wait for it", got)
+	}
 	before := s.processes()
 	delete(before, first)
 	s.hosts[first].Crash()

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"roster/integration/netns"
 	"roster/integration/stalwart/program"
@@ -25,6 +26,8 @@ type mailServers struct {
 	is016  bool
 	dir    string
 	stores program.Stores
+	// purgeEvery is how often each process of the fake schedules a purge. 0: once a day.
+	purgeEvery time.Duration
 }
 
 // newMailServers finds the program and starts its stores. The fake runs as the given
@@ -51,7 +54,7 @@ func newMailServers(t *testing.T, dir, version string, proxied bool, more func(p
 
 func (s *mailServers) env() map[string]string {
 	// A real program without optimisation needs the larger stack.
-	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store"), "RUST_MIN_STACK": "67108864", "FAKE_PURGE_EVERY": "4s"}
+	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store"), "RUST_MIN_STACK": "67108864", "FAKE_PURGE_EVERY": s.purgeEvery.String()}
 }
 
 func (s *mailServers) file(name, text string) string {

@@ -103,7 +103,7 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	if os.Getenv("ROSTER_TEST_STALWART") != "" {
 		nodes, confirmAfter = 5, 20*time.Second
 	}
-	s, _, far := scenario{nodes: nodes, model: "unified"}.sending(t)
+	s, _, far := scenario{nodes: nodes, model: "unified", purgeEvery: 4 * time.Second}.sending(t)
 	if s == nil {
 		return
 	}
@@ -265,7 +265,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	require.Long(t)
 	t.Parallel() // it waits most of the time
 	purgeAt := time.Now().UTC().Add(7 * time.Minute)
-	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, settings: func(now program.Settings) error {
+	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, purgeEvery: 4 * time.Second, settings: func(now program.Settings) error {
 		return now.Update("x:DataRetention", "singleton", program.Object{"expungeSchedule": program.Object{"@type": "Hourly", "minute": purgeAt.Minute()}})
 	}}.sending(t)
 	if s == nil {
