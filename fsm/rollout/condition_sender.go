@@ -9,7 +9,8 @@ import (
 
 // mayNotSend refuses a start that makes a node send, until its checks have passed. Placement cannot
 // do that alone: a node keeps its slot when its pool gets the service, and agents check a domain only
-// once its topology is in force. So the plan of another topology does not wait.
+// once its topology is in force. So the plan of another topology does not wait. A node that is not heard
+// may have a newer result than its record.
 func mayNotSend(w *wave) rule[change] {
 	domains := record.SenderDomains(w.Topology)
 	if len(domains) == 0 {
@@ -22,7 +23,7 @@ func mayNotSend(w *wave) rule[change] {
 			case c.kind != v1.Action_ACTION_START:
 			case fault != nil:
 				return &refusal{why: reasons.OfSenderFault(fault, n.GetId()), temporary: true}
-			case w.Revision > 0 && record.SenderUnchecked(n, domains) && record.BeginsToSend(n, t.service):
+			case w.Revision > 0 && (record.SenderUnchecked(n, domains) || !c.task.host.heard) && record.BeginsToSend(n, t.service):
 				return &refusal{why: reasons.New(reasons.SenderUnchecked, "service", t.service, "node", n.GetId()), temporary: true}
 			}
 		}

@@ -40,7 +40,7 @@ var identityTexts = map[string]string{
 		`{{if eq .check "ptr"}}no PTR record leads back to{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
 		`{{else}}its HELO name{{with .name}} {{.}}{{end}} does not resolve to{{end}} {{.address}}; fix: {{.fix}}`,
 	SenderUnknown:      `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
-	SenderUnchecked:    `{{.service}} starts on {{.node}} once its agent has checked PTR and SPF`,
+	SenderUnchecked:    `{{.service}} starts on {{.node}} once its agent has reported on PTR and SPF`,
 	NodeMayNotSend:     `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
 	NodeWouldNotReturn: `{{.node}} would not serve again after a drain`,
 	DomainsUnchecked:   "agents check new `domains` once the topology is in force, so other nodes may send than this plan says",
