@@ -156,7 +156,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 			c.Faults = append(c.Faults, err.Error())
 		}
 	case errors.Is(err, check.ErrUnhealthy):
-		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+err.Error())
+		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+reasons.CheckMessage(err.Error()))
 	default:
 		c.Notices = append(c.Notices, unknownHealth(err))
 	}

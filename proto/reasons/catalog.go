@@ -52,6 +52,7 @@ var functions = template.FuncMap{
 	"several": several,
 	"amount":  amount,
 	"load":    load,
+	"checked": CheckMessage,
 }
 
 // mostNamed is the maximum number of names in a text. Further names are only
@@ -188,7 +189,10 @@ func argumentText(r *v1.Reason, name string) string {
 	case "until":
 		return clock(value, r.GetArgs()["left"])
 	case "actor":
-		return value[strings.LastIndexByte(value, '/')+1:]
+		if user := value[strings.LastIndexByte(value, '/')+1:]; user != "local" {
+			return user
+		}
+		return "an operator" // a cluster without certificates knows no names
 	}
 	return value
 }

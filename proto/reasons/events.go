@@ -132,7 +132,7 @@ var causeTexts = map[string]string{
 	SessionBroke:      `the session of its agent broke`,
 	HeartbeatsMissed:  `its agent missed two heartbeats and has been silent for {{.duration}}`,
 	AgentReports:      `its agent reports {{.state}}`,
-	CheckFails:        `it answers, but the check of its daemon fails`,
+	CheckFails:        `its check fails` + checkSays,
 	NotReported:       `its agent does not report it`,
 	NotWanted:         `it is no longer assigned there`,
 	Draining:          `it drains`,

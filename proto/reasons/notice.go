@@ -1,6 +1,8 @@
 package reasons
 
 import (
+	"regexp"
+
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,3 +30,12 @@ func OfNotice(n *v1.Notice, node, services string) *v1.Reason {
 	}
 	return With(New(AgentWarns, "warning", n.GetCode(), "node", node, "services", services, "since", since), Quote(n.GetText()))
 }
+
+// checkSays ends the template of a reason whose detail is the error of a check.
+const checkSays = `{{with .details}}: {{checked (join . "; ")}}{{end}}`
+
+// checkPrefixes matches what agents write before the message of a failed check.
+var checkPrefixes = regexp.MustCompile(`^(check: )?(the daemon does not work: )?(daemon \S+: )?`)
+
+// CheckMessage returns the error of a check without the words that only say that it has failed.
+func CheckMessage(text string) string { return checkPrefixes.ReplaceAllString(text, "") }

@@ -257,6 +257,12 @@ func TestText(t *testing.T) {
 		{New(LeftOnNode, "node", "mail-2", "open", "imap=2", "messages", Uncounted), "2 imap sessions, messages that nobody could count on mail-2"},
 		{New(Frozen, "scope", "all", "until", "2030-01-01T12:00:00Z", "actor", "roster://mail/admin/anna"), "the whole cluster is frozen until 2030-01-01 12:00:00 UTC by anna"},
 		{New(Frozen, "scope", "all", "until", "2030-01-01T12:00:00Z", "left", "5m"), "the whole cluster is frozen until 12:00:00 UTC (in 5m)"},
+		{New(SafeModeOverridden, "until", "2030-01-01T12:00:00Z", "left", "5m", "actor", "local"), "an operator ended safe mode; Roster does not enter it again before 12:00:00 UTC"},
+		{
+			With(New(ServiceCheckFails, "service", "imap", "node", "mail-1"), Quote("check: the daemon does not work: daemon stalwart: no store")),
+			"the check of imap fails on mail-1: no store",
+		},
+		{With(New(CheckFails), Quote("check: no store")), "its check fails: no store"},
 		{New("NEXT_YEARS_CODE", "b", "2", "a", "1"), "NEXT_YEARS_CODE a=1 b=2"},
 	} {
 		if have := Text(c.reason); have != c.want {

@@ -131,7 +131,7 @@ var rolloutTexts = map[string]string{
 	ServiceStarting:    `{{.service}} on {{.node}} is not ready yet`,
 	ServiceUnchecked:   `the agent of {{.node}} has just started, and still checks {{.service}}`,
 	ServiceFails:       `{{.service}} fails on {{.node}}`,
-	ServiceCheckFails:  `{{.service}} answers on {{.node}}, but the check of its daemon fails`,
+	ServiceCheckFails:  `the check of {{.service}} fails on {{.node}}` + checkSays,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,
 	ServiceDrainBegins: `{{.service}} on {{.node}} drains, and accepts new sessions until {{.until}}, so that balancers notice`,
 	ServiceDraining: `{{.service}} on {{.node}} drains{{if .task}}{{with .sessions}}: {{plural . "job"}} left{{end}}; its work ends` +
