@@ -25,6 +25,8 @@ const (
 	RepairHeld     = "REPAIR_HELD"
 	FixRun         = "FIX_RUN"
 	FixSharedStore = "FIX_SHARED_STORE"
+
+	CheckNeverPassed = "CHECK_NEVER_PASSED"
 )
 
 var findingTexts = map[string]string{
@@ -45,6 +47,8 @@ var findingTexts = map[string]string{
 	HostsFenced:    `{{nodes . "was" "were"}} fenced; fix: power {{list .nodes}} on, which is safe at any time`,
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
+
+	CheckNeverPassed: `{{nodes . "counts" "count"}} as ready, since the check has never passed there and may be wrong`,
 }
 
 // CutFix returns a copy of a reason whose text ends before its advice, and that advice. If it has

@@ -21,13 +21,17 @@ func scaledSite(t *testing.T, least int, policy string) *site {
 		"pools: [{name: mailbox, services: [imap], scale: {metric: sessions, target: 10, min: %d, max: 5}}]", policy, least))
 }
 
-// limit gives the pool a size and a limit, and returns the only fault of the status.
-func (s *site) limit(size uint32, code string, args ...string) *v1.Finding {
-	s.t.Helper()
+// putLimit gives the pool a size and a limit.
+func (s *site) putLimit(size uint32, code string, args ...string) {
 	limit := reasons.New(code, append(args, "pool", "mailbox", "needed", "5", "load", "50", "metric", "sessions")...)
 	s.Must(fsm.Command(&storev1.ResizePools{Basis: s.Machine.State().PlanningIndex(), Sizes: []*v1.PoolSize{{Pool: "mailbox", Size: size, Needed: 5, Limit: limit}}}))
-	s.in.State, s.in.Now = s.Machine.State(), time.Now()
-	faults := slice.Filter(new(Cache).Compute(s.in).GetFindings(), func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
+}
+
+// limit is like putLimit, and returns the only fault of the status.
+func (s *site) limit(size uint32, code string, args ...string) *v1.Finding {
+	s.t.Helper()
+	s.putLimit(size, code, args...)
+	faults := slice.Filter(s.findings(), func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
 	if len(faults) != 1 || faults[0].GetEffects()[0].GetCode() != reasons.EffectMayBeSlow {
 		s.t.Fatalf("want one fault that slows clients: %v", faults)
 	}
@@ -86,5 +90,22 @@ func TestAPoolThatLacksNodesIsNeitherOKNorPlannedWork(t *testing.T) {
 	log.Must(fsm.Command(&storev1.ResizePools{Basis: log.Machine.State().PlanningIndex(), Sizes: []*v1.PoolSize{{Pool: "mailbox", Size: 2, Needed: 4, Limit: limit}}}))
 	if s := compute(); s.GetState() != v1.StatusState_STATUS_STATE_DEGRADED || s.GetPlannedWork() {
 		t.Errorf("with a limit: %v", s)
+	}
+}
+
+func TestALossThatOverloadsAPoolIsTheFirstFinding(t *testing.T) {
+	for code, want := range map[string][]string{
+		reasons.PoolOverloaded: {reasons.NodeDown},
+		reasons.PoolLacksNodes: {reasons.NodeDown, reasons.PoolLacksNodes}, // it would lack nodes without the loss too
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := scaledSite(t, 5, "")
+			s.lose("mail-1", "mail-2")
+			s.putLimit(5, code, "ready", "3", "missing", "1", "services", "imap")
+			found := s.findings()
+			if !slices.Equal(slice.Map(found, causeOf), want) || reasons.Key(found[0].GetEffects()[0]) != reasons.EffectMayBeSlow+" services=imap" {
+				t.Errorf("%s: the findings are %v", code, found)
+			}
+		})
 	}
 }

@@ -42,6 +42,9 @@ func (g *grouping) addEffects(l loss) {
 	if stranded := g.take(is(reasons.MailStranded), l.named); len(stranded) > 0 {
 		l.Effects = append(l.Effects, reasons.New(reasons.EffectMailWaits, "messages", reasons.NumberOrEmpty(sum(stranded, "messages"))))
 	}
+	if slices.ContainsFunc(l.GetEffects(), is(reasons.EffectMayBeSlow, reasons.EffectBelowFloor)) {
+		l.Actions = append(l.Actions, g.take(is(reasons.PoolOverloaded), g.hasPoolOf(l))...)
+	}
 	if len(l.GetEffects()) == 0 {
 		l.Effects = list(reasons.New(reasons.EffectNone))
 	}
@@ -110,8 +113,27 @@ func (g *grouping) effect(n *v1.Node, service string) string {
 		return reasons.EffectMayFail
 	case row.GetReady() < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
+	case row.GetReady() < row.GetSlots() && g.overloaded(record.Assignment(n, service).GetPool()):
+		return reasons.EffectMayBeSlow
 	}
 	return reasons.EffectServed
+}
+
+// overloaded reports whether a pool has too few nodes for its load.
+func (g *grouping) overloaded(pool string) bool {
+	return slice.Find(g.Status.GetScaledPools(), (*v1.PoolSize).GetPool, pool).GetLimit() != nil
+}
+
+// hasPoolOf matches the sentences about a pool in which a loss has taken a service.
+func (g *grouping) hasPoolOf(l loss) match {
+	return func(r *v1.Reason) bool {
+		for id, services := range l.services {
+			if slices.ContainsFunc(services, func(s string) bool { return record.Assignment(g.Node(id), s).GetPool() == r.GetArgs()["pool"] }) {
+				return true
+			}
+		}
+		return false
+	}
 }
 
 // hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.

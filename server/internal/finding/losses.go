@@ -111,9 +111,6 @@ func (g *grouping) downNodes() []loss {
 	return []loss{l}
 }
 
-// numbers matches what differs between the messages of nodes with one fault: addresses, ports and times.
-var numbers = regexp.MustCompile(`[0-9]+`)
-
 // failingDaemons returns one loss for the daemons that fail with the same message. The services of one
 // daemon count as failing for the same cause.
 func (g *grouping) failingDaemons() []loss {
@@ -121,7 +118,7 @@ func (g *grouping) failingDaemons() []loss {
 	byDaemon, byMessage := map[[3]string]int{}, map[[2]string]int{}
 	for _, r := range g.take(is(reasons.ServiceNotReady, reasons.ServiceCheckFails)) {
 		daemon := [3]string{r.GetCode(), r.GetArgs()["node"], g.daemonOf(r)}
-		message := [2]string{r.GetCode(), numbers.ReplaceAllString(strings.ReplaceAll(messageOf(r), r.GetArgs()["node"], ""), "")}
+		message := [2]string{r.GetCode(), faultOf(r)}
 		i, known := byDaemon[daemon]
 		if !known {
 			i, known = byMessage[message]
@@ -135,7 +132,12 @@ func (g *grouping) failingDaemons() []loss {
 }
 
 func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
-	first, nodes := failures[0], nodesOf(failures...)
+	first := failures[0]
+	// A check that has never passed gives an unknown health. With the same message, it has the same cause.
+	unproven := g.take(is(reasons.ObservationUnknown), func(r *v1.Reason) bool {
+		return is(reasons.ServiceCheckFails)(first) && r.GetArgs()["what"] == "health" && faultOf(r) == faultOf(first)
+	})
+	nodes := nodesOf(slices.Concat(failures, unproven)...)
 	cause, advice := reasons.CutFix(reasons.With(reasons.New(reasons.DaemonFails, "daemons", reasons.List(sorted(slice.Map(failures, g.daemonOf))),
 		"nodes", reasons.List(nodes), "check", reasons.Flag(first.GetCode() == reasons.ServiceCheckFails)), reasons.Quote(messageOf(first))))
 	if len(nodes) > 1 && g.Status.GetSafeMode().GetFailingNodeCount() > 0 {
@@ -144,8 +146,11 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	l := loss{&v1.Finding{
 		Cause: cause, Actions: slice.Filter(first.GetDetails(), is(reasons.StartRetried)), Fix: advise(advice, run("roster agent check", "on", nodes[0])),
 	}, map[string][]string{}}
-	for _, r := range failures {
-		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], r.GetArgs()["service"])
+	for _, r := range slices.Concat(failures, unproven) {
+		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], values(list(r), "service", "services")...)
+	}
+	if len(unproven) > 0 {
+		l.Actions = append(l.Actions, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(nodesOf(unproven...))))
 	}
 	return l
 }
@@ -155,12 +160,18 @@ func (g *grouping) daemonOf(failure *v1.Reason) string {
 	return cmp.Or(record.Claim(g.Node(failure.GetArgs()["node"]), service).GetDaemon(), service)
 }
 
-// wrapping matches what agents write before the message of a failed check.
-var wrapping = regexp.MustCompile(`^check: (the daemon does not work: )?(daemon \S+: )?`)
-
 // messageOf returns what the agent says about a failure.
 func messageOf(failure *v1.Reason) string {
-	return wrapping.ReplaceAllString(reasons.Text(slice.Find(failure.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted)), "")
+	return reasons.CheckMessage(reasons.Text(slice.Find(failure.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted)))
+}
+
+// numbers matches what differs between the messages of nodes with one fault: addresses, ports and times.
+var numbers = regexp.MustCompile(`[0-9]+`)
+
+// faultOf returns the part of a failure's message that all nodes with that fault have.
+func faultOf(failure *v1.Reason) string {
+	message, _, _ := strings.Cut(messageOf(failure), "; fix: ")
+	return numbers.ReplaceAllString(strings.ReplaceAll(message, failure.GetArgs()["node"], ""), "")
 }
 
 // standIns takes the sentences about the stand-ins for a loss, and returns at most one in their place.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -11,7 +12,7 @@ import (
 // addRestraints says in the worst loss what keeps Roster from repairing. If users need that repair,
 // the next step is to allow it.
 func (g *grouping) addRestraints(worst *v1.Finding) {
-	worst.Actions = append(worst.Actions, list(g.first(is(reasons.SafeModeLimits, reasons.RepairWaits)))...)
+	worst.Actions = append(worst.Actions, list(g.waitOf(worst))...)
 	g.take(is(reasons.SafeModeOn, reasons.SafeModeFailing, reasons.SafeModeEnds))
 	held := g.HeldRepair
 	if !is(reasons.Frozen, reasons.PolicyNeedsApproval, reasons.PolicyOff)(held) {
@@ -29,6 +30,20 @@ func (g *grouping) addRestraints(worst *v1.Finding) {
 	} else if slices.ContainsFunc(worst.GetEffects(), is(reasons.EffectBelowFloor, reasons.EffectUnserved)) {
 		worst.Fix = cmp.Or(g.first(is(reasons.FixUnfreeze, reasons.FixShowPlan), same), worst.GetFix())
 	}
+}
+
+// waitOf takes the sentence about what a repair waits for, or returns nil. The wait for other checks
+// gives way to a freeze that allows no stand-in afterwards either.
+func (g *grouping) waitOf(worst *v1.Finding) *v1.Reason {
+	wait := g.first(is(reasons.SafeModeLimits, reasons.RepairWaits))
+	if !is(reasons.RepairWaits)(wait) || g.HeldRepair != nil {
+		return wait
+	}
+	scopes := slice.Map(values(worst.GetEffects(), "services"), func(service string) string { return "service:" + service })
+	if frozen := g.first(is(reasons.Frozen), func(r *v1.Reason) bool { return slices.Contains(append(scopes, "all"), r.GetArgs()["scope"]) }); frozen != nil {
+		return reasons.With(reasons.New(reasons.RepairHeld), frozen)
+	}
+	return wait
 }
 
 // addStoppedWork adds to a loss the canary or the maintenance that it has stopped.
