@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"roster/cmd/internal/table"
@@ -29,9 +30,20 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		}
 	}
 	if complete < len(all) {
-		text += fmt.Sprintf("• all %d findings in full: `roster status --all`\n", len(all))
+		more := fmt.Sprintf("• all %d findings in full: `roster status --all`", len(all))
+		if nodes := onlyIn(all, shown); len(nodes) > 0 {
+			more += ", also about " + strings.Join(nodes, " ")
+		}
+		text += table.Cut(more, look.forText().Width) + "\n"
 	}
 	return text
+}
+
+// onlyIn returns the nodes that are the subject of a finding, but of none that is shown.
+func onlyIn(all, shown []*v1.Finding) []string {
+	subject := func(f *v1.Finding) string { return f.GetCause().GetArgs()["node"] }
+	named := append(slice.Map(shown, subject), "")
+	return slices.Compact(slice.Filter(slice.Map(all, subject), func(id string) bool { return !slices.Contains(named, id) }))
 }
 
 // Faults returns a warning for each fault in a status, with its effects.

@@ -41,6 +41,16 @@ func TestEachIncidentFitsOneScreen(t *testing.T) {
 	}
 }
 
+func TestTheNodesOfNotesThatAreLeftOutAreNamed(t *testing.T) {
+	s := &v1.Status{}
+	for _, id := range []string{"mail-3", "mail-4", "mail-5"} {
+		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.New(reasons.NodeCordoned, "node", id)})
+	}
+	if got := view.Findings(view.Look{}, s, 24); strings.Count(got, "\n") != 2 || strings.Count(got, "mail-") != 3 {
+		t.Errorf("want two lines that name each node once:\n%s", got)
+	}
+}
+
 func TestLongSentencesAreWrappedAlsoInAPipe(t *testing.T) {
 	long := reasons.Quote(strings.Repeat("a long cause ", 12))
 	members := &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Lost: []string{"m1"}, Quorum: true}
