@@ -98,7 +98,7 @@ func statusServices(look Look, s *v1.Status) *table.Table {
 			floor = fmt.Sprintf("%d (now %d)", service.GetFloor(), service.GetFloorInForce())
 		}
 		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < max(Wanted(service), service.GetWanted()) {
-			floor += ", no spare" // the next loss breaks the floor
+			floor += ", no margin" // the next loss breaks the floor
 		}
 		style := look.ReadyStyle(service)
 		t.Row(name, table.Paint(style, service.GetReady()), table.Paint(style, floor), Wanted(service), ids(service.GetNodes()))
