@@ -120,7 +120,7 @@ func TestWhenNobodyAnswersTheErrorNamesEachMemberAndWhy(t *testing.T) {
 		exit    int
 		code    codes.Code
 	}{
-		"refused": {[]string{one, two}, []string{one + ": ", two + ": ", "connection refused"}, client.ExitError, codes.Unavailable},
+		"refused": {[]string{one, two}, []string{one, two, ": connection refused"}, client.ExitError, codes.Unavailable},
 		"silent":  {[]string{silent.address}, []string{silent.address + ": did not answer in time"}, client.ExitDeadline, codes.DeadlineExceeded},
 	} {
 		var err error
@@ -195,7 +195,7 @@ func TestWithoutALeaderACallIsTriedUntilItsEndAndSaysSo(t *testing.T) {
 	if client.ExitCode(err) != client.ExitNoLeader || client.Reason(err) != client.NoLeader || status.Code(err) != codes.Unavailable {
 		t.Errorf("%v: exit %d, reason %q, code %s", err, client.ExitCode(err), client.Reason(err), status.Code(err))
 	}
-	if !strings.Contains(err.Error(), "the cluster has no leader") || !strings.Contains(err.Error(), a.address+": no member leads") {
+	if !strings.Contains(err.Error(), "the cluster has no leader") || !strings.Contains(err.Error(), a.address) || strings.Count(err.Error(), ": no member leads") != 1 {
 		t.Errorf("%v", err)
 	}
 	if len(a.called()) < 2 || len(b.called()) < 2 {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -37,30 +39,52 @@ type UnansweredError struct {
 	Unknown bool
 }
 
-// Error lists the addresses and their reasons.
+// Error says each reason once, after the addresses that share it.
 func (e *UnansweredError) Error() string {
-	var b strings.Builder
+	text := "no member answered"
 	if e.noLeader() {
-		b.WriteString("the cluster has no leader")
-	} else {
-		b.WriteString("no member answered")
+		text = "the cluster has no leader"
 	}
 	if errors.Is(e.Cause, context.DeadlineExceeded) {
-		b.WriteString(" before the deadline")
+		text += " before the deadline"
 	} else if e.Cause != nil {
-		b.WriteString(" before the call was given up")
+		text += " before the call was given up"
 	}
-	for i, f := range e.Faults {
-		sep := "; "
-		if i == 0 {
-			sep = ": "
-		}
-		b.WriteString(sep + f.Address + ": " + Sentence(f.Err))
+	if causes := e.causes(); e.noLeader() && strings.Contains(causes, "no leader") {
+		text = causes // a member says it, and in more detail
+	} else if causes != "" {
+		text += ": " + causes
 	}
 	if e.Unknown {
-		b.WriteString("; " + ErrUnknownOutcome.Error() + ", and under the same request id it may be tried again")
+		text += "; " + ErrUnknownOutcome.Error() + ", and under the same request id it may be tried again"
 	}
-	return b.String()
+	return text
+}
+
+// socketCall matches the start of an error of package net, which has the member's address.
+var socketCall = regexp.MustCompile(`(dial|read|write) tcp( \S+)?: ((connect|read|write): )?`)
+
+// causes returns the reasons with their addresses. Those of members that know no leader come first.
+func (e *UnansweredError) causes() string {
+	var leaderless, others []string
+	addresses := map[string][]string{}
+	for _, f := range slices.SortedFunc(slices.Values(e.Faults), func(a, b Fault) int { return strings.Compare(a.Address, b.Address) }) {
+		host, _, _ := net.SplitHostPort(f.Address)
+		cause := strings.Replace(socketCall.ReplaceAllString(Sentence(f.Err), ""), "lookup "+host, "name lookup", 1)
+		switch {
+		case addresses[cause] != nil:
+		case Reason(f.Err) == NoLeader:
+			leaderless = append(leaderless, cause)
+		default:
+			others = append(others, cause)
+		}
+		addresses[cause] = append(addresses[cause], f.Address)
+	}
+	var parts []string
+	for _, cause := range append(leaderless, others...) {
+		parts = append(parts, strings.Join(addresses[cause], ", ")+": "+cause)
+	}
+	return strings.Join(parts, "; ")
 }
 
 // Unwrap returns the cause and the faults for errors.Is and errors.As.

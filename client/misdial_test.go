@@ -122,7 +122,7 @@ func TestACallThatReachesNobodyGivesUpSoonWhereThatIsAsked(t *testing.T) {
 	if err == nil || ctx.Err() != nil || client.ExitCode(err) != client.ExitError || status.Code(err) != codes.Unavailable {
 		t.Fatalf("%v, exit %d", err, client.ExitCode(err))
 	}
-	for _, want := range []string{one + ": ", two + ": ", "connection refused"} {
+	for _, want := range []string{one, two, ": connection refused"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not say %q", err, want)
 		}

@@ -45,7 +45,7 @@ func TestAStreamOpensOnTheFirstMemberThatCanBeReachedAndStaysThere(t *testing.T)
 	// The client tries each member once and then returns, although the context never
 	// ends.
 	_, err = v1.NewEventServiceClient(c).WatchEvents(t.Context(), &v1.WatchEventsRequest{})
-	if status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), gone+": ") || !strings.Contains(err.Error(), b.address+": ") {
+	if status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), gone) || !strings.Contains(err.Error(), b.address) {
 		t.Errorf("%v", err)
 	}
 }

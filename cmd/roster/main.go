@@ -29,7 +29,7 @@ func run() int {
 
 	err := newRoot(newShell()).ExecuteContext(ctx)
 	if text := exit.Sentence(err); text != "" {
-		fmt.Fprintln(os.Stderr, "roster: "+text)
+		fmt.Fprintln(os.Stderr, "roster: "+text+exit.Advice(err))
 	}
 	return exit.Code(err)
 }

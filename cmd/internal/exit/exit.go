@@ -88,5 +88,20 @@ func Sentence(err error) string {
 	return text
 }
 
+// Advice returns the lines that follow the error with which a command ends, if no member answered.
+// It returns "" for other errors, and if the cause is a certificate or the wrong port.
+func Advice(err error) string {
+	unanswered, is := errors.AsType[*client.UnansweredError](err)
+	_, misdialled := errors.AsType[*client.DialError](err)
+	if !is || misdialled || client.Reason(unanswered) == client.NoLeader {
+		return ""
+	}
+	if code := status.Code(unanswered); code != codes.Unavailable && code != codes.DeadlineExceeded {
+		return ""
+	}
+	return "\n  nodes keep serving without the members" +
+		"\n  fix: try each member with --member; if one does not run, `systemctl start roster-server` there"
+}
+
 // wrapping matches the text that gRPC adds before a message.
 var wrapping = regexp.MustCompile(`rpc error: code = \w+ desc = `)
