@@ -90,8 +90,8 @@ func warnOfMixedUsers(sh *shell, path string) {
 	config, _ := agent.LoadConfig(path) // the agent names its mistakes
 	for _, d := range config.Daemons {
 		if why := agent.MixesUsers(d); why != nil {
-			sh.printLine("Warning: %s", reasons.Text(why))
-			sh.printLine("If the pool has `users` already, send no clients here until `roster agent check` finds Dovecot ready for it.")
+			sh.printProse("Warning: %s", reasons.Text(why))
+			sh.printProse("If the pool has `users` already, send no clients here until `roster agent check` finds Dovecot ready for it.")
 		}
 	}
 }
@@ -129,7 +129,7 @@ func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path 
 	case described || ctx.Err() != nil:
 		return false, err
 	}
-	sh.printLine("Warning: the config gets no daemons: %v\n  Then delete the config, and run `roster agent discover --write`.", err)
+	sh.printProse("Warning: the config gets no daemons: %v\n  Then delete the config, and run `roster agent discover --write`.", err)
 	return agent.WriteFirstConfig(path)
 }
 

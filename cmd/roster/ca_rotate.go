@@ -104,7 +104,7 @@ func lastStepIsNext(a *v1.GetAuthorityResponse) bool {
 func (sh *shell) printLeftBehind(now *v1.GetAuthorityResponse, last bool) {
 	say := func(names []string, noun, consequence string) {
 		if len(names) > 0 {
-			sh.printLine("%s without a new certificate: %s. %s", english.Count(len(names), noun), strings.Join(names, ", "), consequence)
+			sh.printProse("%s without a new certificate: %s. %s", english.Count(len(names), noun), strings.Join(names, ", "), consequence)
 		}
 	}
 	consequence := "Each must renew it before the last step, or join again."

@@ -52,7 +52,7 @@ and exits with 3.`,
 			// The same request id waits again, and revokes nothing twice.
 			response, err := call(ctx, sh, v1.NewRevocationServiceClient(link).RevokeCertificates, request)
 			if response.GetUnknown() {
-				fmt.Fprintf(sh.err, "Warning: no certificate of %s is known. Check the name with `roster user list`, `roster node list` or `roster member list`.\n", args[0])
+				say(sh.err, "Warning: no certificate of %s is known. Check the name with `roster user list`, `roster node list` or `roster member list`.", args[0])
 			}
 			if err != nil || len(response.GetUnconfirmed()) == 0 {
 				return write.printResult(sh, err, response, "Certificates of %s are refused on all members.", args[0])

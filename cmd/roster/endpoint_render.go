@@ -163,7 +163,7 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 		return err
 	}
 	for _, note := range file.Notes {
-		fmt.Fprintln(r.sh.err, "note:", note.Text)
+		say(r.sh.err, "note: %s", note.Text)
 	}
 	if r.keeper.Target.Path == "" {
 		_, err := r.sh.out.Write(file.Text)

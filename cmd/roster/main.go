@@ -7,7 +7,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -29,7 +28,7 @@ func run() int {
 
 	err := newRoot(newShell()).ExecuteContext(ctx)
 	if text := exit.Sentence(err); text != "" {
-		fmt.Fprintln(os.Stderr, "roster: "+text+exit.Advice(err))
+		say(os.Stderr, "roster: %s%s", text, exit.Advice(err))
 	}
 	return exit.Code(err)
 }

@@ -254,7 +254,7 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 		Out: out, Err: sh.err,
 		Show: func(m *v1.Maintenance, err error) {
 			for _, line := range progress.Lines(m, exit.Sentence(err), time.Now()) {
-				fmt.Fprintf(out, "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), line)
+				say(out, "%s  %s", time.Now().UTC().Format(time.TimeOnly), line)
 			}
 		},
 	}

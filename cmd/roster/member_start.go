@@ -41,7 +41,7 @@ func startCommand(dir, flags string) string {
 func (sh *shell) noteLoopback(address, raftAddress string) {
 	for _, one := range [][3]string{{"--address", address, raftAddress}, {"--raft-address", raftAddress, address}} {
 		if loopback.Address(one[1]) && !loopback.Address(one[2]) {
-			sh.printLine("Warning: %s is %s, a loopback address that no other host reaches.\n  fix: start the member once with another %[1]s", one[0], one[1])
+			sh.printProse("Warning: %s is %s, a loopback address that no other host reaches.\n  fix: start the member once with another %[1]s", one[0], one[1])
 		}
 	}
 	for _, one := range []string{address, raftAddress} {

@@ -42,7 +42,7 @@ away, and run "roster agent join" with a new token.`,
 				return err
 			}
 			for _, sentence := range cost {
-				sh.printLine("%s", sentence)
+				sh.printProse("%s", sentence)
 			}
 		}
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove node %s permanently?", args[0]), "fix: add --yes to remove it without a question"); err != nil {
@@ -56,7 +56,7 @@ away, and run "roster agent join" with a new token.`,
 		}
 		if sh.format != output.Table {
 			for _, sentence := range cost {
-				sh.printLine("%s", sentence)
+				sh.printProse("%s", sentence)
 			}
 			cost = nil
 		}

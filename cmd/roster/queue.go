@@ -107,7 +107,7 @@ func (sh *shell) printQueueMove(node *v1.Node) error {
 	if move.GetProgress().GetState() != v1.QueueMoveState_QUEUE_MOVE_STATE_DONE {
 		return fmt.Errorf("%s: %s", node.GetId(), strings.Join(view.QueueMoveLines(node), "\n  "))
 	}
-	sh.printLine("%s: %s.", node.GetId(), view.QueueMove(node))
+	sh.printProse("%s: %s.", node.GetId(), view.QueueMove(node))
 	if released := move.GetProgress().GetReleased(); released > 0 {
 		sh.printLine("This includes %s, which %s does not hold.", english.Count(released, "held message"), move.GetTo())
 	}

@@ -91,9 +91,13 @@ func (sh *shell) printLine(format string, a ...any) {
 	fmt.Fprintf(sh.messageStream(), format+"\n", a...)
 }
 
-// printProse is printLine for a sentence that may need several lines.
-func (sh *shell) printProse(format string, a ...any) {
-	fmt.Fprint(sh.messageStream(), view.Prose(lookOf(sh.messageStream()), fmt.Sprintf(format+"\n", a...)))
+// printProse is printLine for a sentence that may be long. Its commands must be in backquotes.
+func (sh *shell) printProse(format string, a ...any) { say(sh.messageStream(), format, a...) }
+
+// say writes an error, a warning or a line of progress. It wraps the text only on a terminal,
+// because scripts search the lines of pipes and journals.
+func say(w io.Writer, format string, a ...any) {
+	fmt.Fprint(w, lookOf(w).Wrapped(fmt.Sprintf(format+"\n", a...)))
 }
 
 // messageStream returns the stream for sentences.

@@ -84,7 +84,7 @@ func (sh *shell) exportLoad(ctx context.Context, link *connect.Link, length time
 	}
 	if start := load.GetHistoryStartTime(); request.GetHistoryDuration() != nil &&
 		load.GetTime().AsTime().Sub(start.AsTime()) < length-time.Minute {
-		sh.printLine("The history is shorter than you asked for: it begins at %s. The leader keeps at most 24 hours, and only since its election.", word.Time(start))
+		sh.printProse("The history is shorter than you asked for: it begins at %s. The leader keeps at most 24 hours, and only since its election.", word.Time(start))
 	}
 	if sh.format == csvFormat {
 		return view.LoadCSV(sh.out, load)

@@ -94,6 +94,6 @@ func (sh *shell) readSourceFor(ctx context.Context, link *connect.Link, path str
 	if err != nil || answer.GetStatus().GetSchema() >= drainIdleSchema {
 		return name, source, err
 	}
-	fmt.Fprintf(sh.err, "Warning: the preset's drain_idle is left out, because it needs schema %d.\n", drainIdleSchema)
+	say(sh.err, "Warning: the preset's drain_idle is left out, because it needs schema %d.", drainIdleSchema)
 	return name, older, nil
 }

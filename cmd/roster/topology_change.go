@@ -100,7 +100,7 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 		}
 		// The cluster changed while the user read the plan. A new plan needs a
 		// new request id.
-		c.sh.printLine("%s\nThis is the plan now:\n", exit.Sentence(err))
+		c.sh.printProse("%s\nThis is the plan now:\n", exit.Sentence(err))
 		c.requestID = ""
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"roster/cmd/internal/table"
 	"roster/cmd/internal/terminal"
 )
 
@@ -49,7 +50,11 @@ func (p *Progress) show(out io.Writer, inPlace bool) {
 	for {
 		select {
 		case <-time.After(wait):
-			fmt.Fprintf(out, "%s%s (%v)%s", before, *p.text.Load(), time.Since(began).Truncate(time.Second), after)
+			line := fmt.Sprintf("%s (%v)", *p.text.Load(), time.Since(began).Truncate(time.Second))
+			if columns, _ := terminal.Limits(out); columns > 0 {
+				line = table.Cut(line, columns) // only one line can be erased
+			}
+			fmt.Fprint(out, before+line+after)
 			wait, erase = every, before
 		case <-p.stop:
 			fmt.Fprint(out, erase)

@@ -184,11 +184,15 @@ var (
 	escape = regexp.MustCompile(`\x1b\[[^m]*m`)
 	// piece matches an escape sequence, or else one character.
 	piece = regexp.MustCompile(escape.String() + `|(?s:.)`)
+	word  = regexp.MustCompile("(?:`[^`\n]+`|\\S)+")
 )
 
-// Wrap breaks a text at spaces into lines of a width. Longer words are not
+// Words splits a text at spaces. A command in backquotes is one word, so that people can copy it.
+func Words(text string) []string { return word.FindAllString(text, -1) }
+
+// Wrap breaks a text at spaces into lines of a width. Longer words and commands are not
 // broken.
-func Wrap(text string, width int) []string { return Flow("", strings.Fields(text), " ", width) }
+func Wrap(text string, width int) []string { return Flow("", Words(text), " ", width) }
 
 // Flow writes items after lead, with a gap between them. If an item does not fit
 // into the width, it begins a new line, below the first item. 0 means one line.

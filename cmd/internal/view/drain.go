@@ -140,7 +140,7 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 		t.Row(service, response.GetReady()[service])
 	}
 	section(&out, t)
-	return look.wrapped(out.String())
+	return look.Wrapped(out.String())
 }
 
 // warnings writes each reason as a warning.

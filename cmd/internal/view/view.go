@@ -6,7 +6,6 @@ package view
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -65,27 +64,30 @@ func (l Look) forText() Look {
 	return l
 }
 
-// words matches a word, or a command in backquotes.
-var words = regexp.MustCompile("(?:`[^`\n]{1,70}`|\\S)+")
-
 // text writes a text after lead. It keeps each command on one line, so that people can copy it.
 func (l Look) text(out *strings.Builder, lead, text string) {
-	l.flow(out, lead, words.FindAllString(text, -1), " ")
+	l.flow(out, lead, table.Words(text), " ")
 }
 
 // Prose breaks the long lines of a text for people.
-func Prose(look Look, text string) string { return look.forText().wrapped(text) }
+func Prose(look Look, text string) string { return look.forText().Wrapped(text) }
 
-// wrapped breaks the lines of a text that are too long.
-func (l Look) wrapped(text string) string {
+// Wrapped breaks the lines of a text that are wider than the terminal. A line continues below its
+// second word, or below the first if that is long.
+func (l Look) Wrapped(text string) string {
+	const longestLead = len("Warning:")
 	var out strings.Builder
 	for line := range strings.Lines(text) {
-		if table.Width(strings.TrimSuffix(line, "\n")) <= l.Width {
+		words := table.Words(line)
+		if l.Width == 0 || len(words) < 2 || table.Width(strings.TrimSuffix(line, "\n")) <= l.Width {
 			out.WriteString(line)
 			continue
 		}
-		first, rest, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
-		l.text(&out, line[:strings.Index(line, first)]+first+" ", rest)
+		rest := strings.TrimLeft(line, " ")
+		if table.Width(words[0]) <= longestLead {
+			rest = strings.TrimLeft(strings.TrimPrefix(rest, words[0]), " ")
+		}
+		l.text(&out, strings.TrimSuffix(line, rest), rest)
 	}
 	return out.String()
 }
