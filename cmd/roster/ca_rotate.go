@@ -24,7 +24,8 @@ func newCARotate(sh *shell) *cobra.Command {
 1. All members and agents trust the old and the new authority.
 2. Members and agents get certificates from the new authority. Users get theirs with their
    next command.
-3. When the last certificate of the old authority has expired, members and agents no longer trust it.
+3. When the last certificate of the old authority has expired, members and agents no longer
+   trust it.
 
 Steps 2 and 3 wait until all members and nodes are ready for them. If a node never comes
 back, or if somebody stole the key of the old authority, do not wait: run the command again

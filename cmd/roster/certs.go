@@ -29,7 +29,8 @@ such an authority in a folder, and the others issue certificates from it. They n
 overwrite a file. Members and agents read a new certificate file without a restart.
 
 You can also use any other authority. Each certificate must have exactly one subject
-alternative name of the type URI: roster://CLUSTER/ROLE/NAME. ROLE is member, agent, viewer, operator or admin.`,
+alternative name of the type URI: roster://CLUSTER/ROLE/NAME. ROLE is member, agent, viewer,
+operator or admin.`,
 		newCertsCA(sh),
 		newCertsIssue(sh, identity.Member, "NAME", "a member", "NAME is the name that you give to \"roster init\" or \"roster join\"."),
 		newCertsIssue(sh, identity.Agent, "NODE", "an agent", "NODE is the node's id. The certificate is valid only for this node."),

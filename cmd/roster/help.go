@@ -20,7 +20,10 @@ var everyDay = []string{
 // only refers to the global flags.
 func shortenHelp(root *cobra.Command) {
 	const globalFlags = "Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}"
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), globalFlags, `"roster --help" lists the flags of every command, such as -o json and --member.`, 1))
+	root.SetUsageTemplate(strings.NewReplacer(
+		globalFlags, `"roster --help" lists the flags of every command, such as -o json and --member.`,
+		".LocalFlags.FlagUsages", ".LocalFlags.FlagUsagesWrapped 100",
+	).Replace(root.UsageTemplate()))
 	usual := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if cmd == root {

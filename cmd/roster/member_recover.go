@@ -37,7 +37,8 @@ majority of the members can still be started. Start them instead.
 Also use this command if all members have new addresses, even if all of them can start: they
 cannot find each other. In step 3, give the member's new --address and --raft-address.`,
 		Example: `  roster member recover --data /var/lib/roster/member
-  roster member recover --data /var/lib/roster/member --address 10.1.0.1:7401 --raft-address 10.1.0.1:7400`,
+  roster member recover --data /var/lib/roster/member \
+    --address 10.1.0.1:7401 --raft-address 10.1.0.1:7400`,
 	}
 	cmd.Flags().StringVar(&dir, "data", "", "data `folder` of the member")
 	must(cmd.MarkFlagDirname("data"))

@@ -37,7 +37,8 @@ When all members run a new version, the cluster moves to that version's schema, 
 versions can no longer run. To try a new version first, start it with --max-schema and the
 cluster's present schema. See docs/operate/upgrades.md.`,
 		Example: `  roster server --data /var/lib/roster/member
-  roster server --data /var/lib/roster/member --ca ca.pem --cert member-m1.pem --key member-m1-key.pem`,
+  roster server --data /var/lib/roster/member \
+    --ca ca.pem --cert member-m1.pem --key member-m1-key.pem`,
 	}
 	cmd.Flags().StringVar(&config.Dir, "data", defaultData, "data `folder` of the member")
 	cmd.Flags().StringVar(&config.Listen, "listen", "", "`address` to listen on for agents and clients (default: the member's address)")
