@@ -13,6 +13,9 @@ import (
 // columnGap is the space between two columns.
 const columnGap = "  "
 
+// narrowest is the least room in which the last column is wrapped beside the others.
+const narrowest = 20
+
 // Table has rows below a header. Each column is as wide as its widest cell.
 type Table struct {
 	// Indent is written before each line.
@@ -73,17 +76,25 @@ func (t *Table) Row(cells ...any) {
 	t.rows = append(t.rows, row)
 }
 
+// Drop removes columns.
+func (t *Table) Drop(columns ...string) *Table {
+	for _, column := range columns {
+		i := slices.Index(t.columns, column)
+		t.columns, t.right = slices.Delete(t.columns, i, i+1), slices.Delete(t.right, i, i+1)
+		for r := range t.rows {
+			t.rows[r] = slices.Delete(t.rows[r], i, i+1)
+		}
+	}
+	return t
+}
+
 // DropIfSame removes a column if all rows have the same text in it.
 func (t *Table) DropIfSame(column string) *Table {
 	i := slices.Index(t.columns, column)
 	if slices.ContainsFunc(t.rows, func(row []Styled) bool { return row[i].text != t.rows[0][i].text }) {
 		return t
 	}
-	t.columns, t.right = slices.Delete(t.columns, i, i+1), slices.Delete(t.right, i, i+1)
-	for r := range t.rows {
-		t.rows[r] = slices.Delete(t.rows[r], i, i+1)
-	}
-	return t
+	return t.Drop(column)
 }
 
 // String returns the table as text. It returns "" if there are no rows. If no
@@ -118,8 +129,13 @@ func (t *Table) line(out *strings.Builder, widths []int, row []Styled) {
 		before += widths[i] + len(columnGap)
 	}
 	parts := []string{row[last].text}
-	if t.Width > 0 && t.Width-before >= 20 {
+	switch {
+	case t.Width == 0:
+	case t.Width-before >= narrowest:
 		parts = Wrap(row[last].text, t.Width-before)
+	case Width(row[last].text) > narrowest: // it goes below its row
+		before = Width(t.Indent) + 2*len(columnGap)
+		parts = append([]string{""}, Wrap(row[last].text, t.Width-before)...)
 	}
 
 	var line strings.Builder

@@ -20,7 +20,7 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "Node %s runs %s.\n", c.GetNode(), english.Count(len(c.GetDaemons()), "daemon"))
 	if mode == v1.AgentMode_AGENT_MODE_OBSERVE {
-		fmt.Fprintf(&out, "The config has `mode: observe`: the agent only reports. It starts, changes and stops nothing until `roster node activate %s`.\n", c.GetNode())
+		look.text(&out, "", "The config has `mode: observe`: the agent only reports. It starts, changes and stops nothing until `roster node activate "+c.GetNode()+"`.")
 	}
 	for _, d := range c.GetDaemons() {
 		fmt.Fprintf(&out, "\n%s\n", look.Paint.Bold("Daemon "+d.GetName()))

@@ -31,7 +31,7 @@ func EventLines(look Look, events []*v1.Event) string {
 	for _, event := range events {
 		out.WriteString(Event(look, event) + "\n")
 	}
-	return out.String()
+	return look.Wrapped(out.String())
 }
 
 // Event returns one event as a line.

@@ -80,7 +80,12 @@ func Node(look Look, node *v1.Node) string {
 	facts.Row("labels", labels(node.GetLabels()), labels(node.GetClaims().GetLabels()), labels(settings.GetLabels()))
 	section(&out, facts)
 
-	section(&out, nodeServiceTable(look, node))
+	if all := nodeServiceTable(Look{}, node).String(); look.height(all) == strings.Count(all, "\n") {
+		section(&out, nodeServiceTable(look, node))
+	} else { // the terminal is too narrow for one table
+		section(&out, nodeServiceTable(look, node).Drop("DRIVER", "ENDPOINTS"))
+		section(&out, nodeServiceTable(look, node).Drop("WANTED", "POOL", "REPORTS", "SESSIONS", "QUEUED", "DETAIL"))
+	}
 	section(&out, daemonTable(look, node))
 	section(&out, certificateTable(look, node.GetDaemons()...))
 	section(&out, backoffTable(look, node))
@@ -103,7 +108,7 @@ func Node(look Look, node *v1.Node) string {
 	}
 	rest.Row("registered", word.Time(node.GetRegisterTime()))
 	section(&out, rest)
-	return out.String()
+	return look.Wrapped(out.String())
 }
 
 // nodeSentences returns the special conditions of a node as sentences.
