@@ -71,6 +71,9 @@ func current(m *v1.Maintenance) []*v1.MaintenanceNode {
 func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time) string {
 	step, held := view.MaintenanceStep(m, e)
 	was := p.steps[e.GetNode()]
+	if e.GetPhase() == maintenance.Baking && e.GetReadyTime() == nil && e.GetWaiting() == nil && e.GetFailure() == nil {
+		return "" // it is not yet known whether the node gets a service
+	}
 	if step == "" || step == was.step && (held == "" || held == was.held) {
 		return ""
 	}
@@ -96,7 +99,7 @@ func (p *Progress) reminders(m *v1.Maintenance, now time.Time) (lines []string) 
 		if e.GetPhase() == maintenance.Draining && held == "" && p.Left != nil {
 			held = p.Left(e.GetNode())
 		}
-		if e.GetPhase() == maintenance.Baking {
+		if e.GetPhase() == maintenance.Baking && e.GetReadyTime() == nil {
 			held = reasons.Text(e.GetWaiting()) // a start that takes this long is not usual
 		}
 		times := duration.Seconds(now.Sub(p.steps[e.GetNode()].since)) + " so far"

@@ -39,3 +39,17 @@ func TestARebootOnlyMovesForwardAndIsNeverSilent(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestTheBakeOfANodeWithoutServicesIsOneLine(t *testing.T) {
+	var p Progress
+	var lines []string
+	idle := &v1.MaintenanceNode{Node: "n", Phase: maintenance.Baking, ReadyTime: timestamppb.Now(), Waiting: reasons.New(reasons.BakeTestsNothing, "node", "n")}
+	// The leader looks at the node's services only after the phase has begun.
+	for i, e := range []*v1.MaintenanceNode{{Node: "n", Phase: maintenance.Baking}, idle, idle, idle} {
+		lines = append(lines, p.Lines(&v1.Maintenance{Nodes: []*v1.MaintenanceNode{e}}, "", time.Unix(int64(20*i), 0))...)
+	}
+	const step = "n: undrained; it has no service to test, and only waits 0s"
+	if diff := cmp.Diff([]string{step, step + " (40s so far)"}, lines); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -123,9 +123,17 @@ func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held strin
 	case phase == maintenance.Returning:
 		step = "waiting until it is back"
 	case phase == maintenance.Baking:
-		step = "undrained; it must stay ready for " + duration.Text(settings.GetBakeDuration().AsDuration())
+		return bakeStep(settings, e, held)
 	default:
 		step = word.Of(phase)
 	}
 	return step, held
+}
+
+func bakeStep(settings *v1.MaintenanceSettings, e *v1.MaintenanceNode, held string) (string, string) {
+	bake := duration.Text(settings.GetBakeDuration().AsDuration())
+	if e.GetWaiting().GetCode() == reasons.BakeTestsNothing {
+		return "undrained; it has no service to test, and only waits " + bake, ""
+	}
+	return "undrained; it must stay ready for " + bake, held
 }
