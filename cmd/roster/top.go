@@ -93,7 +93,7 @@ func (sh *shell) exportLoad(ctx context.Context, link *connect.Link, length time
 }
 
 // chartLoad reads no more values than the charts need. If the history is much shorter than the
-// chart, it reads again with finer steps.
+// chart, it reads again with finer steps. The size of each pool is the wanted one.
 func (sh *shell) chartLoad(ctx context.Context, link *connect.Link, chart view.Chart) (*v1.Load, error) {
 	read := func(drawn view.Chart) (*v1.Load, error) {
 		step := min(max(drawn.Length/60, time.Second), time.Hour)
@@ -101,9 +101,13 @@ func (sh *shell) chartLoad(ctx context.Context, link *connect.Link, chart view.C
 	}
 	load, err := read(chart)
 	if fitted := chart.Fit(load); err == nil && fitted.Length < chart.Length/3 {
-		return read(fitted)
+		load, err = read(fitted)
 	}
-	return load, err
+	if err != nil {
+		return nil, err
+	}
+	status, err := sh.status(ctx, link, true)
+	return view.WithWantedSizes(load, status), err
 }
 
 func (sh *shell) load(ctx context.Context, link *connect.Link, request *v1.ListLoadRequest) (*v1.Load, error) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
@@ -56,6 +58,31 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 		out.WriteString(look.Paint.Dim(fmt.Sprintf("and %s with less load; `roster top | less` lists all", english.Count(hidden, "more row"))) + "\n")
 	}
 	return out.String()
+}
+
+// WithWantedSizes returns a load in which each pool has the size that a status wants. For a pool without
+// `scale`, members send the number of its nodes, which includes stand-ins and omits empty slots.
+func WithWantedSizes(load *v1.Load, s *v1.Status) *v1.Load {
+	load = proto.CloneOf(load)
+	pools := map[string]int{}
+	for _, p := range load.GetPools() {
+		for _, service := range p.GetServices() {
+			pools[service]++
+		}
+	}
+	for _, p := range load.GetPools() {
+		own := slices.IndexFunc(p.GetServices(), func(service string) bool { return pools[service] == 1 })
+		switch short := slice.Find(s.GetShortages(), (*v1.Shortage).GetPool, p.GetPool()); {
+		case p.GetScale() != nil:
+		case own >= 0:
+			p.Size = Wanted(s.GetServices()[p.GetServices()[own]])
+		case short != nil:
+			p.Size = short.GetWanted()
+		default:
+			p.Size = uint32(len(slice.Filter(s.GetNodes(), func(n *v1.NodeStatus) bool { return slices.Contains(n.GetPools(), p.GetPool()) })))
+		}
+	}
+	return load
 }
 
 // unknown returns sentences about the nodes whose load is not in the totals, or is not confirmed.
