@@ -27,6 +27,8 @@ type top struct {
 	chart Chart
 	// metrics are the columns with figures.
 	metrics []string
+	// step is the longest step in the charts of a table, if it is known.
+	step time.Duration
 }
 
 // Top returns the tables of `roster top`. If the terminal is too low for all nodes, it lists the
@@ -35,7 +37,7 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 	if len(load.GetServices()) == 0 {
 		return "No node serves anything, so there is no load.\n"
 	}
-	t := top{look, load, chart.Fit(load), metric.Builtin()}
+	t := top{Look: look, load: load, chart: chart.Fit(load), metrics: metric.Builtin()}
 	for _, service := range load.GetServices() {
 		t.metrics = append(t.metrics, slice.Map(service.GetSeries(), (*v1.Series).GetMetric)...)
 	}
@@ -106,11 +108,16 @@ func (t top) unknown() (all []string) {
 	return all
 }
 
+// chartHead names the step if a chart has few, since their averages hide peaks.
 func (t top) chartHead() string {
+	head := "LAST " + duration.Text(t.chart.Length.Round(time.Second))
 	if t.chart.Length == time.Hour {
-		return "LAST HOUR"
+		head = "LAST HOUR"
 	}
-	return "LAST " + duration.Text(t.chart.Length.Round(time.Second))
+	if t.step > t.chart.Length/4 {
+		head += " BY " + duration.Text(t.step)
+	}
+	return head
 }
 
 func (t top) draw(s *v1.Series) table.Styled {
@@ -118,7 +125,7 @@ func (t top) draw(s *v1.Series) table.Styled {
 	if t.Width > 0 && t.Width < 100 {
 		width = 12
 	}
-	return table.Paint(t.Paint.Note, t.chart.draw(s, t.load.GetTime().AsTime(), width))
+	return table.Paint(t.Paint.Note, t.chart.draw(s, t.load, width))
 }
 
 // figureTable returns a table with some columns, one for each metric, and the chart.
@@ -232,6 +239,12 @@ func (t top) nodeRows() (rows []nodeRow) {
 }
 
 func (t top) nodes(all []nodeRow) *table.Table {
+	t.chart.Length = min(t.chart.Length, time.Hour) // the leader keeps no more of a node
+	for _, r := range all {
+		for _, span := range r.drawn.GetHistory() {
+			t.step = max(t.step, span.GetStepDuration().AsDuration())
+		}
+	}
 	rows := t.figureTable("NODE", "POOL", "SERVICE")
 	for _, r := range all {
 		rows.Row(t.cells(r.series, r.drawn, r.node, word.Or(r.series[0].GetPool()), r.series[0].GetService())...)

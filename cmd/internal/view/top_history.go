@@ -52,21 +52,19 @@ func pointsOf(s *v1.Series) iter.Seq[point] {
 }
 
 // draw returns the history of a series as a line of bars. Each has the largest value of its time,
-// and the last one also the present value. A dot marks a time without a value, or with only an
-// average over more than a quarter of the chart.
-func (c Chart) draw(s *v1.Series, now time.Time, width int) string {
+// and the last one also the present value. A dot marks a time without a value.
+func (c Chart) draw(s *v1.Series, load *v1.Load, width int) string {
 	if s == nil {
 		return ""
 	}
+	now := load.GetTime().AsTime()
 	column := func(at time.Time) int {
 		return width - 1 - int(min(float64(width), max(0, float64(now.Sub(at))/float64(c.Length)*float64(width))))
 	}
 	values := slices.Repeat([]float64{-1}, width)
 	for p := range pointsOf(s) {
-		if p.step > c.Length/4 {
-			continue
-		}
-		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)); x++ {
+		// A long step may begin before the history does.
+		for x := max(0, column(p.start), column(load.GetHistoryStartTime().AsTime())); x <= column(p.start.Add(p.step-1)); x++ {
 			values[x] = max(values[x], p.value)
 		}
 	}

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/cmd/internal/table"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,5 +38,23 @@ func TestTopFitsTheTerminalAndKeepsTheBusiestNodes(t *testing.T) {
 	}
 	if strings.Count(text, "\n") != 23 || !strings.Contains(text, "node-199") {
 		t.Errorf("got\n%s", text)
+	}
+}
+
+// The leader has one value of a node for every three minutes, and at most an hour of them.
+func TestTheChartOfANodeFitsItsHistory(t *testing.T) {
+	now := time.Unix(0, 0).Add(24 * time.Hour)
+	for age, want := range map[time.Duration]string{time.Minute: "LAST 1m BY 3m", 11 * time.Minute: "LAST 11m BY 3m", 24 * time.Hour: "LAST HOUR"} {
+		const step = 3 * time.Minute
+		start := now.Add(-min(age, time.Hour)).Truncate(step)
+		span := &v1.Span{StartTime: timestamppb.New(start), StepDuration: durationpb.New(step), Values: make([]float64, now.Sub(start)/step)}
+		load := &v1.Load{
+			Time: timestamppb.New(now), HistoryStartTime: timestamppb.New(now.Add(-age)), Services: []*v1.ServiceLoad{{Service: "imap"}},
+			Nodes: []*v1.NodeLoad{{Node: "n", Series: []*v1.Series{{Service: "imap", Metric: "sessions", Value: new(0.0), History: []*v1.Span{span}}}}},
+		}
+		_, nodes, _ := strings.Cut(Top(Look{}, load, Chart{Length: 24 * time.Hour}), "\nNODE ")
+		if !strings.Contains(nodes, want+"\n") || strings.Contains(nodes, "·") {
+			t.Errorf("after %s:\n%s", age, nodes)
+		}
 	}
 }
