@@ -43,7 +43,7 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 --check, the exit code is then 4.`,
 	}
 	cmd.Flags().BoolVarP(&all, "all", "a", false, "show every finding, and the tables of nodes and members")
-	cmd.Flags().BoolVar(&check, "check", false, "print only the first line, and use the exit codes for monitoring")
+	cmd.Flags().BoolVar(&check, "check", false, "print one line that begins with the state, and use the exit codes for monitoring")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the output until you press Ctrl-C; with -o json, print one line for each change")
 	cmd.Flags().StringVar(&at, "at", "", "show which nodes served what at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")
 	exclude(cmd, "check", "watch", "at")
