@@ -50,9 +50,7 @@ func (e *UnansweredError) Error() string {
 	} else if e.Cause != nil {
 		text += " before the call was given up"
 	}
-	if causes := e.causes(); e.noLeader() && strings.Contains(causes, "no leader") {
-		text = causes // a member says it, and in more detail
-	} else if causes != "" {
+	if causes := e.causes(); causes != "" {
 		text += ": " + causes
 	}
 	if e.Unknown {

@@ -30,7 +30,7 @@ func TestAnUnansweredCallSaysEachCauseOnce(t *testing.T) {
 		"no member answered: a:1, c:1: name lookup on 127.0.0.53:53: no such host; b:1: i/o timeout": {
 			Faults: []client.Fault{unknown("c"), fault("b:1", "dial tcp 127.0.0.2:1: i/o timeout"), unknown("a")},
 		},
-		"b:1, c:1: the members have no leader; a:1: connection refused": {
+		"the cluster has no leader before the deadline: b:1, c:1: the members have no leader; a:1: connection refused": {
 			Faults: []client.Fault{refused("a:1"), leaderless("c:1"), leaderless("b:1")}, Cause: context.DeadlineExceeded,
 		},
 	} {
