@@ -15,7 +15,7 @@ const (
 
 var noticeTexts = map[string]string{
 	ObservationUnknown: `the {{.what}}{{with .services}} of {{list .}}{{end}}{{with or .node .nodes}} on {{list .}}{{end}} ` +
-		`{{if eq .what "sessions" "deliveries"}}are{{else}}is{{end}} unknown{{with .details}}: {{join . "; "}}{{end}}`,
+		`{{if eq .what "sessions" "deliveries"}}are{{else}}is{{end}} unknown{{if eq .what "health"}}` + checkSays + `{{else}}{{with .details}}: {{join . "; "}}{{end}}{{end}}`,
 	AgentWarns: `warning{{with or .node .nodes}} on {{list .}}{{end}}{{with .since}} at {{.}}{{end}}{{with .details}}: {{join . "; "}}{{else}}{{with .warning}}: {{.}}{{end}}{{end}}`,
 }
 

@@ -263,6 +263,7 @@ func TestText(t *testing.T) {
 			"the check of imap fails on mail-1: no store",
 		},
 		{With(New(CheckFails), Quote("check: no store")), "its check fails: no store"},
+		{With(New(ObservationUnknown, "what", "health", "node", "mail-1"), Quote("the daemon does not work: no store")), "the health on mail-1 is unknown: no store"},
 		{New("NEXT_YEARS_CODE", "b", "2", "a", "1"), "NEXT_YEARS_CODE a=1 b=2"},
 	} {
 		if have := Text(c.reason); have != c.want {

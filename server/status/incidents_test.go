@@ -377,7 +377,7 @@ func TestANewNodeWhoseCheckFailsAlikeBelongsToTheLoss(t *testing.T) {
 			r.Reports[0].Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Text: strings.TrimPrefix(lostStore, "check: ") + "; fix: repair it"}}
 		})
 		found := s.findings()
-		if len(found) != 1 || found[0].GetCause().GetArgs()["nodes"] != "mail-1,mail-2,mail-3" || found[0].GetEffects()[0].GetCode() != reasons.EffectMayFail ||
+		if len(found) != 1 || found[0].GetCause().GetArgs()["nodes"] != "mail-1,mail-2,mail-3" || found[0].GetEffects()[0].GetCode() != reasons.EffectUnserved ||
 			!slices.Contains(reasons.Keys(found[0].GetActions()), reasons.CheckNeverPassed+" nodes=mail-3") {
 			t.Errorf("the findings are %v", found)
 		}
@@ -396,4 +396,21 @@ func TestAFreezeAndNotTheWaitForOtherChecksDelaysTheRepair(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAStoreThatAllNodesHaveLostStaysTheNextStepUnderAFreeze(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", fiveHosts)
+		freezeScope(s.Log, "f-1a2b", "all", time.Hour)
+		sick := []string{"mail-1", "mail-2", "mail-3", "mail-4"}
+		for _, id := range sick {
+			s.fail(id, true, lostStore)
+		}
+		s.safeMode(&v1.SafeMode{FailingNodes: sick, FailingNodeCount: 4})
+		time.Sleep(2 * time.Minute)
+		first := s.findings()[0]
+		if slice.Find(first.GetActions(), (*v1.Reason).GetCode, reasons.RepairHeld) == nil || first.GetFix().GetArgs()["command"] != "roster agent check" {
+			t.Errorf("the first finding is %v", first)
+		}
+	})
 }

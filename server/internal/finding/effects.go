@@ -139,7 +139,9 @@ func (g *grouping) hasPoolOf(l loss) match {
 // hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.
 func (g *grouping) hasNode(m mailboxes) bool {
 	if _, known := g.served[m]; !known {
-		g.served[m] = slices.ContainsFunc(g.Status.GetServices()[m.Service].GetNodes(), func(id string) bool { return m.Node != "" || m.MayBeOn(g.Node(id)) })
+		g.served[m] = slices.ContainsFunc(g.Status.GetServices()[m.Service].GetNodes(), func(id string) bool {
+			return !g.unproven[[2]string{id, m.Service}] && (m.Node != "" || m.MayBeOn(g.Node(id)))
+		})
 	}
 	return g.served[m]
 }

@@ -140,7 +140,7 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	nodes := nodesOf(slices.Concat(failures, unproven)...)
 	cause, advice := reasons.CutFix(reasons.With(reasons.New(reasons.DaemonFails, "daemons", reasons.List(sorted(slice.Map(failures, g.daemonOf))),
 		"nodes", reasons.List(nodes), "check", reasons.Flag(first.GetCode() == reasons.ServiceCheckFails)), reasons.Quote(messageOf(first))))
-	if len(nodes) > 1 && g.Status.GetSafeMode().GetFailingNodeCount() > 0 {
+	if g.sharesStore(cause) {
 		advice = cmp.Or(advice, reasons.New(reasons.FixSharedStore))
 	}
 	l := loss{&v1.Finding{
@@ -149,10 +149,20 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	for _, r := range slices.Concat(failures, unproven) {
 		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], values(list(r), "service", "services")...)
 	}
+	for _, r := range unproven {
+		for _, service := range values(list(r), "services") {
+			g.unproven[[2]string{r.GetArgs()["node"], service}] = true
+		}
+	}
 	if len(unproven) > 0 {
 		l.Actions = append(l.Actions, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(nodesOf(unproven...))))
 	}
 	return l
+}
+
+// sharesStore reports whether a cause is a failure of so many daemons that their store has probably failed.
+func (g *grouping) sharesStore(cause *v1.Reason) bool {
+	return is(reasons.DaemonFails)(cause) && len(nodesOf(cause)) > 1 && g.Status.GetSafeMode().GetFailingNodeCount() > 0
 }
 
 func (g *grouping) daemonOf(failure *v1.Reason) string {

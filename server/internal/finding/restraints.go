@@ -22,7 +22,7 @@ func (g *grouping) addRestraints(worst *v1.Finding) {
 		return r.GetArgs()["scope"] == held.GetArgs()["scope"] && r.GetArgs()["policy"] == held.GetArgs()["policy"]
 	}
 	worst.Actions = append(worst.Actions, reasons.With(reasons.New(reasons.RepairHeld), cmp.Or(g.first(is(reasons.Frozen), same), held)))
-	if slices.ContainsFunc(worst.GetEffects(), is(reasons.UsersOffline)) {
+	if slices.ContainsFunc(worst.GetEffects(), is(reasons.UsersOffline)) || g.sharesStore(worst.GetCause()) {
 		return // another node does not help them
 	}
 	if plan := g.first(is(reasons.FixDecidePlan), same); plan != nil {
