@@ -106,6 +106,20 @@ func Start(t testing.TB, services ...Service) *Proxy {
 	return p
 }
 
+// terminate repeats SIGTERM until HAProxy has ended. Its master can miss one during a reload.
+func terminate(cmd *exec.Cmd) {
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	for {
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		select {
+		case <-ended:
+			return
+		case <-time.After(time.Second):
+		}
+	}
+}
+
 // run starts HAProxy, and waits until it answers.
 func (p *Proxy) run(dir string, arguments ...string) {
 	t := p.t
@@ -120,8 +134,7 @@ func (p *Proxy) run(dir string, arguments ...string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
+		terminate(cmd)
 		_ = log.Close()
 		if t.Failed() {
 			t.Logf("HAProxy: %s", tail(log.Name()))
