@@ -94,6 +94,11 @@ func (sh *shell) printLine(format string, a ...any) {
 // printProse is printLine for a sentence that may be long. Its commands must be in backquotes.
 func (sh *shell) printProse(format string, a ...any) { say(sh.messageStream(), format, a...) }
 
+// printWrapped is like printProse, but also wraps the text in a pipe, as status does.
+func (sh *shell) printWrapped(format string, a ...any) {
+	fmt.Fprint(sh.messageStream(), view.Prose(lookOf(sh.messageStream()), fmt.Sprintf(format+"\n", a...)))
+}
+
 // say writes an error, a warning or a line of progress. It wraps the text only on a terminal,
 // because scripts search the lines of pipes and journals.
 func say(w io.Writer, format string, a ...any) {
