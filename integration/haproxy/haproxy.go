@@ -108,8 +108,11 @@ func Start(t testing.TB, services ...Service) *Proxy {
 
 // terminate repeats SIGTERM until HAProxy has ended. Its master can miss one during a reload.
 func terminate(cmd *exec.Cmd) {
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait() // only its end matters
+		close(ended)
+	}()
 	for {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
