@@ -26,6 +26,9 @@ func TestNoMemberIsRecoveredOrRestoredWhileTheOthersWork(t *testing.T) {
 					return err
 				})
 			}
+			for _, m := range c.members {
+				c.catchUp(m) // a member that lags may not know of its own vote, or of another member
+			}
 			stopped := c.follower()
 			saved := c.leader().save()
 			must(t, stopped.halt())
