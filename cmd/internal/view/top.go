@@ -114,8 +114,11 @@ func (t top) chartHead() string {
 	if t.chart.Length == time.Hour {
 		head = "LAST HOUR"
 	}
-	if t.step > t.chart.Length/4 {
-		head += " BY " + duration.Text(t.step)
+	switch {
+	case t.step >= t.chart.Length && t.step > 0:
+		return "AVERAGE OF " + head
+	case t.step > t.chart.Length/4:
+		return head + " (" + duration.Text(t.step) + " AVERAGES)"
 	}
 	return head
 }

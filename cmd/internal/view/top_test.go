@@ -44,7 +44,7 @@ func TestTopFitsTheTerminalAndKeepsTheBusiestNodes(t *testing.T) {
 // The leader has one value of a node for every three minutes, and at most an hour of them.
 func TestTheChartOfANodeFitsItsHistory(t *testing.T) {
 	now := time.Unix(0, 0).Add(24 * time.Hour)
-	for age, want := range map[time.Duration]string{time.Minute: "LAST 1m BY 3m", 11 * time.Minute: "LAST 11m BY 3m", 24 * time.Hour: "LAST HOUR"} {
+	for age, want := range map[time.Duration]string{time.Minute: "AVERAGE OF LAST 1m", 11 * time.Minute: "LAST 11m (3m AVERAGES)", 24 * time.Hour: "LAST HOUR"} {
 		const step = 3 * time.Minute
 		start := now.Add(-min(age, time.Hour)).Truncate(step)
 		span := &v1.Span{StartTime: timestamppb.New(start), StepDuration: durationpb.New(step), Values: make([]float64, now.Sub(start)/step)}

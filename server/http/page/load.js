@@ -86,10 +86,11 @@ function poolLoad(all, pool, draw, status) {
     ]);
 }
 
-// caption says what the load is now. The target is that of one node of capacity 100.
+// caption says what the load is now. The target is that of one node of capacity 100. Without `scale`,
+// the size counts stand-ins, so it is not what the pool wants.
 function caption(pool, metric, now, scaled) {
   if (now === null) return `no figures for ${metric}`;
-  const nodes = pool.ready_nodes < pool.size ? `${pool.ready_nodes} of ${count(pool.size, "node")}` : count(pool.ready_nodes, "node");
+  const nodes = pool.scale && pool.ready_nodes < pool.size ? `${pool.ready_nodes} of ${count(pool.size, "node")}` : count(pool.ready_nodes, "node");
   const total = `${figure(now)} ${unit(metric)} on ${nodes}`;
   if (!scaled) return total;
   const share = now / pool.total_target;
