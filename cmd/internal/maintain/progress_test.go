@@ -40,6 +40,14 @@ func TestARebootOnlyMovesForwardAndIsNeverSilent(t *testing.T) {
 	}
 }
 
+func TestAnEmptyNodeSaysWhyItsWorkWaits(t *testing.T) {
+	why := reasons.New(reasons.DoneNodeNotReady, "node", "m", "service", "imap")
+	m := &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "n", Phase: maintenance.Draining, ReadyTime: timestamppb.Now(), Waiting: why}}}
+	if diff := cmp.Diff([]string{"n: draining: it is empty, and the work waits: " + reasons.Text(why)}, new(Progress).Lines(m, "", time.Unix(0, 0))); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestTheBakeOfANodeWithoutServicesIsOneLine(t *testing.T) {
 	var p Progress
 	var lines []string

@@ -38,6 +38,9 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 		}
 	}
 	if len(node.GetAssignments()) == 0 {
+		if !down && record.HasStalwart(node) && slices.ContainsFunc(node.GetReports(), Runs) {
+			left = append(left, "Stalwart first finishes its deliveries and tasks")
+		}
 		if why := record.Ending(node).Reason(node.GetId()); why != nil {
 			left = append(left, reasons.Text(why))
 		}

@@ -49,3 +49,15 @@ func TestADrainInSafeModeNamesTheCommandThatEndsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStopOfStalwartSaysWhatItWaitsFor(t *testing.T) {
+	for driver, want := range map[string]int{"stalwart": 2, "systemd": 1} {
+		n := &v1.Node{
+			Claims:  &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Driver: driver}}},
+			Reports: []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING}},
+		}
+		if got := Left(n, nil); len(got) != want {
+			t.Errorf("%s: %q", driver, got)
+		}
+	}
+}

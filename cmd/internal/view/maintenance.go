@@ -112,6 +112,8 @@ func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held strin
 	case phase == maintenance.Pending && held == "":
 	case phase == maintenance.Pending:
 		step = "waits for its turn"
+	case phase == maintenance.Draining && e.GetReadyTime() != nil && held != "":
+		step, held = word.Of(phase), "it is empty, and the work waits: "+held
 	case phase == maintenance.Working && settings.GetWork() == maintenance.Restart:
 		step = "drained; its daemons stop"
 	case phase == maintenance.Working:
