@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailcert"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -72,11 +74,14 @@ func (s *serviceReport) markLongFailure(next *v1.ServiceReport, now time.Time) {
 
 // unknownHealth returns the notice for a check without a result.
 func unknownHealth(err error) *v1.Notice {
-	text := err.Error()
-	if !strings.Contains(text, "fix: ") {
-		text += "; fix: run `roster agent check` on the host, and repair the daemon or its `check`"
+	n := &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: err.Error()}
+	if !strings.Contains(n.GetText(), "fix: ") {
+		n.Text += "; fix: run `roster agent check` on the host, and repair the daemon or its `check`"
 	}
-	return &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: text}
+	if errors.Is(err, check.ErrUnhealthy) && !errors.Is(err, check.ErrLogin) {
+		n.Code = reasons.CheckNeverPassed
+	}
+	return n
 }
 
 // recall begins with the verdicts of the last agent process. They decide about clients until the

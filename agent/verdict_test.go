@@ -16,6 +16,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/probe"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -115,6 +116,10 @@ func TestACheckThatNeverPassedKeepsItsClients(t *testing.T) {
 			h.driver.crash("imap")
 			advance(2 * time.Second)
 			h.stays("imap", time.Second, isReadyNow)
+			fails := slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == reasons.CheckNeverPassed })
+			if fails != errors.Is(err, check.ErrUnhealthy) {
+				t.Errorf("%v: the report is %v", err, h.report("imap"))
+			}
 		})
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -100,15 +102,15 @@ func (d *draft) settleFloors() {
 		service := cmp.Or(f.GetService(), key)
 		old, now := before[key].GetFloor(), f.GetFloor()
 		target, ready := f.GetTarget(), d.ready[key]
-		emit := func(kind string) {
-			d.emit(&v1.Event{Kind: kind, Service: service, Revision: d.revision(), Message: reasons.OfEvent(kind,
-				"ready", reasons.Number(ready), "floor", reasons.Number(now), "part", floor.PartName(f.GetWhere()))})
+		emit := func(kind string, args ...string) {
+			args = append(args, "ready", reasons.Number(ready), "floor", reasons.Number(now), "part", floor.PartName(f.GetWhere()))
+			d.emit(&v1.Event{Kind: kind, Service: service, Revision: d.revision(), Message: reasons.OfEvent(kind, args...)})
 		}
 		switch wasBroken, isBroken := d.touched[key] < old, ready < now; {
 		case isBroken && !wasBroken:
 			emit(EventFloorBroken)
 		case wasBroken && !isBroken:
-			emit(EventFloorRestored)
+			emit(EventFloorRestored, "unchecked", reasons.List(d.neverPassed(service)))
 		}
 		if now == target && old < now {
 			emit(EventFloorReached)
@@ -116,6 +118,14 @@ func (d *draft) settleFloors() {
 	}
 	d.newPartFloors, d.hasNewPartFloors, d.topologyChanged = nil, false, false
 	clear(d.touched)
+}
+
+// neverPassed returns the nodes that count as ready for a service, although its check has only ever failed.
+func (d *draft) neverPassed(service string) []string {
+	if !d.since(schema3) {
+		return nil
+	}
+	return slice.Map(slice.Filter(d.nodes.list(), func(n *v1.Node) bool { return record.NeverPassed(n, service) }), (*v1.Node).GetId)
 }
 
 // advanceFloors returns the floors in force after the command. If the required

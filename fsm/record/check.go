@@ -1,8 +1,13 @@
 package record
 
 import (
+	"maps"
+	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,6 +27,52 @@ func CheckFailed(r *v1.ServiceReport) bool {
 // check.
 func Fails(r *v1.ServiceReport) bool {
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || CheckFailed(r)
+}
+
+// WithSharedFailures returns the nodes as status and stop checks count them. A check that has only
+// ever failed may be wrong, so its service is ready. But while a node with the same mailboxes is
+// sick, or has not served since it was, both have probably lost their store. The result then has
+// that service as sick too.
+func WithSharedFailures(nodes []*v1.Node) []*v1.Node {
+	sick := map[Mailboxes]bool{}
+	for _, n := range slice.Filter(nodes, Live) {
+		for _, r := range slice.Filter(n.GetReports(), CheckFailed) {
+			sick[MailboxesOf(n, r.GetService())] = true
+		}
+		for _, b := range n.GetBackoffs() {
+			if b.GetReason().GetCode() == reasons.ServiceCheckFails {
+				sick[MailboxesOf(n, b.GetService())] = true
+			}
+		}
+	}
+	if len(sick) == 0 {
+		return nodes
+	}
+	mailboxes := slices.Collect(maps.Keys(sick))
+	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
+		for _, r := range n.GetReports() {
+			shared := func(m Mailboxes) bool { return m.Service == r.GetService() && m.MayBeOn(n) }
+			if NeverPassed(n, r.GetService()) && slices.ContainsFunc(mailboxes, shared) {
+				n = withFailedCheck(n, r.GetService())
+			}
+		}
+		return n
+	})
+}
+
+// NeverPassed reports whether a service is ready, although its check has only ever failed.
+func NeverPassed(n *v1.Node, service string) bool {
+	return slice.Find(Report(n, service).GetNotices(), (*v1.Notice).GetCode, reasons.CheckNeverPassed) != nil && Ready(n, service)
+}
+
+// withFailedCheck returns a node on which a service was ready, and is sick now.
+func withFailedCheck(n *v1.Node, service string) *v1.Node {
+	r, a := proto.CloneOf(Report(n, service)), CopyAssignment(Assignment(n, service))
+	r.CheckFailed, a.UnreadyTime = true, a.GetChangeTime()
+	n = Copy(n)
+	n.Reports, n.Assignments = With(n.GetReports(), r), slices.Clone(n.GetAssignments())
+	n.Assignments[slices.Index(n.Assignments, Assignment(n, service))] = a
+	return n
 }
 
 // FailsOrDrainsSick is like Fails, and also holds for a service whose check fails while it drains.

@@ -75,7 +75,7 @@ var kindTexts = map[string]string{
 	"service.not_ready":           `{{.service}} is no longer ready on {{.node}}`,
 	"floor.reached":               `{{.service}} has reached its floor of {{.floor}}{{with .part}} in {{part .}}{{end}}`,
 	"floor.broken":                `{{.service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}}, below its floor of {{.floor}}`,
-	"floor.restored":              `{{.service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} again, with a floor of {{.floor}}`,
+	"floor.restored":              `{{.service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} again, with a floor of {{.floor}}{{with .unchecked}}, but its check has never passed on {{list .}}{{end}}`,
 	"pool.grows":                  `pool {{.pool}} grows from {{.from}} to {{plural .to "node"}}`,
 	"pool.shrinks":                `pool {{.pool}} shrinks from {{.from}} to {{plural .to "node"}}`,
 	"pool.limited":                `pool {{.pool}} stays smaller than its load needs`,

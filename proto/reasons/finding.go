@@ -48,7 +48,7 @@ var findingTexts = map[string]string{
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
-	CheckNeverPassed: `{{nodes . "still counts" "still count"}} for floors, since the check has never passed there`,
+	CheckNeverPassed: `no node stands in for {{nodes .}}, where the check has never passed`,
 }
 
 // CutFix returns a copy of a reason whose text ends before its advice, and that advice. If it has

@@ -7,16 +7,29 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/fsm"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// findings returns the findings of the site now.
-func (s *site) findings() []*v1.Finding {
+// status returns the status of the site now.
+func (s *site) status() *v1.Status {
 	s.in.State, s.in.Now = s.Machine.State(), time.Now()
-	return new(Cache).Compute(s.in).GetFindings()
+	return new(Cache).Compute(s.in)
+}
+
+func (s *site) findings() []*v1.Finding { return s.status().GetFindings() }
+
+// neverPasses reports a check that has only ever failed.
+func (s *site) neverPasses(id string) {
+	report(s.Log, id, func(r *storev1.ReportNode) {
+		for _, one := range r.GetReports() {
+			one.Detail = lostStore
+			one.Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Code: reasons.CheckNeverPassed, Text: strings.TrimPrefix(lostStore, "check: ") + "; fix: repair it"}}
+		}
+	})
 }
 
 func TestANewNodeWhoseCheckFailsAlikeBelongsToTheLoss(t *testing.T) {
@@ -25,13 +38,51 @@ func TestANewNodeWhoseCheckFailsAlikeBelongsToTheLoss(t *testing.T) {
 		s.fail("mail-1", true, lostStore)
 		s.fail("mail-2", true, lostStore)
 		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
-		report(s.Log, "mail-3", func(r *storev1.ReportNode) {
-			r.Reports[0].Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Text: strings.TrimPrefix(lostStore, "check: ") + "; fix: repair it"}}
-		})
+		s.neverPasses("mail-3")
 		found := s.findings()
 		if len(found) != 1 || found[0].GetCause().GetArgs()["nodes"] != "mail-1,mail-2,mail-3" || found[0].GetEffects()[0].GetCode() != reasons.EffectUnserved ||
 			!slices.Contains(reasons.Keys(found[0].GetActions()), reasons.CheckNeverPassed+" nodes=mail-3") {
 			t.Errorf("the findings are %v", found)
+		}
+	})
+}
+
+func TestStandInsWhoseChecksNeverPassedDoNotRestoreAFloor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", dovecotHosts)
+		want := func(when string, state v1.StatusState, ready uint32) {
+			t.Helper()
+			if got := s.status(); got.GetState() != state || got.GetServices()["imap"].GetReady() != ready {
+				t.Errorf("%s: %v with %v", when, got.GetState(), got.GetServices()["imap"])
+			}
+		}
+		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
+		s.neverPasses("mail-3")
+		want("while the other checks pass", v1.StatusState_STATUS_STATE_DEGRADED, 3)
+		s.fail("mail-1", true, lostStore)
+		s.fail("mail-2", true, lostStore)
+		want("while the others are sick", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
+		time.Sleep(10 * time.Minute)
+		s.Move("mail-1", v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
+		s.Move("mail-2", v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
+		s.Obey("mail-1")
+		s.Obey("mail-2")
+		want("after they lost their slots", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
+		s.Obey("mail-3")
+		want("after the check has passed", v1.StatusState_STATUS_STATE_OK, 1)
+	})
+}
+
+func TestTheEventOfARestoredFloorNamesACheckThatNeverPassed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", dovecotHosts)
+		s.fail("mail-1", true, lostStore)
+		s.fail("mail-2", true, lostStore)
+		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
+		s.neverPasses("mail-3")
+		events, _, err := s.Machine.State().Events(0, 1000)
+		if e := slice.Find(events, (*v1.Event).GetKind, fsm.EventFloorRestored); err != nil || e.GetMessage().GetArgs()["unchecked"] != "mail-3" {
+			t.Error(e, err)
 		}
 	})
 }

@@ -49,7 +49,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	s.Members = memberRows(in)
 	s.Survival = survival(s.GetMembers(), in)
 	s.ExpiringCertificates = expiry.Soon(in.State, in.Now)
-	countServices(s, in.State.Effective(), nodes)
+	counted := record.WithSharedFailures(nodes)
+	countServices(s, in.State.Effective(), counted)
 	for name, floor := range in.State.Floors() {
 		if s.Services[name] != nil {
 			s.Services[name].FloorInForce = floor.GetFloor()
@@ -58,7 +59,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	markOutages(s, in)
 	found := facts{
 		away: map[string]bool{},
-		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
+		now:  in.Now, nodes: nodes, failing: failing(counted, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
 		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
 		renderers:    rendererProblems(in.State, in.Now),

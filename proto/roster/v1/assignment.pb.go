@@ -613,7 +613,8 @@ type Notice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The observation that is unknown. Not set in a warning.
 	Unknown Observed `protobuf:"varint,1,opt,name=unknown,proto3,enum=roster.v1.Observed" json:"unknown,omitempty"`
-	// The kind of a warning, such as GATE_RESTORED.
+	// The kind of a warning, such as GATE_RESTORED. With an unknown health,
+	// CHECK_NEVER_PASSED means that the check fails, and has never passed.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// The cause and the fix, for people.
 	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`

@@ -140,7 +140,7 @@ func (g *grouping) hasPoolOf(l loss) match {
 func (g *grouping) hasNode(m mailboxes) bool {
 	if _, known := g.served[m]; !known {
 		g.served[m] = slices.ContainsFunc(g.Status.GetServices()[m.Service].GetNodes(), func(id string) bool {
-			return !g.unproven[[2]string{id, m.Service}] && (m.Node != "" || m.MayBeOn(g.Node(id)))
+			return m.Node != "" || m.MayBeOn(g.Node(id))
 		})
 	}
 	return g.served[m]

@@ -37,14 +37,12 @@ type grouping struct {
 	Input
 	// served caches the results of hasNode.
 	served map[mailboxes]bool
-	// unproven has the nodes and services that count as ready, although their check fails like that of a sick node.
-	unproven map[[2]string]bool
 }
 
 // Group returns the findings, the most harmful one first.
 func Group(in Input) []*v1.Finding {
 	in.Sentences = slices.Clone(in.Sentences)
-	g := &grouping{in, map[mailboxes]bool{}, map[[2]string]bool{}}
+	g := &grouping{in, map[mailboxes]bool{}}
 	g.dropRepeats()
 	failures, shortages := slices.Concat(g.members(), g.losses(), g.offlineUsers(), g.unguarded()), g.shortages()
 	all := slices.Concat(failures, g.others(), shortages) // a shortage often follows from another finding

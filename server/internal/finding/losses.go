@@ -133,11 +133,7 @@ func (g *grouping) failingDaemons() []loss {
 
 func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	first := failures[0]
-	// A check that has never passed gives an unknown health. With the same message, it has the same cause.
-	unproven := g.take(is(reasons.ObservationUnknown), func(r *v1.Reason) bool {
-		return is(reasons.ServiceCheckFails)(first) && r.GetArgs()["what"] == "health" && faultOf(r) == faultOf(first)
-	})
-	nodes := nodesOf(slices.Concat(failures, unproven)...)
+	nodes := nodesOf(failures...)
 	cause, advice := reasons.CutFix(reasons.With(reasons.New(reasons.DaemonFails, "daemons", reasons.List(sorted(slice.Map(failures, g.daemonOf))),
 		"nodes", reasons.List(nodes), "check", reasons.Flag(first.GetCode() == reasons.ServiceCheckFails)), reasons.Quote(messageOf(first))))
 	if g.sharesStore(cause) {
@@ -146,14 +142,11 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	l := loss{&v1.Finding{
 		Cause: cause, Actions: slice.Filter(first.GetDetails(), is(reasons.StartRetried)), Fix: advise(advice, run("roster agent check", "on", nodes[0])),
 	}, map[string][]string{}}
-	for _, r := range slices.Concat(failures, unproven) {
-		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], values(list(r), "service", "services")...)
+	for _, r := range failures {
+		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], r.GetArgs()["service"])
 	}
-	for _, r := range unproven {
-		for _, service := range values(list(r), "services") {
-			g.unproven[[2]string{r.GetArgs()["node"], service}] = true
-		}
-	}
+	// A check that has never passed also gives an unknown health, with the same message.
+	unproven := g.take(is(reasons.ObservationUnknown), l.named, func(r *v1.Reason) bool { return faultOf(r) == faultOf(first) })
 	if len(unproven) > 0 {
 		l.Actions = append(l.Actions, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(nodesOf(unproven...))))
 	}
