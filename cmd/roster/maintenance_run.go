@@ -147,7 +147,7 @@ func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, wri
 	}
 	if against := plan.GetObstacles(); len(against) > 0 {
 		fmt.Fprint(sh.err, view.Faults(lookOf(sh.err), status))
-		text := "the maintenance cannot start, and nothing was changed:\n  " + strings.Join(reasons.Texts(against), "\n  ")
+		text := "the maintenance cannot start, and nothing was changed:\n  " + strings.Join(reasons.Texts(reasons.Folded(against)), "\n  ")
 		if against[0].GetCode() == reasons.NodeNotTaken {
 			text += "\n  fix: remove the causes, or leave these nodes out with --nodes"
 		}

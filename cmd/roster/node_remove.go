@@ -77,7 +77,7 @@ func (sh *shell) costOfRemoval(ctx context.Context, link *connect.Link, node str
 	}
 	against := slice.Filter(answer.GetReasons(), func(why *v1.Reason) bool { return force || why.GetCode() == reasons.StopBreaksQuorum })
 	if !answer.GetOk() && len(against) > 0 {
-		cost = append(cost, "Do not stop the host now: "+strings.Join(reasons.Texts(against), "; ")+".")
+		cost = append(cost, "Do not stop the host now: "+strings.Join(reasons.Texts(reasons.Folded(against)), "; ")+".")
 	}
 	for _, text := range reasons.Texts(answer.GetWarnings()) {
 		cost = append(cost, "Warning: "+text+".")

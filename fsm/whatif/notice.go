@@ -18,7 +18,7 @@ import (
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective),
-		c.senders(effective, target))
+		c.senders(effective, target), c.downWithSlots(target))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -42,6 +42,17 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 		}
 	}
 	return notices
+}
+
+// downWithSlots names the nodes that keep a slot although they are down. A plan has no moves for them.
+func (c *Cluster) downWithSlots(target *placement.Target) []*v1.Reason {
+	down := slice.Filter(c.Nodes, func(n *v1.Node) bool {
+		return n.GetState() == v1.NodeState_NODE_STATE_DOWN && slice.Find(target.Slots, (*v1.Slot).GetNode, n.GetId()) != nil
+	})
+	if len(down) == 0 {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.NodeDown, "nodes", reasons.List(slice.Map(down, (*v1.Node).GetId)))}
 }
 
 // senders returns the failed checks of senders. Without `domains`, it warns if a node without a slot

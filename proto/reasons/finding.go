@@ -27,6 +27,7 @@ const (
 	FixSharedStore = "FIX_SHARED_STORE"
 
 	CheckNeverPassed = "CHECK_NEVER_PASSED"
+	NoReplacement    = "NO_REPLACEMENT"
 )
 
 var findingTexts = map[string]string{
@@ -49,6 +50,7 @@ var findingTexts = map[string]string{
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
 	CheckNeverPassed: `no node stands in for {{nodes .}}, where the check has never passed`,
+	NoReplacement:    `no node is free to replace {{nodes .}}`,
 }
 
 // CutFix returns a copy of a reason whose text ends before its advice, and that advice. If it has

@@ -121,17 +121,17 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
-	SickNodesNeedIt: `{{.service}} needs {{.node}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
+	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
 		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,
 	NodeNotHeard:       `{{.node}} missed two heartbeats, so nothing is drained or stopped there`,
-	ServiceStarting:    `{{.service}} on {{.node}} is not ready yet`,
+	ServiceStarting:    `{{list .service}} on {{.node}} {{if several .service}}are{{else}}is{{end}} not ready yet`,
 	ServiceUnchecked:   `the agent of {{.node}} has just started, and still checks {{.service}}`,
 	ServiceFails:       `{{.service}} fails on {{.node}}`,
-	ServiceCheckFails:  `the check of {{.service}} fails on {{.node}}` + checkSays,
+	ServiceCheckFails:  `the check of {{list .service}} fails on {{list .node}}` + checkSays,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,
 	ServiceDrainBegins: `{{.service}} on {{.node}} drains, and accepts new sessions until {{.until}}, so that balancers notice`,
 	ServiceDraining: `{{.service}} on {{.node}} drains{{if .task}}{{with .sessions}}: {{plural . "job"}} left{{end}}; its work ends` +

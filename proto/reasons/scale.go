@@ -58,7 +58,7 @@ var scaleTexts = map[string]string{
 	PoolAtMax: needsNodes + `, but its max is {{.max}}; fix: raise scale.max`,
 	PoolLacksNodes: needsNodes + `, and cannot grow{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: add {{plural .missing "node"}} for {{list .services}}{{with .part}} with {{part .}}{{end}}` +
-		`{{with .drained}}, unless the pool can use {{list .}} after the drain{{end}}`,
+		`{{with .drained}}, unless the pool can use {{list .}} after the drain{{end}}{{with .lost}}, and bring back or replace {{list .}}{{end}}`,
 	PoolWaits:      needsNodes + `, and waits`,
 	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
 	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +

@@ -87,6 +87,26 @@ func TestTheEventOfARestoredFloorNamesACheckThatNeverPassed(t *testing.T) {
 	})
 }
 
+func TestASickStandInIsNotNamedAsARepair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", fiveHosts)
+		s.lose("mail-1")
+		advance(t, s.Log)
+		s.fail("mail-5", true, lostStore)
+		for _, f := range s.findings() {
+			if codes := slice.Map(append(f.GetActions(), f.GetCause()), (*v1.Reason).GetCode); slices.Contains(codes, reasons.NodesStandIn) || len(f.GetEffects()) == 0 {
+				t.Error(f)
+			}
+		}
+		time.Sleep(2 * time.Minute)
+		advance(t, s.Log)
+		backoffs := slice.Filter(s.findings(), func(f *v1.Finding) bool { return f.GetCause().GetCode() == reasons.ServiceInBackoff })
+		if len(backoffs) != 1 || backoffs[0].GetCause().GetArgs()["service"] != "imap,jmap,webdav" {
+			t.Errorf("the notes about the backoff are %v", backoffs)
+		}
+	})
+}
+
 func TestAFreezeAndNotTheWaitForOtherChecksDelaysTheRepair(t *testing.T) {
 	for scope, want := range map[string]string{"all": reasons.RepairHeld, "service:imap": reasons.RepairHeld, "node:mail-3": reasons.RepairWaits} {
 		synctest.Test(t, func(t *testing.T) {

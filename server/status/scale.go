@@ -23,7 +23,7 @@ func (t *sentenceWriter) addSizes() {
 	for _, s := range t.s.GetScaledPools() {
 		byLoad := s.GetReason().GetArgs()["load"] != ""
 		if lacksNodes(s) {
-			all = append(all, t.withDrained(s.GetLimit()))
+			all = append(all, t.withAbsent(s.GetLimit()))
 		} else if byLoad && t.in.Now.Sub(s.GetChangeTime().AsTime()) < resizeShown {
 			size := reasons.New(reasons.PoolHasSize, t.since(s.GetChangeTime(), "pool", s.GetPool(), "size", reasons.Number(s.GetSize()))...)
 			all = append(all, reasons.With(size, s.GetReason()))
@@ -33,13 +33,15 @@ func (t *sentenceWriter) addSizes() {
 	addEach(t, t.in.Capped, itself)
 }
 
-// withDrained names the drained nodes in the advice to add nodes, which may be needless then.
-func (t *sentenceWriter) withDrained(limit *v1.Reason) *v1.Reason {
-	drained := slice.Filter(t.in.State.Nodes(), isDrained)
-	if limit.GetCode() != reasons.PoolLacksNodes || len(drained) == 0 {
+// withAbsent completes the advice to add nodes. Drained nodes may make it needless. The size of the
+// pool includes its nodes that are down, so it lacks more if they stay away.
+func (t *sentenceWriter) withAbsent(limit *v1.Reason) *v1.Reason {
+	if limit.GetCode() != reasons.PoolLacksNodes {
 		return limit
 	}
-	named := reasons.New(limit.GetCode(), "drained", reasons.List(slice.Map(drained, (*v1.Node).GetId)))
+	pool := limit.GetArgs()["pool"]
+	lost := t.nodeIDs(func(n *v1.Node) bool { return t.f.isLost(n) && slices.Contains(t.f.slotsOf(n), pool) })
+	named := reasons.New(limit.GetCode(), "pool", pool, "drained", reasons.List(t.nodeIDs(isDrained)), "lost", reasons.List(lost))
 	maps.Copy(named.Args, limit.GetArgs())
 	return reasons.With(named, limit.GetDetails()...)
 }

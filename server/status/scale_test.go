@@ -63,6 +63,31 @@ func TestAShortageAndItsOverloadAreOneFinding(t *testing.T) {
 	})
 }
 
+func TestAPoolThatDrainsMadeShortNamesThemAndTheirEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := scaledSite(t, 5, "").drain("mail-4").drain("mail-5").limit(5, reasons.PoolOverloaded, "ready", "3")
+		if f.GetCause().GetDetails()[0].GetArgs()["nodes"] != "mail-4,mail-5" || reasons.Key(f.GetFix()) != reasons.FixUndrainNode+" node=mail-4" {
+			t.Error(f)
+		}
+	})
+}
+
+func TestNodesThatAreDownAndHaveNoReplacementAreNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := scaledSite(t, 5, "")
+		s.lose("mail-1", "mail-2")
+		s.putLimit(5, reasons.PoolLacksNodes, "missing", "1", "services", "imap")
+		found := s.findings()
+		if !slices.Contains(reasons.Keys(found[0].GetActions()), reasons.NoReplacement+" nodes=mail-1,mail-2") || found[1].GetCause().GetArgs()["lost"] != "mail-1,mail-2" {
+			t.Error(found)
+		}
+		plan, err := s.in.cluster().Plan(nil)
+		if err != nil || !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.NodeDown+" nodes=mail-1,mail-2") {
+			t.Error(plan, err)
+		}
+	})
+}
+
 func TestAPoolThatCannotGrowNamesTheDrainedNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := scaledSite(t, 4, "").drain("mail-5").limit(4, reasons.PoolLacksNodes, "missing", "1", "services", "imap")

@@ -84,7 +84,7 @@ func settleWaitError(cause error, revision uint64, last *v1.Status) error {
 		return cause
 	}
 	text := fmt.Sprintf("revision %d is in force, but did not settle in time; the cluster goes on with it", revision)
-	if sentences := reasons.Texts(last.GetSentences()); len(sentences) > 0 {
+	if sentences := reasons.Texts(reasons.Folded(last.GetSentences())); len(sentences) > 0 {
 		text += "\n  " + strings.Join(sentences, "\n  ")
 	}
 	return exit.With(exit.Deadline, errors.New(text))

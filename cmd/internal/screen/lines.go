@@ -33,7 +33,7 @@ const LongestSilence = 30 * time.Second
 func (c *changeLog) orReminder(lines string, frame Frame, now time.Time) string {
 	c.began, c.spoke = cmp.Or(c.began, now), cmp.Or(c.spoke, now)
 	if lines == "" && frame.Waits && now.Sub(c.spoke) >= LongestSilence {
-		why := slices.Concat([]string{frame.LastError}, frame.Notes, reasons.Texts(frame.Status.GetRollout().GetWaiting()), []string{c.summary})
+		why := slices.Concat([]string{frame.LastError}, frame.Notes, reasons.Texts(reasons.Folded(frame.Status.GetRollout().GetWaiting())), []string{c.summary})
 		lines = fmt.Sprintf("waiting for %s: %s\n", duration.Seconds(now.Sub(c.began)), cmp.Or(why...))
 	}
 	if lines != "" {

@@ -133,7 +133,7 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 	} else {
 		fmt.Fprintf(&out, "%s %s must not be stopped now.\n", look.Paint.Bold(look.Paint.Bad("No:")), what)
 	}
-	look.sentences(&out, "", reasons.Texts(response.GetReasons()))
+	look.sentences(&out, "", reasons.Texts(reasons.Folded(response.GetReasons())))
 	if members := response.GetMembers(); len(members) > 0 {
 		look.sentences(&out, "", []string{"Members that would stop too: " + word.List(members) + "."})
 	}

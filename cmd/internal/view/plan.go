@@ -30,14 +30,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 		out.WriteString(Changes(look, response.GetChanges()) + "\n")
 	}
 	waves(out, look, "", plan.GetWaves(), plan.GetSlots(), wide)
-	conflicts(out, look, plan.GetConflicts())
-	for _, shortage := range plan.GetShortages() {
-		lead := "Short: "
-		if waiting(shortage) {
-			lead = "Waiting: "
-		}
-		out.WriteString(look.Paint.Warn(lead) + reasons.Text(shortage.GetReason()) + "\n")
-	}
+	shortages(out, look, plan)
 	for _, notice := range plan.GetNotices() {
 		if notice.GetCode() != reasons.ServiceEnds { // this is the last line
 			out.WriteString(look.Paint.Warn("Mind: ") + reasons.Text(notice) + "\n")
@@ -179,22 +172,42 @@ func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
 	out.WriteString("  Add a node that can run it meanwhile, or lower the floor for the change, or accept it with " + NeedFlag(whatif.NeedAllowBelowFloor) + ".\n\n")
 }
 
-// conflicts writes why the current nodes cannot fill a topology, with the lines
-// of the file that contradict each other.
-func conflicts(out *strings.Builder, look Look, all []*v1.Conflict) {
-	for _, c := range all {
-		out.WriteString(look.Paint.Bad("Conflict: ") + reasons.Text(c.GetReason()) + "\n")
-		t := look.table("LINE", "RULE", "SAYS")
-		t.Indent = "  "
-		for _, r := range c.GetRules() {
-			t.Row(word.Or(reasons.NumberOrEmpty(r.GetLine())), r.GetPath(), reasons.Text(r.GetText()))
+// shortages writes what the current nodes cannot fill, and what the plan waits for.
+func shortages(out *strings.Builder, look Look, plan *v1.Plan) {
+	short := slices.DeleteFunc(slices.Clone(plan.GetShortages()), waiting)
+	for _, c := range plan.GetConflicts() {
+		why := c.GetReason()
+		same := func(s *v1.Shortage) bool {
+			return why.GetCode() == reasons.PoolsWantTooMany && s.GetReason().GetCode() == reasons.PoolShort && s.GetPool() == why.GetArgs()["pools"]
 		}
-		out.WriteString(t.String())
-		if len(c.GetRules()) > 1 {
-			out.WriteString("  Change any one of them, and the others can be kept.\n")
+		if i := slices.IndexFunc(short, same); i >= 0 { // the shortage also says why
+			why = short[i].GetReason()
+			short = slices.Delete(short, i, i+1)
 		}
-		out.WriteByte('\n')
+		conflict(out, look, why, c.GetRules())
 	}
+	for _, s := range short {
+		out.WriteString(look.Paint.Warn("Short: ") + reasons.Text(s.GetReason()) + "\n")
+	}
+	for _, why := range reasons.Folded(slice.Map(slice.Filter(plan.GetShortages(), waiting), (*v1.Shortage).GetReason)) {
+		out.WriteString(look.Paint.Warn("Waiting: ") + reasons.Text(why) + "\n")
+	}
+}
+
+// conflict writes why the current nodes cannot fill a topology, with the lines
+// of the file that contradict each other.
+func conflict(out *strings.Builder, look Look, why *v1.Reason, rules []*v1.Rule) {
+	out.WriteString(look.Paint.Bad("Conflict: ") + reasons.Text(why) + "\n")
+	t := look.table("LINE", "RULE", "SAYS")
+	t.Indent = "  "
+	for _, r := range rules {
+		t.Row(word.Or(reasons.NumberOrEmpty(r.GetLine())), r.GetPath(), reasons.Text(r.GetText()))
+	}
+	out.WriteString(t.String())
+	if len(rules) > 1 {
+		out.WriteString("  Change any one of them, and the others can be kept.\n")
+	}
+	out.WriteByte('\n')
 }
 
 // NeedFlag returns the flag of `topology apply` that accepts a need of a plan.

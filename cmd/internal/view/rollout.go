@@ -34,7 +34,7 @@ func Rollout(look Look, r *v1.Rollout) string {
 		sentences = append(sentences, "The operator allowed this rollout to break floors.")
 	}
 	failure := reasons.Text(r.GetCanary().GetFailure()) // shown above
-	waits := slices.DeleteFunc(reasons.Texts(r.GetWaiting()), func(text string) bool { return text == failure })
+	waits := slices.DeleteFunc(reasons.Texts(reasons.Folded(r.GetWaiting())), func(text string) bool { return text == failure })
 	if more := len(waits) - mostWaiting; more > 0 {
 		waits = append(waits[:mostWaiting], fmt.Sprintf("%d more: -o json has them all", more))
 	}

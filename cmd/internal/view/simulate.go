@@ -28,7 +28,7 @@ func Simulate(look Look, r *v1.SimulateResponse, wide bool) string {
 		if longest := stage.GetMaxDuration(); longest != nil {
 			look.sentences(&out, "  ", []string{takesAtMost(longest)})
 		}
-		look.sentences(&out, "  ", reasons.Texts(stage.GetWaiting()))
+		look.sentences(&out, "  ", reasons.Texts(reasons.Folded(stage.GetWaiting())))
 		out.WriteString(stageReady(look, stage).String())
 	}
 	if loss := r.GetLoss(); len(loss.GetServices()) > 0 {

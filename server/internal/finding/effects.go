@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
@@ -23,6 +25,7 @@ func (g *grouping) addEffects(l loss) {
 	l.Effects = append(offlineShares(offline), g.serviceEffects(l)...)
 	if len(offline) > 0 {
 		l.Effects = slices.DeleteFunc(l.GetEffects(), is(reasons.EffectServed, reasons.EffectUnknown))
+		l.Actions = slices.DeleteFunc(l.GetActions(), is(reasons.NoReplacement)) // the users need no new node
 		why, fix := reasons.CutFix(offline[0].GetDetails()[0])
 		if why.GetCode() != reasons.UserHostFails {
 			l.Actions = append(list(why), l.GetActions()...)
@@ -155,7 +158,7 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 		g.take(is(reasons.PoolShort), has(is(reasons.NodeDrained))) // its own finding has the cause and the next step
 	}
 	for _, r := range g.take(is(reasons.PoolShort)) {
-		all = append(all, &v1.Finding{Effects: list(g.effectOfShortage(r)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
+		all = append(all, g.shortPool(r))
 	}
 	floors := g.take(is(reasons.FloorBroken, reasons.FloorNotReached))
 	if len(floors) == 0 {
@@ -173,6 +176,20 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 	g.take(is(reasons.FloorShort), explainedBy(all))
 	g.addRestraints(all[0])
 	return all
+}
+
+// shortPool names the drained nodes that a shortage counts, if it counts all of them. Somebody may
+// work on those hosts, so the next step ends a drain only if users need that.
+func (g *grouping) shortPool(short *v1.Reason) *v1.Finding {
+	f := &v1.Finding{Effects: list(g.effectOfShortage(short)), Cause: proto.CloneOf(short), Fix: g.moreNodes(short, run("roster explain "+short.GetArgs()["pool"]))}
+	drained := slice.Map(slice.Filter(g.Status.GetNodes(), func(n *v1.NodeStatus) bool { return n.GetDrained() || n.GetBeingDrained() }), (*v1.NodeStatus).GetId)
+	if r := slice.Find(f.GetCause().GetDetails(), (*v1.Reason).GetCode, reasons.NodeDrained); r.GetArgs()["count"] == reasons.Number(len(drained)) {
+		r.Args["nodes"] = reasons.List(drained)
+		if !is(reasons.EffectNone)(f.GetEffects()[0]) {
+			f.Fix = cmp.Or(g.first(is(reasons.FixUndrainNode)), f.GetFix())
+		}
+	}
+	return f
 }
 
 // effectOfShortage takes the overload of a pool if all the nodes that it gets are ready.

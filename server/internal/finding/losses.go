@@ -32,7 +32,7 @@ func (l loss) has(node string) bool {
 var (
 	// repeats are the sentences that add nothing to a loss of a node that they name.
 	repeats = is(reasons.GetsNoClients, reasons.ServiceStays, reasons.ChangesWaitForNode, reasons.StartsWaitForNode, reasons.NodeNotHeard, reasons.UsersWithoutNode,
-		reasons.ServiceInBackoff, reasons.FixRetryService)
+		reasons.ServiceInBackoff, reasons.FixRetryService, reasons.StandInLeftOver)
 	// isLoss matches the details with which other sentences refer to a loss.
 	isLoss = is(reasons.NodeDown, reasons.NodeAway, reasons.SlotsStayOpen, reasons.ServiceNotReady, reasons.ServiceCheckFails, reasons.ServiceFails, reasons.ServiceInBackoff)
 )
@@ -99,6 +99,9 @@ func (g *grouping) downNodes() []loss {
 	l.Actions = slice.Filter(down.GetDetails(), func(r *v1.Reason) bool { // details say what prevents it
 		return is(reasons.SlotAtStake, reasons.SlotGivenAway)(r) && len(r.GetDetails()) == 0
 	})
+	if open := nodesOf(slice.Filter(down.GetDetails(), is(reasons.SlotsStayOpen))...); len(open) > 0 {
+		l.Actions = append(l.Actions, reasons.New(reasons.NoReplacement, "nodes", reasons.List(open)))
+	}
 	g.addFenced(l, ids)
 	if members := g.silentMembers(); members != nil {
 		l.Actions = slices.Concat(l.GetActions(), list(members.GetCause()), members.GetActions())
@@ -180,7 +183,9 @@ func faultOf(failure *v1.Reason) string {
 // standIns takes the sentences about the stand-ins for a loss, and returns at most one in their place.
 func (g *grouping) standIns(l loss) []*v1.Reason {
 	all := g.take(is(reasons.StandInServes), has(l.named))
-	nodes := slice.Filter(values(all, "node"), func(id string) bool { return l.services[id] == nil })
+	nodes := slice.Filter(values(all, "node"), func(id string) bool {
+		return !l.has(id) && !slices.ContainsFunc(g.Node(id).GetReports(), record.Fails) // its own finding says that it fails
+	})
 	if len(nodes) == 0 {
 		return nil
 	}

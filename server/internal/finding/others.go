@@ -105,6 +105,7 @@ var kinds = map[string]kind{
 // others makes a finding of each sentence that is left.
 func (g *grouping) others() (all []*v1.Finding) {
 	g.Sentences = append(g.Sentences, g.notices()...)
+	g.Sentences = reasons.Folded(g.Sentences)
 	for len(g.Sentences) > 0 {
 		r := g.Sentences[0]
 		g.Sentences = g.Sentences[1:]
