@@ -233,6 +233,12 @@ func claim(name string, ports ...int) *v1.ServiceClaim {
 	return c
 }
 
+// specOf returns a daemon that has no other one beside its folder. The driver would take the
+// senders of push from there.
 func specOf(t testing.TB, services ...*v1.ServiceClaim) daemon.Spec {
-	return daemon.Spec{Name: "stalwart", Dir: loopback.Dir(t), Owner: "test", Services: services}
+	dir := filepath.Join(loopback.Dir(t), "stalwart")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return daemon.Spec{Name: "stalwart", Dir: dir, Owner: "test", Services: services}
 }
