@@ -108,7 +108,9 @@ func TestASickStandInIsNotNamedAsARepair(t *testing.T) {
 }
 
 func TestAFreezeAndNotTheWaitForOtherChecksDelaysTheRepair(t *testing.T) {
-	for scope, want := range map[string]string{"all": reasons.RepairHeld, "service:imap": reasons.RepairHeld, "node:mail-3": reasons.RepairWaits} {
+	for scope, want := range map[string]string{
+		"all": reasons.RepairHeld, "service:imap": reasons.RepairHeld, "pool:mailbox": reasons.RepairHeld, "pool:smtp": reasons.RepairWaits, "node:mail-3": reasons.RepairWaits,
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSite(t, "stalwart", fiveHosts)
 			freezeScope(s.Log, "f-1a2b", scope, time.Hour)

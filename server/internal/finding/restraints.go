@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/internal/slice"
+	"roster/fsm/freeze"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -39,8 +40,16 @@ func (g *grouping) waitOf(worst *v1.Finding) *v1.Reason {
 	if !is(reasons.RepairWaits)(wait) || g.HeldRepair != nil {
 		return wait
 	}
-	scopes := slice.Map(values(worst.GetEffects(), "services"), func(service string) string { return "service:" + service })
-	if frozen := g.first(is(reasons.Frozen), func(r *v1.Reason) bool { return slices.Contains(append(scopes, "all"), r.GetArgs()["scope"]) }); frozen != nil {
+	var starts []*v1.Move
+	for _, id := range nodesOf(worst.GetCause()) {
+		for _, service := range values(worst.GetEffects(), "services") {
+			starts = append(starts, &v1.Move{Service: service, Pool: record.Assignment(g.Node(id), service).GetPool()})
+		}
+	}
+	onAnyNode := func(r *v1.Reason) bool {
+		return slices.ContainsFunc(starts, func(m *v1.Move) bool { return freeze.Covers(r.GetArgs()["scope"], &v1.Node{}, m) })
+	}
+	if frozen := g.first(is(reasons.Frozen), onAnyNode); frozen != nil {
 		return reasons.With(reasons.New(reasons.RepairHeld), frozen)
 	}
 	return wait
