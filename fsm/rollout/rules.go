@@ -19,6 +19,7 @@ var conditions = []func(*wave) rule[change]{
 	lastOfStore,
 	standbyTakesOver,
 	awaitsFirstCheck,
+	keepsProven,
 	keepsHalf,
 	noSpareNode,
 	maxMoving,

@@ -47,7 +47,6 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 	if names := slices.SortedFunc(maps.Keys(unmatched), placement.Compare); len(names) > 0 {
 		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(names, ", "), ErrUnknownNode)
 	}
-	nodes = record.WithSharedFailures(nodes)
 	servers := lostServers(floor.FindShared(nodes), stopping)
 	left := without((&Cluster{Nodes: nodes}).withoutServers(servers, stopping).Nodes, stopping)
 	var doubts []*v1.Reason

@@ -187,19 +187,3 @@ func TestASickNodeMayStopOnlyWithConsentWhileNoNodeIsReady(t *testing.T) {
 		}
 	}
 }
-
-func TestACheckThatNeverPassedCountsAsFailedBesideASickNodeOfItsStore(t *testing.T) {
-	for store, want := range map[string]uint32{"main": 0, "": 0, "other": 1} {
-		nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2", "imap")}
-		for i, name := range []string{"main", store} {
-			nodes[i].Claims = &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Storage: name}}}
-		}
-		nodes[0].Reports[0].CheckFailed, nodes[0].Assignments[0].UnreadyTime = true, stamp(0)
-		nodes[1].Reports[0].Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Code: reasons.CheckNeverPassed}}
-		before := proto.CloneOf(nodes[1])
-		check, err := CheckStop(nodes, floors(map[string]uint32{"imap": 1}), []string{"node-1"}, true)
-		if err != nil || check.Ready["imap"] != want || check.OK != (want == 1) || !proto.Equal(before, nodes[1]) {
-			t.Errorf("store %q: %+v, %v", store, check, err)
-		}
-	}
-}

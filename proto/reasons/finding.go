@@ -49,7 +49,7 @@ var findingTexts = map[string]string{
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
-	CheckNeverPassed: `no node stands in for {{nodes .}}, where the check has never passed`,
+	CheckNeverPassed: `the check has never passed on {{nodes .}}`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
 }
 

@@ -7,11 +7,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
+	"roster/server/internal/stop"
 )
 
 // status returns the status of the site now.
@@ -71,6 +75,37 @@ func TestStandInsWhoseChecksNeverPassedDoNotRestoreAFloor(t *testing.T) {
 		s.Obey("mail-3")
 		want("after the check has passed", v1.StatusState_STATUS_STATE_OK, 1)
 	})
+}
+
+func TestNoStopReliesOnACheckThatNeverPassed(t *testing.T) {
+	for _, c := range []struct {
+		name, stops, store string
+		sick, ok           bool
+	}{
+		{"a node that works", "mail-1", "main", false, false},
+		{"the new node itself", "mail-3", "main", false, true},
+		{"a sick node", "mail-1", "main", true, false},
+		{"a sick node of another store", "mail-1", "other", true, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, "stalwart", "{name: mail, pools: [{name: mailbox, services: [imap], count: 2}], services: [{name: imap, floor: 2}]}")
+			claims := proto.CloneOf(s.Machine.State().Node("mail-3").GetClaims())
+			for _, claim := range claims.GetServices() {
+				claim.Storage = c.store
+			}
+			s.RegisterAs("mail-3", fixture.Instance("mail-3"), claims)
+			s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
+			if s.neverPasses("mail-3"); c.sick {
+				s.fail("mail-1", true, lostStore)
+			}
+			s.status()
+			answer, err := stop.Site{Cluster: s.in.cluster()}.Check(stop.Question{Nodes: []string{c.stops}, HostsStay: true})
+			named := slices.Contains(reasons.Keys(answer.Against), reasons.CheckNeverPassed+" nodes=mail-3")
+			if err != nil || (len(answer.Against) == 0) != c.ok || named == c.ok {
+				t.Errorf("%s: %v, %v", c.name, answer.Against, err)
+			}
+		})
+	}
 }
 
 func TestTheEventOfARestoredFloorNamesACheckThatNeverPassed(t *testing.T) {

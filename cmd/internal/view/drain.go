@@ -109,7 +109,7 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
 	}
 	for _, why := range s.GetRollout().GetWaiting() {
-		if slices.Contains([]string{reasons.SickNodesNeedIt, reasons.LastNodeOfStore, reasons.LastNodeInDNS}, why.GetCode()) && why.GetArgs()["node"] == node.GetId() {
+		if slices.Contains([]string{reasons.SickNodesNeedIt, reasons.LastNodeOfStore, reasons.LastNodeInDNS, reasons.ServiceStays}, why.GetCode()) && why.GetArgs()["node"] == node.GetId() {
 			return reasons.Text(why)
 		}
 	}

@@ -73,7 +73,8 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	}
 	// The operator has accepted an outage for the work, and not for a wait without an end.
 	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unknownDone() == nil
-	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
+	// A replacement whose check has never passed gets no backoff, so to give n back would only repeat its drain.
+	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop, TrustNew: true}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
 	if why = append(why, v.state.BrokenFloor()); why[0] != nil {
 		return notTaken(n, why[0])

@@ -47,6 +47,8 @@ type Question struct {
 	Drain bool
 	// AllowStop accepts the outages of the answer.
 	AllowStop bool
+	// TrustNew means that a service whose check has only ever failed always counts as ready.
+	TrustNew bool
 }
 
 // Answer says yes if Against is empty.
@@ -68,14 +70,14 @@ func (s Site) Check(q Question) (Answer, error) {
 	ids := slices.Compact(slices.SortedFunc(slices.Values(q.Nodes), placement.Compare))
 	asked := slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) })
 	nodes, floors := beforeDrain(s.Cluster, ids), s.Cluster.Floors
-	check, err := whatif.CheckStop(nodes, floors, ids, q.AllowStop)
+	check, err := q.checkFloors(nodes, floors, ids)
 	if err != nil {
 		return Answer{}, err
 	}
 	a, dns := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}, s.Cluster.Topology.GetDns()
 	if q.Drain && (!check.OK || len(Outages(check.Reasons)) > 0 || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
 		nodes, floors = withReplacements(s.Cluster, nodes, ids)
-		check, _ = whatif.CheckStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
+		check, _ = q.checkFloors(nodes, floors, ids) // it has the same nodes
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
@@ -92,6 +94,34 @@ func (s Site) Check(q Question) (Answer, error) {
 		s.checkNode(&a, n, q)
 	}
 	return a, nil
+}
+
+// checkFloors is whatif.CheckStop, except that a service whose check has only ever failed replaces
+// neither a sick node nor one that works.
+func (q Question) checkFloors(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string) (whatif.StopCheck, error) {
+	if q.TrustNew {
+		return whatif.CheckStop(nodes, floors, ids, q.AllowStop)
+	}
+	var working []record.Mailboxes
+	for _, n := range slice.Filter(nodes, func(n *v1.Node) bool { return !q.AllowStop && slices.Contains(ids, n.GetId()) }) {
+		for _, a := range n.GetAssignments() {
+			if record.Ready(n, a.GetService()) && !record.NeverPassed(n, a.GetService()) {
+				working = append(working, record.MailboxesOf(n, a.GetService()))
+			}
+		}
+	}
+	counted := record.WithSharedFailures(nodes, working...)
+	check, err := whatif.CheckStop(counted, floors, ids, q.AllowStop)
+	var changed []string
+	for i, n := range counted {
+		if n != nodes[i] {
+			changed = append(changed, n.GetId())
+		}
+	}
+	if !check.OK && len(changed) > 0 {
+		check.Reasons = append(check.Reasons, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(changed)))
+	}
+	return check, err
 }
 
 // checkNode adds what concerns one node alone.
