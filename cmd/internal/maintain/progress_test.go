@@ -40,6 +40,17 @@ func TestARebootOnlyMovesForwardAndIsNeverSilent(t *testing.T) {
 	}
 }
 
+func TestNodesThatOneFloorHoldsAreOneLine(t *testing.T) {
+	m := new(v1.Maintenance)
+	for _, node := range []string{"a", "b"} {
+		why := reasons.With(reasons.New(reasons.NodeNotTaken, "node", node), reasons.New(reasons.FloorBroken, "service", "imap", "ready", "1", "floor", "2"))
+		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: node, Phase: maintenance.Pending, Waiting: why})
+	}
+	if lines := new(Progress).Lines(m, "", time.Unix(0, 0)); len(lines) != 1 {
+		t.Error(lines)
+	}
+}
+
 func TestAnEmptyNodeSaysWhyItsWorkWaits(t *testing.T) {
 	why := reasons.New(reasons.DoneNodeNotReady, "node", "m", "service", "imap")
 	m := &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "n", Phase: maintenance.Draining, ReadyTime: timestamppb.Now(), Waiting: why}}}

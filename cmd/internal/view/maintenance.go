@@ -112,8 +112,8 @@ func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held strin
 	case phase == maintenance.Pending && held == "":
 	case phase == maintenance.Pending:
 		step = "waits for its turn"
-	case phase == maintenance.Draining && e.GetReadyTime() != nil && held != "":
-		step, held = word.Of(phase), "it is empty, and the work waits: "+held
+	case phase == maintenance.Draining:
+		return drainStep(e, held)
 	case phase == maintenance.Working && settings.GetWork() == maintenance.Restart:
 		step = "drained; its daemons stop"
 	case phase == maintenance.Working:
@@ -130,6 +130,13 @@ func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held strin
 		step = word.Of(phase)
 	}
 	return step, held
+}
+
+func drainStep(e *v1.MaintenanceNode, held string) (string, string) {
+	if e.GetReadyTime() != nil && held != "" {
+		held = "it is empty, and the work waits: " + held
+	}
+	return word.Of(e.GetPhase()), held
 }
 
 func bakeStep(settings *v1.MaintenanceSettings, e *v1.MaintenanceNode, held string) (string, string) {
