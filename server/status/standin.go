@@ -21,7 +21,7 @@ type standIn struct {
 	ready    bool
 	since    *timestamppb.Timestamp
 	reason   *v1.Reason
-	wanted   bool // see standInNeeded
+	wanted   bool // by standInNeeded, or because a floor still depends on it
 }
 
 // addActionsTaken reports what Roster has done about losses.
@@ -82,7 +82,8 @@ func (t *sentenceWriter) standIns() (standIns []standIn) {
 			l := &standIns[i]
 			l.services = append(l.services, a.GetService())
 			l.ready = l.ready && record.Ready(n, a.GetService())
-			l.wanted = l.wanted || t.f.standInNeeded(n, a)
+			row := t.s.GetServices()[a.GetService()]
+			l.wanted = l.wanted || t.f.standInNeeded(n, a) || slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce()
 			if a.GetChangeTime().AsTime().Before(l.since.AsTime()) {
 				l.since = a.GetChangeTime()
 			}

@@ -86,7 +86,10 @@ func waiting(s *v1.Shortage) bool { return s.GetPool() == "" && s.GetService() =
 func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 	plan := response.GetPlan()
 	if len(plan.GetWaves()) == 0 {
-		if len(response.GetChanges()) == 0 {
+		switch {
+		case slices.ContainsFunc(plan.GetShortages(), waiting):
+			return "Nothing can start or stop now."
+		case len(response.GetChanges()) == 0:
 			return "Nothing to change."
 		}
 		return "Nothing starts, nothing stops."

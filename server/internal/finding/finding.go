@@ -63,6 +63,10 @@ func (g *grouping) dropRepeats() {
 	if slices.ContainsFunc(g.Sentences, is(reasons.NoUserGuard)) {
 		g.take(is(reasons.PoolShort), has(is(reasons.NoUserGuard)))
 	}
+	if g.Status.GetPlannedWork() { // both say that a drain has no replacement
+		blocked := values(slice.Filter(g.Sentences, is(reasons.FloorBlocksMove)), "service")
+		g.take(is(reasons.FloorShort), func(r *v1.Reason) bool { return slices.Contains(blocked, r.GetArgs()["service"]) })
+	}
 	for _, c := range []struct{ sentence, covers match }{
 		{is(reasons.FixDecidePlan, reasons.FixShowPlan), func(r *v1.Reason) bool {
 			return is(reasons.MoveHeld)(r) && has(is(reasons.PolicyNeedsApproval, reasons.PolicyOff))(r)

@@ -32,7 +32,7 @@ func (l loss) has(node string) bool {
 var (
 	// repeats are the sentences that add nothing to a loss of a node that they name.
 	repeats = is(reasons.GetsNoClients, reasons.ServiceStays, reasons.ChangesWaitForNode, reasons.StartsWaitForNode, reasons.NodeNotHeard, reasons.UsersWithoutNode,
-		reasons.ServiceInBackoff, reasons.FixRetryService, reasons.StandInLeftOver)
+		reasons.ServiceInBackoff, reasons.FixRetryService, reasons.StandInLeftOver, reasons.NodeSuspect)
 	// isLoss matches the details with which other sentences refer to a loss.
 	isLoss = is(reasons.NodeDown, reasons.NodeAway, reasons.SlotsStayOpen, reasons.ServiceNotReady, reasons.ServiceCheckFails, reasons.ServiceFails, reasons.ServiceInBackoff)
 )
@@ -55,8 +55,8 @@ func (g *grouping) losses() (all []*v1.Finding) {
 	}
 	slices.SortStableFunc(all, byHarm)
 	g.take(is(reasons.PoolShort, reasons.FloorShort), has(isLoss))
-	if g.first(is(reasons.FloorBroken), has(is(reasons.FloorShort)), explainedBy(all)) != nil {
-		all[0].Actions = append(all[0].Actions, reasons.New(reasons.NodesStandIn, "none", "true"))
+	if broken := g.first(is(reasons.FloorBroken), has(is(reasons.FloorShort)), explainedBy(all)); broken != nil {
+		g.addNoStandIn(all[0], slice.Find(broken.GetDetails(), (*v1.Reason).GetCode, reasons.FloorShort))
 	}
 	g.take(is(reasons.FloorBroken, reasons.FloorNotReached), explainedBy(all))
 	g.take(is(reasons.UsersWithoutNode), func(r *v1.Reason) bool { // it names the node that would stand in
@@ -64,6 +64,21 @@ func (g *grouping) losses() (all []*v1.Finding) {
 	})
 	g.addRestraints(all[0])
 	return all
+}
+
+// addNoStandIn says that a broken floor gets no further node. If the operator can free one, that is the next step.
+func (g *grouping) addNoStandIn(worst *v1.Finding, short *v1.Reason) {
+	kept := slice.Filter(short.GetDetails(), is(reasons.NodeDrained, reasons.NodeCordoned))
+	worst.Actions = append(slices.DeleteFunc(worst.Actions, is(reasons.NoReplacement)), reasons.With(reasons.New(reasons.NodesStandIn, "none", "true"), kept...))
+	if len(kept) == 0 || g.Status.GetSafeMode() != nil || slices.ContainsFunc(worst.GetEffects(), is(reasons.UsersOffline)) {
+		return // another node does not help
+	}
+	frees := map[string]string{reasons.NodeCordoned: reasons.FixUncordonNode, reasons.NodeDrained: reasons.FixUndrainNode}[kept[0].GetCode()]
+	spare := func(r *v1.Reason) bool {
+		n := g.Node(r.GetArgs()["node"])
+		return record.Live(n) && record.Assignment(n, short.GetArgs()["service"]) == nil
+	}
+	worst.Fix = cmp.Or(g.first(is(frees), spare), worst.GetFix())
 }
 
 // sameOutage matches the effect that includes some users without a node.
