@@ -9,54 +9,57 @@ import (
 // keepsProven refuses a drain that leaves a floor or a store to nodes whose check has only ever failed.
 // They count as ready, since that check may be wrong, but they do not replace a node that has worked.
 func keepsProven(w *wave) rule[change] {
-	ofService, ofStore := map[string]*task{}, map[serviceStore]*task{}
+	p := proven{ofService: map[string]int{}, ofStore: map[serviceStore]int{}, newOfService: map[string]*task{}, newOfStore: map[serviceStore]*task{}}
 	for _, t := range w.tasks {
 		if t.wantedHere() && record.NeverPassed(t.host.Node, t.service) {
-			ofService[t.service], ofStore[storeOf(t)] = t, t
+			p.newOfService[t.service], p.newOfStore[storeOf(t)] = t, t
 		}
 	}
-	if len(ofService) == 0 || w.Restraints.AllowBelowFloor {
+	if len(p.newOfService) == 0 || w.Restraints.AllowBelowFloor {
 		return rule[change]{}
 	}
-	left := provenCount{map[string]int{}, map[serviceStore]int{}}
 	for _, t := range w.tasks {
-		left.add(t, 1)
+		p.add(t, 1)
 	}
 	return rule[change]{
 		check: func(c change) *refusal {
-			t, other := c.task, (*task)(nil)
-			switch {
-			case c.kind != v1.Action_ACTION_DRAIN, t.host.GetSettings().GetDrain().GetAllowStop():
-			case isSick(t) && left.ofStore[storeOf(t)] == 0:
-				other = ofStore[storeOf(t)]
-			case isProven(t) && left.ofService[t.service] <= int(w.floors[t.service].GetFloor()):
-				other = ofService[t.service]
-			case isProven(t) && left.ofStore[storeOf(t)] == 1:
-				other = ofStore[storeOf(t)]
-			}
-			if other == nil {
+			other := p.wouldReplace(c.task, w.floors[c.task.service].GetFloor())
+			if other == nil || c.kind != v1.Action_ACTION_DRAIN || c.task.host.GetSettings().GetDrain().GetAllowStop() {
 				return nil
 			}
-			return &refusal{temporary: true, why: reasons.With(t.is(reasons.ServiceStays), other.is(reasons.CheckNeverPassed))}
+			return &refusal{temporary: true, why: reasons.With(c.task.is(reasons.ServiceStays), other.is(reasons.CheckNeverPassed))}
 		},
 		observe: func(c change, o outcome) {
 			if o == added && c.kind == v1.Action_ACTION_DRAIN {
-				left.add(c.task, -1)
+				p.add(c.task, -1)
 			}
 		},
 	}
 }
 
-// provenCount counts the ready nodes, without those whose check has only ever failed.
-type provenCount struct {
-	ofService map[string]int
-	ofStore   map[serviceStore]int
+// proven counts the ready nodes, without those whose check has only ever failed. It names one of the latter.
+type proven struct {
+	ofService    map[string]int
+	ofStore      map[serviceStore]int
+	newOfService map[string]*task
+	newOfStore   map[serviceStore]*task
 }
 
-func (c provenCount) add(t *task, by int) {
+// wouldReplace returns a task with such a check, on which the floor or the store would depend without t, or nil.
+func (p proven) wouldReplace(t *task, floor uint32) *task {
+	switch store := storeOf(t); {
+	case isProven(t) && p.ofService[t.service] <= int(floor):
+		return p.newOfService[t.service]
+	case isProven(t) && p.ofStore[store] == 1, isSick(t) && p.ofStore[store] == 0:
+		return p.newOfStore[store]
+	}
+	return nil
+}
+
+func (p proven) add(t *task, by int) {
 	if isProven(t) {
-		c.ofService[t.service] += by
-		c.ofStore[storeOf(t)] += by
+		p.ofService[t.service] += by
+		p.ofStore[storeOf(t)] += by
 	}
 }
 
