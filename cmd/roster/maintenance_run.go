@@ -242,7 +242,8 @@ func leftOn(ctx context.Context, link *connect.Link) func(id string) string {
 		if err != nil {
 			return ""
 		}
-		return strings.Join(view.Left(response.GetNode(), nil), "; ")
+		status, _ := v1.NewClusterServiceClient(link).GetStatus(ctx, &v1.GetStatusRequest{Stale: true}) // without it, a wait has no cause
+		return strings.Join(view.Left(response.GetNode(), status.GetStatus()), "; ")
 	}
 }
 

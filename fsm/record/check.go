@@ -32,12 +32,9 @@ func Fails(r *v1.ServiceReport) bool {
 // WithSharedFailures returns the nodes as status and stop checks count them. A check that has only
 // ever failed may be wrong, so its service is ready. But while a node with the same mailboxes is
 // sick, or has not served since it was, both have probably lost their store. The result then has
-// that service as sick too. It does the same for the mailboxes in also.
-func WithSharedFailures(nodes []*v1.Node, also ...Mailboxes) []*v1.Node {
+// that service as sick too.
+func WithSharedFailures(nodes []*v1.Node) []*v1.Node {
 	sick := map[Mailboxes]bool{}
-	for _, m := range also {
-		sick[m] = true
-	}
 	for _, n := range slice.Filter(nodes, Live) {
 		for _, r := range slice.Filter(n.GetReports(), CheckFailed) {
 			sick[MailboxesOf(n, r.GetService())] = true
@@ -67,6 +64,9 @@ func WithSharedFailures(nodes []*v1.Node, also ...Mailboxes) []*v1.Node {
 func NeverPassed(n *v1.Node, service string) bool {
 	return slice.Find(Report(n, service).GetNotices(), (*v1.Notice).GetCode, reasons.CheckNeverPassed) != nil && Ready(n, service)
 }
+
+// Proven reports whether a service is ready, and its check has not only ever failed.
+func Proven(n *v1.Node, service string) bool { return Ready(n, service) && !NeverPassed(n, service) }
 
 // withFailedCheck returns a node on which a service was ready, and is sick now.
 func withFailedCheck(n *v1.Node, service string) *v1.Node {

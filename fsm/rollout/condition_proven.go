@@ -27,7 +27,7 @@ func keepsProven(w *wave) rule[change] {
 			if other == nil || c.kind != v1.Action_ACTION_DRAIN || c.task.host.GetSettings().GetDrain().GetAllowStop() {
 				return nil
 			}
-			return &refusal{temporary: true, why: reasons.With(c.task.is(reasons.ServiceStays), other.is(reasons.CheckNeverPassed))}
+			return &refusal{temporary: true, why: reasons.New(reasons.OthersUnproven, "service", c.task.service, "node", c.task.host.GetId(), "others", other.host.GetId())}
 		},
 		observe: func(c change, o outcome) {
 			if o == added && c.kind == v1.Action_ACTION_DRAIN {
@@ -47,10 +47,15 @@ type proven struct {
 
 // wouldReplace returns a task with such a check, on which the floor or the store would depend without t, or nil.
 func (p proven) wouldReplace(t *task, floor uint32) *task {
+	own := 0
+	if isProven(t) {
+		own = 1
+	}
 	switch store := storeOf(t); {
-	case isProven(t) && p.ofService[t.service] <= int(floor):
+	case own == 0 && !isSick(t): // a sick one counts, since it may be about to recover
+	case p.ofService[t.service]-own < int(floor):
 		return p.newOfService[t.service]
-	case isProven(t) && p.ofStore[store] == 1, isSick(t) && p.ofStore[store] == 0:
+	case p.ofStore[store] == own:
 		return p.newOfStore[store]
 	}
 	return nil
@@ -63,4 +68,4 @@ func (p proven) add(t *task, by int) {
 	}
 }
 
-func isProven(t *task) bool { return t.phase == ready && !record.NeverPassed(t.host.Node, t.service) }
+func isProven(t *task) bool { return t.phase == ready && record.Proven(t.host.Node, t.service) }

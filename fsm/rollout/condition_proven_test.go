@@ -18,7 +18,7 @@ func TestANodeWhoseCheckNeverPassedReplacesNoNodeThatWorks(t *testing.T) {
 	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-1")))
 	c.noFailures = false
 	c.neverPasses("node-1")
-	mustWaitFor(t, c.expect(""), "CHECK_NEVER_PASSED node=node-1 service=imap")
+	mustWaitFor(t, c.expect(""), "OTHERS_UNPROVEN node=node-2 others=node-1 service=imap")
 	c.neverPasses("node-2") // the check is probably wrong
 	c.expect("drain imap node-2")
 }
@@ -30,5 +30,5 @@ func TestNodesDrainBesideACheckThatNeverPassedUntilTheFloorNeedsThem(t *testing.
 	c.adopt(top)
 	c.noFailures = false
 	c.neverPasses("node-1")
-	mustWaitFor(t, c.expect("drain imap node-2"), "CHECK_NEVER_PASSED node=node-1 service=imap")
+	mustWaitFor(t, c.expect("drain imap node-2"), "OTHERS_UNPROVEN node=node-3 others=node-1 service=imap")
 }

@@ -18,7 +18,7 @@ import (
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective),
-		c.senders(effective, target), c.downWithSlots(target))
+		c.senders(effective, target), c.doubtfulSlots(target))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -44,15 +44,22 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 	return notices
 }
 
-// downWithSlots names the nodes that keep a slot although they are down. A plan has no moves for them.
-func (c *Cluster) downWithSlots(target *placement.Target) []*v1.Reason {
-	down := slice.Filter(c.Nodes, func(n *v1.Node) bool {
-		return n.GetState() == v1.NodeState_NODE_STATE_DOWN && slice.Find(target.Slots, (*v1.Slot).GetNode, n.GetId()) != nil
-	})
-	if len(down) == 0 {
-		return nil
+// doubtfulSlots names the nodes that have a slot although they are down, or although their check has
+// only ever failed. A plan has no moves for them.
+func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason) {
+	add := func(code string, doubtful func(*v1.Node) bool) {
+		nodes := slice.Filter(c.Nodes, func(n *v1.Node) bool {
+			return doubtful(n) && slice.Find(target.Slots, (*v1.Slot).GetNode, n.GetId()) != nil
+		})
+		if len(nodes) > 0 {
+			notices = append(notices, reasons.New(code, "nodes", reasons.List(slice.Map(nodes, (*v1.Node).GetId))))
+		}
 	}
-	return []*v1.Reason{reasons.New(reasons.NodeDown, "nodes", reasons.List(slice.Map(down, (*v1.Node).GetId)))}
+	add(reasons.NodeDown, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_DOWN })
+	add(reasons.CheckNeverPassed, func(n *v1.Node) bool {
+		return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.NeverPassed(n, r.GetService()) })
+	})
+	return notices
 }
 
 // senders returns the failed checks of senders. Without `domains`, it warns if a node without a slot

@@ -125,7 +125,9 @@ func MayGiveBack(m *v1.Maintenance, n *v1.Node) bool {
 // IsOutage reports whether a reason against a stop means that users would have no node, or a sick
 // one, or might get mail twice. An operator may accept that.
 func IsOutage(why *v1.Reason) bool {
-	outages := []string{reasons.DataOnNodes, reasons.StoreNotServed, reasons.LastNodeInDNS, reasons.SickNodesNeedIt, reasons.LastValidCertificate, reasons.GoesOnSending}
+	outages := []string{
+		reasons.DataOnNodes, reasons.StoreNotServed, reasons.LastNodeInDNS, reasons.SickNodesNeedIt, reasons.OthersUnproven, reasons.LastValidCertificate, reasons.GoesOnSending,
+	}
 	return slices.Contains(outages, why.GetCode())
 }
 

@@ -49,7 +49,7 @@ var findingTexts = map[string]string{
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
-	CheckNeverPassed: `the check has never passed on {{nodes .}}`,
+	CheckNeverPassed: `the check has never passed on {{nodes .}}, so drains that depend on {{if several .nodes}}them{{else}}it{{end}} wait`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
 }
 

@@ -21,7 +21,7 @@ func Folded(all []*v1.Reason) []*v1.Reason {
 	among := func(codes ...string) func(*v1.Reason) bool {
 		return func(r *v1.Reason) bool { return slices.Contains(codes, r.GetCode()) }
 	}
-	all = mergedBy(all, "service", among(ServiceCheckFails, ServiceInBackoff, ServiceNotReady, ServiceStarting, SickNodesNeedIt))
+	all = mergedBy(all, "service", among(FloorShort, OthersUnproven, ServiceCheckFails, ServiceInBackoff, ServiceNotReady, ServiceStarting, SickNodesNeedIt))
 	return mergedBy(all, "node", among(ServiceCheckFails))
 }
 

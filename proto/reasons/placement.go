@@ -103,7 +103,8 @@ var placementTexts = map[string]string{
 	NothingPlaced: `the topology cannot work with any nodes`,
 	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: it can use {{.eligible}} of {{plural .registered "registered node"}}` +
 		`{{if .pools}}, and {{pools .pools "needs" "need"}} them too{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
-	FloorShort: `{{.service}} needs {{plural .floor "node"}} for its floor{{with .part}} in {{part .}}{{end}} and has {{.got}}` +
+	FloorShort: `{{list .service}} {{if several .service}}each need{{else}}needs{{end}} {{plural .floor "node"}} for {{if several .service}}their{{else}}its{{end}} floor` +
+		`{{with .part}} in {{part .}}{{end}} and get{{if not (several .service)}}s{{end}} {{.got}}` +
 		`{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorAboveSlots: `{{.service}} has a floor of {{.floor}}{{with .part}} in {{part .}}{{end}}, but its pools have only {{plural .slots "slot"}}{{if .part}} there{{end}}` +
 		`{{if .stand_ins}}, so {{plural .stand_ins "node"}} must stand in{{end}}; enlarge pool {{either .pools}}, or lower the floor`,

@@ -31,7 +31,7 @@ const leftOut = "-"
 var samples = map[string]string{
 	"action": "drain", "actor": "anna", "changes": "7", "slowest": "400ms", "flags": "--profile relaxed", "by": "same_zone", "duration": "5m", "eligible": "2", "failures": "3", "floor": "2", "got": "1", "has": "no",
 	"keepers": "mail-1,mail-2", "key": "nodes", "label": "egress", "labels": "rack", "least": "true", "limit": "2", "member_of": "web", "members": "2",
-	"lost": "mail-4", "unchecked": "mail-3", "more": "4", "node": "mail-3", "nodes": "mail-3,mail-4", "part": "zone=a1", "percent": "30", "place": "zone=a1", "policy": "repair", "pool": "mailbox",
+	"lost": "mail-4", "others": "mail-5", "unchecked": "mail-3", "more": "4", "node": "mail-3", "nodes": "mail-3,mail-4", "part": "zone=a1", "percent": "30", "place": "zone=a1", "policy": "repair", "pool": "mailbox",
 	"pools": "files,web", "ready": "1", "registered": "5", "restarts": "jmap", "scope": "pool:web", "service": "imap", "services": "imap,jmap",
 	"sessions": "12", "messages": "7", "open": "imap=2,jmap=1", "silent": "4", "similar": "mail-1", "since": "2030-01-01T11:55:00Z", "size": "3", "slots": "1", "stand_in": "true", "stand_ins": "1",
 	"state": "down", "text": "disks are replaced", "timeout": "7m", "until": "2030-01-01T12:00:00Z", "values": "yes", "wanted": "serving", "weight": "2",

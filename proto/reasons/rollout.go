@@ -42,6 +42,7 @@ const (
 	NodeNotHeard       = "NODE_NOT_HEARD"
 	ServiceStarting    = "SERVICE_STARTING"
 	ServiceUnchecked   = "SERVICE_UNCHECKED"
+	OthersUnproven     = "OTHERS_UNPROVEN"
 	ServiceFails       = "SERVICE_FAILS"
 	ServiceCheckFails  = "SERVICE_CHECK_FAILS"
 	ServiceStartLate   = "SERVICE_START_LATE"
@@ -121,6 +122,8 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
+	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since the check has never passed on {{list .others}}; ` +
+		`repair that or drain {{list .others}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
 		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,

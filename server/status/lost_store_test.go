@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/rollout"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -80,12 +83,13 @@ func TestStandInsWhoseChecksNeverPassedDoNotRestoreAFloor(t *testing.T) {
 func TestNoStopReliesOnACheckThatNeverPassed(t *testing.T) {
 	for _, c := range []struct {
 		name, stops, store string
-		sick, ok           bool
+		sick               bool
+		against            string
 	}{
-		{"a node that works", "mail-1", "main", false, false},
-		{"the new node itself", "mail-3", "main", false, true},
-		{"a sick node", "mail-1", "main", true, false},
-		{"a sick node of another store", "mail-1", "other", true, true},
+		{"a node that works", "mail-1", "main", false, reasons.OthersUnproven},
+		{"the new node itself", "mail-3", "main", false, ""},
+		{"a sick node", "mail-1", "main", true, reasons.StopUnderFloor},
+		{"a sick node of another store", "mail-1", "other", true, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSite(t, "stalwart", "{name: mail, pools: [{name: mailbox, services: [imap], count: 2}], services: [{name: imap, floor: 2}]}")
@@ -100,12 +104,51 @@ func TestNoStopReliesOnACheckThatNeverPassed(t *testing.T) {
 			}
 			s.status()
 			answer, err := stop.Site{Cluster: s.in.cluster()}.Check(stop.Question{Nodes: []string{c.stops}, HostsStay: true})
-			named := slices.Contains(reasons.Keys(answer.Against), reasons.CheckNeverPassed+" nodes=mail-3")
-			if err != nil || (len(answer.Against) == 0) != c.ok || named == c.ok {
+			if err != nil || cmp.Or(answer.Against...).GetCode() != c.against {
 				t.Errorf("%s: %v, %v", c.name, answer.Against, err)
+			}
+			allowed, err := stop.Site{Cluster: s.in.cluster()}.Check(stop.Question{Nodes: []string{c.stops}, HostsStay: true, AllowStop: true})
+			if err != nil || c.against == reasons.OthersUnproven && (len(allowed.Against) > 0 || len(stop.Outages(allowed.Notes)) != 1) {
+				t.Errorf("%s, with consent: %+v, %v", c.name, allowed, err)
 			}
 		})
 	}
+}
+
+// next returns the moves that the leader would make now.
+func (s *site) next() []*v1.Move {
+	s.status()
+	cluster := s.in.cluster()
+	target, err := placement.Place(cluster.Placement(cluster.Topology))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return rollout.Next(cluster.Rollout(cluster.Topology, target)).Moves
+}
+
+func TestASickNodeStaysWhileItsFloorDependsOnChecksThatNeverPassed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", floorOfTwo)
+		s.fail("mail-1", true, lostStore)
+		s.fail("mail-2", true, lostStore)
+		for _, id := range []string{"mail-3", "mail-4"} {
+			s.Move(id, v1.Action_ACTION_START, "mailbox", "test", "imap")
+			s.neverPasses(id)
+		}
+		time.Sleep(10 * time.Minute)
+		drains := func() bool {
+			return slices.ContainsFunc(s.next(), func(m *v1.Move) bool { return m.GetNode() == "mail-1" && m.GetAction() == v1.Action_ACTION_DRAIN })
+		}
+		if s.Obey("mail-3"); drains() {
+			t.Error("it drains while one node works, of a floor of two")
+		}
+		if plan, err := s.in.cluster().Plan(nil); err != nil || !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.CheckNeverPassed+" nodes=mail-4") {
+			t.Errorf("the plan is %v, %v", plan, err)
+		}
+		if s.Obey("mail-4"); !drains() {
+			t.Error("it stays while two nodes work")
+		}
+	})
 }
 
 func TestTheEventOfARestoredFloorNamesACheckThatNeverPassed(t *testing.T) {

@@ -108,8 +108,8 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 	if row != nil && slices.Contains(row.GetNodes(), node.GetId()) && row.GetReady() <= row.GetFloorInForce() {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
 	}
-	for _, why := range s.GetRollout().GetWaiting() {
-		if slices.Contains([]string{reasons.SickNodesNeedIt, reasons.LastNodeOfStore, reasons.LastNodeInDNS, reasons.ServiceStays}, why.GetCode()) && why.GetArgs()["node"] == node.GetId() {
+	for _, why := range slices.Concat(s.GetRollout().GetWaiting(), s.GetSentences()) { // only an open rollout has the former
+		if slices.Contains([]string{reasons.SickNodesNeedIt, reasons.LastNodeOfStore, reasons.LastNodeInDNS, reasons.OthersUnproven}, why.GetCode()) && why.GetArgs()["node"] == node.GetId() {
 			return reasons.Text(why)
 		}
 	}

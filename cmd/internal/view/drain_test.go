@@ -50,6 +50,13 @@ func TestADrainInSafeModeNamesTheCommandThatEndsIt(t *testing.T) {
 	}
 }
 
+func TestADrainNamesItsObstacleAfterTheRolloutHasClosed(t *testing.T) {
+	why := reasons.New(reasons.OthersUnproven, "service", "imap", "node", "a", "others", "b")
+	if got := drainDelayReason(&v1.Node{Id: "a"}, "imap", &v1.Status{Sentences: []*v1.Reason{why}}); got != reasons.Text(why) {
+		t.Error(got)
+	}
+}
+
 func TestTheStopOfStalwartSaysWhatItWaitsFor(t *testing.T) {
 	for driver, want := range map[string]int{"stalwart": 2, "systemd": 1} {
 		n := &v1.Node{

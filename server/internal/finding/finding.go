@@ -73,7 +73,7 @@ func (g *grouping) dropRepeats() {
 		}},
 		{is(reasons.NodeDraining), is(reasons.DrainsPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceDrained)},
 		{func(r *v1.Reason) bool { return is(reasons.MaintenanceRuns)(r) && has(is(reasons.ServiceNotReady))(r) }, is(reasons.ServiceStarting)},
-		{is(reasons.SickNodesNeedIt, reasons.LastNodeOfStore, reasons.LastNodeInDNS), is(reasons.StandInLeftOver)},
+		{is(reasons.SickNodesNeedIt, reasons.OthersUnproven, reasons.LastNodeOfStore, reasons.LastNodeInDNS), is(reasons.StandInLeftOver)},
 		{is(reasons.UsersWithoutNode), is(reasons.MailboxesAway, reasons.ServiceStarting)},
 	} {
 		if found := slice.Filter(g.Sentences, c.sentence); len(found) > 0 {

@@ -32,7 +32,7 @@ func (l loss) has(node string) bool {
 var (
 	// repeats are the sentences that add nothing to a loss of a node that they name.
 	repeats = is(reasons.GetsNoClients, reasons.ServiceStays, reasons.ChangesWaitForNode, reasons.StartsWaitForNode, reasons.NodeNotHeard, reasons.UsersWithoutNode,
-		reasons.ServiceInBackoff, reasons.FixRetryService, reasons.StandInLeftOver, reasons.NodeSuspect)
+		reasons.ServiceInBackoff, reasons.FixRetryService, reasons.StandInLeftOver, reasons.NodeSuspect, reasons.OthersUnproven)
 	// isLoss matches the details with which other sentences refer to a loss.
 	isLoss = is(reasons.NodeDown, reasons.NodeAway, reasons.SlotsStayOpen, reasons.ServiceNotReady, reasons.ServiceCheckFails, reasons.ServiceFails, reasons.ServiceInBackoff)
 )

@@ -96,34 +96,6 @@ func (s Site) Check(q Question) (Answer, error) {
 	return a, nil
 }
 
-// checkFloors is whatif.CheckStop, except that a service whose check has only ever failed replaces
-// neither a sick node nor one that works.
-func (q Question) checkFloors(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string) (whatif.StopCheck, error) {
-	if q.TrustNew {
-		return whatif.CheckStop(nodes, floors, ids, q.AllowStop)
-	}
-	var working []record.Mailboxes
-	for _, n := range slice.Filter(nodes, func(n *v1.Node) bool { return !q.AllowStop && slices.Contains(ids, n.GetId()) }) {
-		for _, a := range n.GetAssignments() {
-			if record.Ready(n, a.GetService()) && !record.NeverPassed(n, a.GetService()) {
-				working = append(working, record.MailboxesOf(n, a.GetService()))
-			}
-		}
-	}
-	counted := record.WithSharedFailures(nodes, working...)
-	check, err := whatif.CheckStop(counted, floors, ids, q.AllowStop)
-	var changed []string
-	for i, n := range counted {
-		if n != nodes[i] {
-			changed = append(changed, n.GetId())
-		}
-	}
-	if !check.OK && len(changed) > 0 {
-		check.Reasons = append(check.Reasons, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(changed)))
-	}
-	return check, err
-}
-
 // checkNode adds what concerns one node alone.
 func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	// Sessions that do not drain yet are only cut.
