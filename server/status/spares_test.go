@@ -44,6 +44,20 @@ func TestADrainWithoutAReplacementNamesItsFloorOnce(t *testing.T) {
 	})
 }
 
+func TestFloorsThatLackACordonedNodeAreOneFinding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: mail, pools: [{name: mailbox, services: [imap, jmap], count: 2}], services: [{name: imap, floor: 2}, {name: jmap, floor: 2}]}")
+		for _, id := range []string{"mail-3", "mail-4", "mail-5"} {
+			s.Must(fsm.Command(&storev1.CordonNode{Id: id, Cordoned: true}))
+		}
+		s.in.Contacts["m2"] = Contact{Silent: true} // so it is more than planned work
+		faults := slice.Filter(s.drain("mail-2").findings(), func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 && causeOf(f) != reasons.MembersSilent })
+		if len(faults) != 1 || faults[0].GetFix().GetCode() != reasons.FixUncordonNode {
+			t.Error(faults)
+		}
+	})
+}
+
 func TestAStandInThatAFloorNeedsIsNotLeftOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, "stalwart", floorOfTwo)

@@ -159,6 +159,10 @@ func (g *grouping) shortages() (all []*v1.Finding) {
 	}
 	for _, r := range g.take(is(reasons.PoolShort)) {
 		all = append(all, g.shortPool(r))
+		causes := slice.Map(r.GetDetails(), (*v1.Reason).GetCode)
+		g.take(is(reasons.FloorShort), func(floor *v1.Reason) bool { // it lacks nodes for the same causes
+			return len(causes) > 0 && slices.Equal(slice.Map(floor.GetDetails(), (*v1.Reason).GetCode), causes)
+		})
 	}
 	floors := g.take(is(reasons.FloorBroken, reasons.FloorNotReached))
 	if len(floors) == 0 {

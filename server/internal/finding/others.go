@@ -156,6 +156,9 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 	if closed := slice.Filter(f.GetActions(), is(reasons.GetsNoClients)); len(closed) > 0 {
 		f.Effects, f.Actions = list(ofServices(reasons.EffectServed, values(closed, "service"))), nil
 	}
+	if is(reasons.FloorShort)(r) && len(f.GetEffects()) > 0 {
+		f.Fix = g.moreNodes(r, f.GetFix())
+	}
 	if r.GetArgs()["canary"] != "" {
 		f.Fix = cmp.Or(g.abort(), f.GetFix())
 	}
