@@ -17,10 +17,11 @@ const (
 	schema1 = 1
 	schema2 = 2
 	schema3 = 3
+	schema4 = 4
 
 	// Schema is the newest schema of commands and snapshots that this build reads.
 	// It reads all schemas from 1.
-	Schema = schema3
+	Schema = schema4
 )
 
 // since reports whether the rules of a schema apply to the current command.

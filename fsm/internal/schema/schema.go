@@ -10,6 +10,7 @@ const (
 	First  Number = 1
 	Second Number = 2
 	Third  Number = 3
+	Fourth Number = 4
 )
 
 // Since reports whether the rules of another schema apply under n. 0 stands for the newest
