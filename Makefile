@@ -3,7 +3,8 @@ SHELL := /bin/bash
 GO ?= go
 TIME ?= 10m
 TOOL := $(GO) tool -modfile=tools.mod
-export GOFLAGS ?= -trimpath
+# With -trimpath, all clones and copies of the tree share one build cache.
+export GOFLAGS := $(GOFLAGS) -trimpath
 
 .PHONY: help build packages release vulncheck setup test full simulation faults lint generate check dev bench
 
