@@ -7,6 +7,7 @@ linters:
   enable:
     - errcheck
     - errorlint
+    - gocyclo
     - govet
     - ineffassign
     - misspell
@@ -18,6 +19,8 @@ linters:
     - usestdlibvars
     - wastedassign
   settings:
+    gocyclo:
+      min-complexity: 45
     misspell:
       ignore-rules: [proces, exportfs]
     nolintlint:

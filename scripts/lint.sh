@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the format, the limit of branches and the proto files, and runs the linters of .golangci.yml.
+# Checks the format and the proto files, and runs the linters of .golangci.yml.
 # It also checks that the generated code is up to date and the API of the release is kept. It runs no tests.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
@@ -10,7 +10,6 @@ if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted" >&2
   exit 1
 fi
-scripts/branches.sh
 buf lint
 scripts/compatible.sh
 

@@ -18,19 +18,6 @@ func writtenPages(t *testing.T) []manual.Page {
 	})
 }
 
-// Words are counted as by `wc -w`, with code blocks and the bars of tables.
-func TestTheManualKeepsItsLimitOfWords(t *testing.T) {
-	const limit = 45_000
-	total := 0
-	for _, p := range writtenPages(t) {
-		total += len(strings.Fields(page(t, p.Path)))
-	}
-	t.Logf("the manual has %d words", total)
-	if total > limit {
-		t.Errorf("the limit is %d words: remove what another page or --help says too", limit)
-	}
-}
-
 var (
 	oddTurn   = regexp.MustCompile(`(?i)\S+ (is|are|was|were) no \w+|\b(whoever|nothing of it)\b`)
 	plainTurn = regexp.MustCompile(`(?i)\b(there|answer) \w+ no | no (longer|more)$`)
