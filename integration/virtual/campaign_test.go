@@ -121,6 +121,9 @@ func (c *campaign) report(t *testing.T) {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\nin %s, with %s of processor time for each schedule\n\n", c.summary(), time.Since(c.began).Round(time.Second),
 		(c.processor / time.Duration(max(1, c.played))).Round(10*time.Millisecond))
+	if !exactReplay {
+		fmt.Fprintln(&text, noReplay)
+	}
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "RULE\tCASES JUDGED")
 	for _, rule := range judge.Rules {

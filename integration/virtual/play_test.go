@@ -3,6 +3,7 @@ package virtual
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -10,7 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 
@@ -25,6 +28,8 @@ type result struct {
 	Tally    judge.Tally
 	Met      []story.Pair
 	Timeline []moment
+	// Digest is equal for two runs in which the same happened.
+	Digest string
 	// Simulated is the virtual time. Processor is the processor time that it took.
 	Simulated, Processor time.Duration
 }
@@ -70,8 +75,10 @@ func (r result) wholeTimeline() string { return r.timeline(r.Simulated, len(r.Ti
 
 // run plays a story in this process.
 func run(t *testing.T, s story.Story, dir string) (r result) {
+	cryptotest.SetGlobalRandom(t, s.Cluster.Seed)
 	synctest.Test(t, func(*testing.T) {
 		began, w := time.Now(), newWorld(s, dir)
+		w.collectGarbage()
 		w.begin()
 		var writes *writer
 		if s.Cluster.Writes {
@@ -85,7 +92,7 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 			writes.end()
 		}
 		r = w.log.result(zero)
-		r.Simulated = time.Since(began)
+		r.Simulated, r.Digest = time.Since(began), w.digest()
 		w.stop()
 	})
 	return r
@@ -95,7 +102,6 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 const resultFile = "ROSTER_STORY_RESULT"
 
 // play plays a story in a process of its own. So a panic or a deadlock is a result like any other.
-// With one thread and few garbage collections, a run is also much cheaper.
 func play(s story.Story, parent string) (r result, err error) {
 	dir, err := os.MkdirTemp(parent, "")
 	if err != nil {
@@ -106,8 +112,12 @@ func play(s story.Story, parent string) (r result, err error) {
 	if err := os.WriteFile(in, s.Format(), 0o600); err != nil {
 		return r, err
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^TestOneStory$", "-test.timeout=5m")
-	cmd.Env = append(os.Environ(), "ROSTER_STORY="+in, resultFile+"="+out, "GOMAXPROCS=1", "GOGC=800", "GODEBUG=gcshrinkstackoff=1")
+	// Without preemption, a process in an endless loop would not notice a time limit of its own.
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestOneStory$")
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
+	cmd.Env = slices.Concat(os.Environ(), playerSettings(s), []string{"ROSTER_STORY=" + in, resultFile + "=" + out})
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		return r, err
@@ -144,12 +154,14 @@ func TestOneStory(t *testing.T) {
 	}
 	s := readStory(t, path)
 	if out := os.Getenv(resultFile); out != "" {
-		text, err := json.Marshal(run(t, s, filepath.Dir(out)))
+		// Paths get into reports and the state, so they must be the same in each run.
+		t.Chdir(filepath.Dir(out))
+		text, err := json.Marshal(run(t, s, "/proc/self/cwd"))
 		must(err)
 		must(os.WriteFile(out, text, 0o600))
 		return
 	}
-	r := run(t, s, scratch(t))
+	r := mustPlay(t, s, scratch(t))
 	t.Log(path + "\n" + r.wholeTimeline())
 	known := knownFaults(t)
 	for _, v := range r.Broken {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -120,7 +121,7 @@ func (e *end) Close() error {
 	e.pipe.mu.Unlock()
 	if both {
 		e.pipe.net.mu.Lock()
-		delete(e.pipe.net.pipes, e.pipe)
+		e.pipe.net.pipes = slices.DeleteFunc(e.pipe.net.pipes, func(p *pipe) bool { return p == e.pipe })
 		e.pipe.net.mu.Unlock()
 	}
 	return nil

@@ -24,7 +24,8 @@ type Net struct {
 	names     map[string]string      // by IP
 	listeners map[string][]*listener // several if they share an address
 	cuts      map[[2]string]bool
-	pipes     map[*pipe]bool
+	// pipes is not a map, since the order of pointers in a map would differ between two runs.
+	pipes []*pipe
 	// fixed is closed and replaced when a cut is fixed.
 	fixed chan struct{}
 	port  int
@@ -34,7 +35,7 @@ type Net struct {
 func New() *Net {
 	return &Net{
 		hosts: map[string]net.IP{}, names: map[string]string{}, listeners: map[string][]*listener{},
-		cuts: map[[2]string]bool{}, pipes: map[*pipe]bool{}, fixed: make(chan struct{}), port: 20000,
+		cuts: map[[2]string]bool{}, fixed: make(chan struct{}), port: 20000,
 	}
 }
 
@@ -83,7 +84,7 @@ func (n *Net) Cut(a, b string, cut bool) {
 		return
 	}
 	n.cuts[pair(a, b)] = cut
-	for p := range n.pipes {
+	for _, p := range n.pipes {
 		if p.between == pair(a, b) {
 			p.setCut(cut)
 		}
@@ -227,6 +228,6 @@ func (h *Host) try(address string) (net.Conn, <-chan struct{}, error) {
 	default:
 		return nil, nil, fmt.Errorf("dial %s: too many wait: %w", address, syscall.ECONNREFUSED)
 	}
-	n.pipes[near.pipe] = true
+	n.pipes = append(n.pipes, near.pipe)
 	return near, nil, nil
 }
