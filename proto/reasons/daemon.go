@@ -59,7 +59,7 @@ const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filt
 	`{{else if eq .why "pickup"}}Postfix has not taken the mail from sendmail yet; fix: repair the milter in non_smtpd_milters, or see the log of pickup` +
 	`{{else if eq .why "held"}}the mail is held, and the target cannot hold it; fix: add --keep-held or --release-held` +
 	`{{else if eq .why "expanded"}}aliases or automatic copies were applied, and the target could apply them again; ` +
-	`fix: choose a target with the preset postfix and a current agent` +
+	`fix: choose a target with the preset postfix and a current agent that this node can reach` +
 	"{{else if eq .why \"unconfirmed\"}}{{.detail}} may have the mail already, so it is held, and you must not release it; " +
 	"fix: run `roster queue move {{.node}} --to {{.detail}}` again. " +
 	"If the mail still stays, read the log there, and run `postsuper -d ID` if it arrived, or else `postsuper -H ID`" +

@@ -30,6 +30,7 @@ const (
 	LeftOnNode          = "LEFT_ON_NODE"
 	MailStranded        = "MAIL_STRANDED"
 	DataOnNodes         = "DATA_ON_NODES"
+	OnlyNodeLeaves      = "ONLY_NODE_LEAVES"
 	StoreNotServed      = "STORE_NOT_SERVED"
 	Frozen              = "FROZEN"
 )
@@ -60,6 +61,7 @@ var nodeTexts = map[string]string{
 	ServiceInBackoff: `{{list (or .service "a service")}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and {{if several .service}}are{{else}}is{{end}} in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}` +
 		`{{with .details}}; its last failure: {{join . "; "}}{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,
+	OnlyNodeLeaves:      `no other node serves {{list .services}}, which a floor of 0 allows`,
 	StoreNotServed:      `no other node serves {{list .services}}{{with .stores}} from store {{either .}}{{end}}`,
 	LeftOnNode:          `{{$left := left (or .open "") (or .tasks "") (or .messages "")}}{{with .percent}}{{.}} % of the users{{with $left}}, {{.}}{{end}}{{else}}{{or $left "nothing"}}{{end}} on {{.node}}`,
 	MailStranded:        `{{.node}} is down, and last reported {{left "" "" .messages}}; fix: start its host and agent, so that the mail is delivered`,

@@ -38,6 +38,8 @@ const (
 	ReplayAddsNodes  = "REPLAY_ADDS_NODES"
 	ReplayRepeats    = "REPLAY_REPEATS"
 	ReplayAssumes    = "REPLAY_ASSUMES"
+	ReplayReadsDate  = "REPLAY_READS_DATE"
+	NumberReadAs     = "NUMBER_READ_AS"
 )
 
 const (
@@ -79,6 +81,8 @@ var scaleTexts = map[string]string{
 	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; in a gap, the last value holds, or 0 before the first`,
 	ReplayRepeats:    "{{.metric}} of {{.service}} repeats in groups of {{.count}} rows, and each row counts as the total; fix: if they are nodes, add a column `node`",
 	ReplayAddsNodes:  `{{.metric}} of {{.service}} is the sum of {{.count}} nodes in the file{{with .ready}}, and at times of only {{.}}{{end}}`,
+	ReplayReadsDate:  `{{.written}} in line {{.line}} is read as {{.date}}, not as {{.other}}; fix: if that is wrong, write dates as YEAR-MONTH-DAY`,
+	NumberReadAs:     `{{.written}} in line {{.line}} is read as {{.decimal}}; fix: write {{.decimal}}, or {{.thousands}} if you mean thousands`,
 	ReplayAssumes:    `the file names no metric, so its values count as {{.metric}}`,
 }
 
