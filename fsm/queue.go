@@ -47,6 +47,7 @@ func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
 	after.QueueMove = &v1.QueueMove{
 		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: way.host, Port: way.port, ToDaemon: way.daemon, KeepHeld: c.GetKeepHeld(),
 		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema3) && sameStore(before, target),
+		FallbackHost: way.fallback.GetHost(), FallbackPort: way.fallback.GetPort(),
 		Actor: d.env.GetCaller(), CreateTime: d.env.GetTime(),
 		Progress: &v1.QueueMoveProgress{Id: d.index, State: v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING},
 	}
@@ -112,6 +113,7 @@ func (d *draft) recordQueueMove(n *v1.Node) {
 	// A restarted agent counts only what is left.
 	now.Total, now.Released = max(now.GetTotal(), was.GetTotal()), max(now.GetReleased(), was.GetReleased())
 	now.Held = max(now.GetHeld(), was.GetHeld())
+	now.UsedFallback = now.GetUsedFallback() || was.GetUsedFallback()
 	n.QueueMove = proto.CloneOf(running)
 	n.QueueMove.Progress = now
 	switch now.GetState() {

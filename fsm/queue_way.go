@@ -17,6 +17,8 @@ var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
 type queueWay struct {
 	host, daemon string
 	port         uint32
+	// fallback is the SMTP port beside a daemon. It may be nil.
+	fallback *v1.Endpoint
 }
 
 // wayOfQueue returns the way for the queue of a daemon to another node, or why there is none.
@@ -36,15 +38,26 @@ func (d *draft) wayOfQueue(from *v1.Node, daemon string, to *v1.Node) (queueWay,
 	if d.since(schema3) {
 		endpoints = reachedFrom(from, to, endpoints)
 		if way := agentWay(from, daemon, to, endpoints); way.daemon != "" && way.host != "" {
+			if d.since(schema4) {
+				way.fallback = firstPlain(endpoints)
+			}
 			return way, ""
 		}
 	}
-	for _, e := range endpoints {
-		if e.GetTls() != v1.Tls_TLS_IMPLICIT && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED {
-			return queueWay{host: e.GetHost(), port: e.GetPort()}, ""
-		}
+	if e := firstPlain(endpoints); e != nil {
+		return queueWay{host: e.GetHost(), port: e.GetPort()}, ""
 	}
 	return queueWay{}, "port"
+}
+
+// firstPlain returns the first endpoint without implicit TLS and without a PROXY header, or nil.
+func firstPlain(endpoints []*v1.Endpoint) *v1.Endpoint {
+	for _, e := range endpoints {
+		if e.GetTls() != v1.Tls_TLS_IMPLICIT && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED {
+			return e
+		}
+	}
+	return nil
 }
 
 // smtpEndpoints returns the endpoints of the ready services of a node that take mail.

@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -66,6 +67,30 @@ func TestNodesHaveTheSameStoreOnlyIfItIsShared(t *testing.T) {
 	for _, pair := range [][2]*v1.Node{{with("local"), with("local")}, {with(""), with("")}, {with("a"), with("b")}, {with("a", "local"), with("a", "local")}} {
 		if sameStore(pair[0], pair[1]) {
 			t.Error(pair)
+		}
+	}
+}
+
+func TestAMoveBetweenAgentsHasAnSMTPPortFromSchema4On(t *testing.T) {
+	const outbound = "smtp-outbound"
+	at := func(endpoints ...*v1.Endpoint) *v1.NodeClaims {
+		return &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: endpoints}}}
+	}
+	for schema, want := range map[uint32]uint32{schema3: 0, schema4: 2525} {
+		b := blank(t, standardLimits)
+		b.schema = schema
+		b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema}})
+		b.topology(unified(outbound))
+		b.register("node-1", at())
+		b.register("node-2", at(&v1.Endpoint{Host: "192.0.2.2", Port: 465, Tls: v1.Tls_TLS_IMPLICIT}, &v1.Endpoint{Host: "192.0.2.2", Port: 2525}))
+		b.serve("node-2", outbound)
+		for _, r := range []*storev1.ReportNode{b.reports("node-1", drained, outbound), b.reports("node-2", serving, outbound)} {
+			r.Daemons = []*v1.DaemonReport{{Name: "postfix", MovesQueue: true, Handover: &v1.QueueHandover{}}}
+			b.mustDo(r)
+		}
+		b.mustDo(&storev1.MoveQueue{Id: "node-1", To: "node-2"})
+		if m := b.m.State().Node("node-1").GetQueueMove(); m.GetToDaemon() == "" || m.GetFallbackPort() != want {
+			t.Errorf("schema %d: %v", schema, m)
 		}
 	}
 }

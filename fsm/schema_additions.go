@@ -101,6 +101,9 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.Command.confirm_fenced":          {schema: schema3},
 	"roster.store.v1.SnapshotRecord.user_table":       {schema: schema3},
 	"roster.v1.TOKEN_KIND_VIEWER":                     {schema: schema3},
+	"roster.v1.QueueMove.fallback_host":               {schema: schema4},
+	"roster.v1.QueueMove.fallback_port":               {schema: schema4},
+	"roster.v1.QueueMoveProgress.used_fallback":       {schema: schema4},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

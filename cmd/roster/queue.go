@@ -117,6 +117,9 @@ func (sh *shell) printQueueMove(node *v1.Node) error {
 	if move.GetToDaemon() == "" && move.GetProgress().GetTotal() > 0 {
 		sh.printLine("%s got them at its SMTP port, and applies its aliases and filters as for new mail.", move.GetTo())
 	}
+	for _, line := range view.QueueFallback(move) {
+		sh.printProse("Warning: %s.", line)
+	}
 	if move.GetKeepHeld() {
 		sh.printLine("Held messages stay on %s.", node.GetId())
 	}

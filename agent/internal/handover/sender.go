@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,6 +22,12 @@ var ErrBusy = errors.New("the message is in use")
 
 // ErrNoRelay means that the target's SMTP port does not relay mail for this node.
 var ErrNoRelay = errors.New("the target does not relay")
+
+// ErrNoAnswer means that the target's Entry has not answered.
+var ErrNoAnswer = errors.New("no answer from the target's agent")
+
+// errUnconfirmed means that a move must not leave the way that has the receipts.
+var errUnconfirmed = errors.New("a message is unconfirmed")
 
 // endWithin is how long a message that has begun delays the end of its move, or of the agent.
 const endWithin = 5 * time.Second
@@ -50,6 +58,22 @@ func NewSender(ctx context.Context, p Postfix, key *Key, order *v1.QueueMove, ta
 		return nil, err
 	}
 	return s, nil
+}
+
+// NewFallbackSender is like NewSender, but uses the target's SMTP port in place of its Entry. It
+// refuses while a message is unconfirmed, because only an Entry can say whether it has that message.
+// No call of Hand may be at work.
+func NewFallbackSender(ctx context.Context, p Postfix, order *v1.QueueMove) (*Sender, error) {
+	unconfirmed, err := p.Settle(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	if len(unconfirmed) > 0 {
+		return nil, errUnconfirmed
+	}
+	order = proto.CloneOf(order)
+	order.ToDaemon, order.Host, order.Port = "", order.GetFallbackHost(), order.GetFallbackPort()
+	return NewSender(ctx, p, nil, order, nil)
 }
 
 // Close closes the connections to the target.

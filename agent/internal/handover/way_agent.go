@@ -84,7 +84,7 @@ func (w *agentWay) post(ctx context.Context, path string, o offer, content io.Re
 	request.Header.Set("Expect", "100-continue")
 	response, err := w.client.Do(request)
 	if failed := new(url.Error); errors.As(err, &failed) {
-		return a, fmt.Errorf("no answer from the target's agent at %s: %w", w.address, failed.Err)
+		return a, fmt.Errorf("%w at %s: %w", ErrNoAnswer, w.address, failed.Err)
 	} else if err != nil {
 		return a, err
 	}
@@ -112,7 +112,7 @@ func (w *agentWay) prove(ctx context.Context) error {
 	case failed.Op == "dial":
 		return fmt.Errorf("%w; %w", err, errNoConnection)
 	case failed.Op == "remote error" || errors.Is(err, errOtherKey): // one side has ended the TLS handshake
-		return fmt.Errorf("%w (%w)", errNewKey, err)
+		return fmt.Errorf("%w (%s)", errNewKey, err.Error()) // the port answers, so this is not ErrNoAnswer
 	}
 	return err
 }

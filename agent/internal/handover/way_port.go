@@ -23,8 +23,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// portWay leads to an SMTP port of a target that has no Entry. That target treats each message as
-// new mail, so only messages go there that it cannot double.
+// portWay leads to an SMTP port of a target without an Entry that answers. That target treats each
+// message as new mail, so only messages go there that it cannot double.
 type portWay struct {
 	postfix  Postfix
 	settings settings

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/proto"
 
 	"roster/agent/internal/handover"
 	"roster/internal/slice"
@@ -24,8 +23,6 @@ const (
 	together = 4
 	// workFor is how long one push works before the queue is listed and reported again.
 	workFor = 5 * time.Second
-	// proveWithin is how long a way that has never worked is tried.
-	proveWithin = 20 * time.Second
 	// namedWithin is the longest wait for the members to store which messages stay. With schema 2
 	// they never do.
 	namedWithin = 10 * time.Second
@@ -47,6 +44,8 @@ type postfixCarrier struct {
 	target   *v1.QueueHandover
 	proved   bool
 	failedAt time.Time
+	// onFallback is true if the last way that was proved is the SMTP port beside a silent entry.
+	onFallback bool
 	// namedAt is when the last message was found that stays.
 	namedAt time.Time
 	// unconfirmed has the messages that another node may have, by id.
@@ -57,6 +56,8 @@ type postfixCarrier struct {
 	checked map[identity]*handover.Stay
 	// noRelay ends the move. A target may ban a client that it refuses again and again.
 	noRelay error
+	// unanswered means that the target's entry has missed an answer, so the way must be proved again.
+	unanswered bool
 }
 
 // identity tells messages apart. Postfix uses an id again.
@@ -75,7 +76,7 @@ func (c *postfixCarrier) close() {
 }
 
 func (c *postfixCarrier) push(ctx context.Context, m *move, t turn) error {
-	if err := c.connect(ctx, t); err != nil {
+	if err := c.connect(ctx, m, t); err != nil {
 		m.answer = err.Error()
 		if !c.proved && !c.failedAt.IsZero() && time.Since(c.failedAt) > proveWithin {
 			return err
@@ -139,26 +140,6 @@ func (c *postfixCarrier) relays() bool {
 	return c.noRelay == nil
 }
 
-// connect proves the way, unless that is done. The target's agent has another key after a restart.
-func (c *postfixCarrier) connect(ctx context.Context, t turn) (err error) {
-	if c.sender != nil && proto.Equal(c.target, t.target) {
-		return nil
-	}
-	c.close()
-	switch {
-	case t.target.GetError() != "":
-		err = fmt.Errorf("%s takes no messages: %s", t.order.GetTo(), t.target.GetError())
-	case t.order.GetToDaemon() != "" && t.target.GetPort() == 0:
-		return fmt.Errorf("the agent of %s has not opened its port yet", t.order.GetTo())
-	default:
-		c.sender, err = handover.NewSender(ctx, c.postfix, c.key, t.order, t.target)
-	}
-	if c.target, c.proved = t.target, c.proved || err == nil; err != nil && c.failedAt.IsZero() {
-		c.failedAt = time.Now()
-	}
-	return err
-}
-
 // each checks or hands over messages, and notes the results. It reports whether it began with all
 // of them.
 func (c *postfixCarrier) each(ctx context.Context, m *move, t turn, entries []entry, do func(entry) error) bool {
@@ -174,6 +155,7 @@ func (c *postfixCarrier) each(ctx context.Context, m *move, t turn, entries []en
 			err := do(e)
 			c.mu.Lock()
 			defer c.mu.Unlock()
+			c.unanswered = c.unanswered || errors.Is(err, handover.ErrNoAnswer)
 			var stay *handover.Stay
 			switch {
 			case err == nil || errors.As(err, &stay):

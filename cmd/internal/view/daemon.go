@@ -106,7 +106,18 @@ func queueDetail(node *v1.Node, daemon string) string {
 
 // QueueMoveLines says how far the last move of a node's queue is, and which messages stay.
 func QueueMoveLines(node *v1.Node) []string {
-	return append([]string{QueueMove(node)}, reasons.Texts(record.QueueStays(node, node.GetQueueMove().GetProgress().GetStays()))...)
+	move := node.GetQueueMove()
+	stays := reasons.Texts(record.QueueStays(node, move.GetProgress().GetStays()))
+	return slices.Concat([]string{QueueMove(node)}, QueueFallback(move), stays)
+}
+
+// QueueFallback returns one line if a move has used the SMTP port because the target's agent was silent.
+func QueueFallback(move *v1.QueueMove) []string {
+	if !move.GetProgress().GetUsedFallback() {
+		return nil
+	}
+	return []string{fmt.Sprintf("the agent of %s did not answer, so its SMTP port takes the messages as new mail; "+
+		"fix: to move them unchanged, open its TCP port 7425 for the other nodes", move.GetTo())}
 }
 
 // QueueMove says how far the last move of a node's queue is.

@@ -296,7 +296,11 @@ type QueueMove struct {
 	// A held message moves only if the target holds it too.
 	StillHeld bool `protobuf:"varint,11,opt,name=still_held,json=stillHeld,proto3" json:"still_held,omitempty"`
 	// Both nodes have their mailboxes in one shared store.
-	SameStore     bool `protobuf:"varint,12,opt,name=same_store,json=sameStore,proto3" json:"same_store,omitempty"`
+	SameStore bool `protobuf:"varint,12,opt,name=same_store,json=sameStore,proto3" json:"same_store,omitempty"`
+	// With to_daemon: the SMTP port that gets the messages if the target's agent
+	// does not answer. The port is 0 if the target has none.
+	FallbackHost  string `protobuf:"bytes,13,opt,name=fallback_host,json=fallbackHost,proto3" json:"fallback_host,omitempty"`
+	FallbackPort  uint32 `protobuf:"varint,14,opt,name=fallback_port,json=fallbackPort,proto3" json:"fallback_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -413,6 +417,20 @@ func (x *QueueMove) GetSameStore() bool {
 		return x.SameStore
 	}
 	return false
+}
+
+func (x *QueueMove) GetFallbackHost() string {
+	if x != nil {
+		return x.FallbackHost
+	}
+	return ""
+}
+
+func (x *QueueMove) GetFallbackPort() uint32 {
+	if x != nil {
+		return x.FallbackPort
+	}
+	return 0
 }
 
 // QueueHandover says how an agent hands messages to another agent, and takes
@@ -644,7 +662,10 @@ type QueueMoveProgress struct {
 	// the first message moves. The move fails when only they are left.
 	Stays []*QueueStay `protobuf:"bytes,8,rep,name=stays,proto3" json:"stays,omitempty"`
 	// The held messages among total that the target holds too.
-	Held          uint32 `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
+	Held uint32 `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
+	// The target's agent did not answer, so the move went on at
+	// QueueMove.fallback_port.
+	UsedFallback  bool `protobuf:"varint,10,opt,name=used_fallback,json=usedFallback,proto3" json:"used_fallback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -740,6 +761,13 @@ func (x *QueueMoveProgress) GetHeld() uint32 {
 		return x.Held
 	}
 	return 0
+}
+
+func (x *QueueMoveProgress) GetUsedFallback() bool {
+	if x != nil {
+		return x.UsedFallback
+	}
+	return false
 }
 
 // The queue to move, and its target.
@@ -1001,7 +1029,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x03 \x01(\tR\tlastError\"\xf0\x02\n" +
+	"last_error\x18\x03 \x01(\tR\tlastError\"\xba\x03\n" +
 	"\tQueueMove\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06daemon\x18\x02 \x01(\tR\x06daemon\x12\x0e\n" +
@@ -1018,7 +1046,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
 	"still_held\x18\v \x01(\bR\tstillHeld\x12\x1d\n" +
 	"\n" +
-	"same_store\x18\f \x01(\bR\tsameStore\"K\n" +
+	"same_store\x18\f \x01(\bR\tsameStore\x12#\n" +
+	"\rfallback_host\x18\r \x01(\tR\ffallbackHost\x12#\n" +
+	"\rfallback_port\x18\x0e \x01(\rR\ffallbackPort\"K\n" +
 	"\rQueueHandover\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x14\n" +
@@ -1032,7 +1062,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x10\n" +
 	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"\x9e\x02\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"\xc3\x02\n" +
 	"\x11QueueMoveProgress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.roster.v1.QueueMoveStateR\x05state\x12\x14\n" +
@@ -1043,7 +1073,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"last_error\x18\x06 \x01(\tR\tlastError\x12#\n" +
 	"\rrelay_refused\x18\a \x01(\bR\frelayRefused\x12*\n" +
 	"\x05stays\x18\b \x03(\v2\x14.roster.v1.QueueStayR\x05stays\x12\x12\n" +
-	"\x04held\x18\t \x01(\rR\x04held\"\xa9\x01\n" +
+	"\x04held\x18\t \x01(\rR\x04held\x12#\n" +
+	"\rused_fallback\x18\n" +
+	" \x01(\bR\fusedFallback\"\xa9\x01\n" +
 	"\x10MoveQueueRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
