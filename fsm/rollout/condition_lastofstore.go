@@ -3,6 +3,7 @@ package rollout
 import (
 	"slices"
 
+	"roster/fsm/internal/onlynode"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -91,6 +92,8 @@ func (w *wave) keepLast(c change, count storeCount) *refusal {
 		return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(c.kind), "service", key.service, "node", node,
 			"ready", "1", "floor", "1", "part", "store="+key.store)}
 	case drain == nil || drain.AllowStop == nil || drain.GetAllowStop(), floor == nil, key.store == "" && floor.GetTarget() == 0:
+		return nil
+	case onlynode.MayLeave(record.MailboxesOf(c.task.host.Node, key.service), floor, w.Nodes, onlynode.Drained):
 		return nil
 	}
 	return &refusal{why: reasons.New(reasons.LastNodeOfStore, "service", key.service, "node", node, "store", key.store)}

@@ -35,7 +35,7 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	if len(c.Nodes) > 0 && (len(placement.Unknown(effective, c.Nodes)) > 0 || len(target.Shortages) > 0 && !c.filledByActivation(effective)) {
 		needs = append(needs, NeedAllowShortage)
 	}
-	if c.StopsMuch(effective, target) || len(c.AbandonedMailboxes(effective, target)) > 0 {
+	if c.StopsMuch(effective, target) || c.abandonsWithoutConsent(effective, target) {
 		needs = append(needs, NeedAllowStop)
 	}
 	if len(plan.GetBelowFloor()) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
+	"roster/fsm/internal/onlynode"
 	"roster/fsm/internal/traffic"
 	"roster/fsm/placement"
 	"roster/fsm/record"
@@ -34,7 +35,8 @@ type StopCheck struct {
 // CheckStop checks whether nodes may stop now, all at once, so that every service
 // keeps its floor in force. Services that are not ready now count as lost
 // already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, or sick
-// nodes would get clients, the nodes may stop only if allowed is true. The error is ErrUnknownNode.
+// nodes would get clients, the nodes may stop only if allowed is true. The only node of a service with
+// `floor: 0` does not need that. The error is ErrUnknownNode.
 func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string, allowed bool) (StopCheck, error) {
 	unmatched := map[string]bool{}
 	for _, id := range ids {
@@ -60,18 +62,42 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
 	gone := missing(served(nodes), served(left))
 	gone = append(gone, lastSick(nodes, stopping, gone)...)
+	var givenUp []*v1.Reason
+	if !allowed {
+		gone, givenUp = withoutGivenUp(gone, nodes, floors, stopping)
+	}
 	alone := append(unreachable(append(gone, withoutFloor(nodes, check.Ready, floors, gone)...)), neededBySick(nodes, stopping)...)
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
 	}
 	check.Reasons = append(check.Reasons, alone...)
-	if !check.OK {
+	if check.OK {
+		check.Reasons = append(check.Reasons, givenUp...)
+	} else {
 		for _, server := range servers {
 			doubts = append(doubts, server.Reason())
 		}
 		check.Reasons = append(check.Reasons, doubts[:min(len(doubts), maxDoubts)]...)
 	}
 	return check, nil
+}
+
+// withoutGivenUp leaves out the mailboxes whose outage the topology accepts, and returns a note about them.
+func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool) (rest []record.Mailboxes, notes []*v1.Reason) {
+	stops := func(n *v1.Node) bool { return stopping[n.GetId()] }
+	var services []string
+	for _, m := range gone {
+		if onlynode.MayLeave(m, floors[m.Service], nodes, stops) {
+			services = append(services, m.Service)
+		} else {
+			rest = append(rest, m)
+		}
+	}
+	if len(services) == 0 {
+		return rest, nil
+	}
+	slices.Sort(services)
+	return rest, []*v1.Reason{reasons.New(reasons.OnlyNodeLeaves, "services", reasons.List(slices.Compact(services)))}
 }
 
 // lastSick returns the mailboxes whose clients go to a sick node that stops, and would then have

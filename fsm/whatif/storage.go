@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"roster/fsm/floor"
+	"roster/fsm/internal/onlynode"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/proto/reasons"
@@ -75,6 +77,19 @@ func OnlyOn(n *v1.Node) []*v1.Reason {
 // under a target. They are on the disks of nodes where the service ends, or in a
 // store that no node serves any more.
 func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.Target) []*v1.Reason {
+	return unreachable(c.abandoned(effective, target))
+}
+
+// abandonsWithoutConsent reports whether a target abandons mailboxes, other than by a drain that
+// `floor: 0` allows.
+func (c *Cluster) abandonsWithoutConsent(effective *v1.Topology, target *placement.Target) bool {
+	floors := floor.Advance(nil, effective, nil, nil)
+	return slices.ContainsFunc(c.abandoned(effective, target), func(m record.Mailboxes) bool {
+		return !onlynode.MayLeave(m, floors[m.Service], c.Nodes, onlynode.Drained)
+	})
+}
+
+func (c *Cluster) abandoned(effective *v1.Topology, target *placement.Target) []record.Mailboxes {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
 	if !slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(stops(n, slots[n.GetId()], standIns[n.GetId()])) > 0 }) {
 		return nil
@@ -87,7 +102,7 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 			}
 		}
 	}
-	return unreachable(missing(served(c.Nodes), after))
+	return missing(served(c.Nodes), after)
 }
 
 // retainedMailboxes lists the local mailboxes on nodes that have no slot for the service.

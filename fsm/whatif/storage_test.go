@@ -215,3 +215,41 @@ func alwaysOn(c *Cluster) {
 		}
 	}
 }
+
+func TestAFloorOfZeroGivesUpOnlyTheOnlyNodeOfAService(t *testing.T) {
+	const pools = `name: mail
+pools:
+  - {name: web, services: [jmap], count: 6}
+  - {name: mail, services: [imap], nodes: [node-1], count: 1}
+`
+	const zero = "services: [{name: imap, floor: 0}]\n"
+	for name, c := range map[string]struct {
+		more, store string
+		want        bool
+	}{
+		"a shared store":        {zero, "files", true},
+		"an unknown store":      {zero, "", true},
+		"local mailboxes":       {zero, record.Local, false},
+		"one of two stores":     {"  - {name: other, services: [imap], nodes: [node-2], count: 1}\n" + zero, "files", false},
+		"a floor never reached": {"", "files", false},
+	} {
+		cluster := storing(t, pools+c.more, func(n *v1.Node) string {
+			if n.GetId() == "node-1" {
+				return c.store
+			}
+			return "other"
+		})
+		cluster.Floors["imap"].Floor = 0
+		if check, err := CheckStop(cluster.Nodes, cluster.Floors, []string{"node-1"}, false); err != nil || check.OK != c.want {
+			t.Errorf("%s: %v, %v", name, reasons.Keys(check.Reasons), err)
+		}
+		drained, err := cluster.WithDrains([]string{"node-1"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := drained.Plan(parsed(t, pools+c.more+"policy: {drain_delay: 1s}\n"))
+		if err != nil || slices.Contains(plan.GetNeeds(), NeedAllowStop) == c.want {
+			t.Errorf("%s: the plan needs %v, %v", name, plan.GetNeeds(), err)
+		}
+	}
+}

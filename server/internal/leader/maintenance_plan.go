@@ -75,7 +75,9 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 	if len(against) > 0 {
 		plan.Obstacles = append(plan.Obstacles, notTaken(n, against...))
 	} else if len(outages) > 0 {
-		plan.Outages = append(plan.Outages, n.GetId())
+		if plan.GetSettings().GetAllowStop() { // the drain of such a node accepts every outage
+			plan.Outages = append(plan.Outages, n.GetId())
+		}
 		plan.Notices = append(plan.Notices, reasons.With(reasons.New(reasons.NodeHasOutage, "node", n.GetId()), outages...))
 	}
 	onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
@@ -97,6 +99,9 @@ func (v *maintenanceView) drainWarnings(order []string, figures scale.Figures) (
 	for together := range slices.Chunk(order, int(v.m.GetSettings().GetMaxNodes())) {
 		answer, _ := site.Check(stop.Question{Nodes: together, Drain: true, HostsStay: true}) // the nodes are registered
 		for _, why := range answer.Warnings {
+			if why.GetCode() == reasons.OnlyNodeLeaves {
+				continue // addToPlan names it with its node
+			}
 			if key := [2]string{why.GetCode(), why.GetArgs()["pool"]}; !seen[key] {
 				seen[key], warnings = true, append(warnings, why)
 			}
@@ -138,7 +143,8 @@ func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 	return freeze.MaintenanceHold(v.state.SafeMode(), v.state.Freezes(), n, v.now)
 }
 
-// obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop accepts.
+// obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop or
+// the topology accepts.
 func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
 	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
 		return []*v1.Reason{why}, nil
@@ -147,7 +153,7 @@ func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outage
 	for _, why := range stop.Only(answer.Against, reasons.StopBreaksQuorum) {
 		why.Code = reasons.HostNeededForQuorum // as Apply names it
 	}
-	return answer.Against, stop.Outages(answer.Notes)
+	return answer.Against, append(stop.Outages(answer.Notes), stop.GivenUp(answer.Warnings)...)
 }
 
 // unreachable returns why the agent of a node carries out no changes now, or nil.

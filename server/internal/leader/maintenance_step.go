@@ -72,10 +72,14 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 		return nil
 	}
 	// The operator has accepted an outage for the work, and not for a wait without an end.
-	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unknownDone() == nil
+	goesOn := maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unknownDone() == nil
+	allowStop := e.GetAllowStop() && goesOn
 	// A replacement whose check has never passed gets no backoff, so to give n back would only repeat its drain.
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop, TrustNew: true}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
+	if !goesOn {
+		why = append(why, stop.GivenUp(answer.Warnings)...)
+	}
 	if why = append(why, v.state.BrokenFloor()); why[0] != nil {
 		return notTaken(n, why[0])
 	}

@@ -180,3 +180,25 @@ func TestTheBakeOfANodeWithoutServicesSaysThatItTestsNothing(t *testing.T) {
 		s.awaitState(finished)
 	})
 }
+
+func TestAFloorOfZeroLetsAMaintenanceTakeTheOnlyNode(t *testing.T) {
+	inSite(t, 1, 0, allNodes+"services: [{name: imap, floor: 0}]\n", func(s *site) {
+		s.useStore("files", "n1")
+		settings := settingsOf(maintenance.Command, 1)
+		plan := s.plan(settings)
+		if len(plan.GetObstacles())+len(plan.GetOutages()) > 0 || plan.GetNotices()[0].GetCode() != reasons.NodeHasOutage {
+			t.Fatalf("%v", plan)
+		}
+		s.work = s.succeeds
+		s.start(settings)
+		s.await("a drain", func() bool { return len(maintenance.Taken(s.m())) > 0 })
+		s.try(&storev1.AskMaintenance{Run: s.run, Leave: true})
+		s.run = 0
+		if s.pass(time.Minute); len(s.worked) > 0 || s.answering()["imap"] != 1 {
+			t.Fatalf("the outage goes on without a caller: %v", s.m())
+		}
+		s.resume()
+		s.awaitState(finished)
+		s.hasWorked("n1")
+	})
+}

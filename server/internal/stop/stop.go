@@ -57,7 +57,7 @@ type Answer struct {
 	// Notes say what is kept, and what is accepted.
 	Notes []*v1.Reason
 	// Warnings name the pools that would be above their target, the nodes that would not return, the
-	// users that move, and a maintenance's command on the nodes.
+	// users that move, the services that lose their only node, and a maintenance's command on the nodes.
 	Warnings []*v1.Reason
 	// Ready counts the nodes that would be ready, by service.
 	Ready map[string]uint32
@@ -75,13 +75,18 @@ func (s Site) Check(q Question) (Answer, error) {
 		return Answer{}, err
 	}
 	a, dns := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}, s.Cluster.Topology.GetDns()
-	if q.Drain && (!check.OK || len(Outages(check.Reasons)) > 0 || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
+	hasOutage := len(Outages(check.Reasons)) > 0 || len(GivenUp(check.Reasons)) > 0
+	if q.Drain && (!check.OK || hasOutage || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
 		nodes, floors = withReplacements(s.Cluster, nodes, ids)
 		check, _ = q.checkFloors(nodes, floors, ids) // it has the same nodes
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
 	for _, why := range check.Reasons {
+		if why.GetCode() == reasons.OnlyNodeLeaves {
+			a.Warnings = append(a.Warnings, why)
+			continue
+		}
 		a.add(check.OK || q.AllowStop && maintenance.IsOutage(why), why)
 	}
 	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
@@ -167,6 +172,9 @@ func (s Site) warnings(then []*v1.Node, ids []string) []*v1.Reason {
 
 // Outages returns those reasons that AllowStop accepts.
 func Outages(all []*v1.Reason) []*v1.Reason { return slice.Filter(all, maintenance.IsOutage) }
+
+// GivenUp returns those reasons that name an outage which the topology accepts.
+func GivenUp(all []*v1.Reason) []*v1.Reason { return Only(all, reasons.OnlyNodeLeaves) }
 
 // Floors returns those reasons for which a floor would be broken.
 func Floors(all []*v1.Reason) []*v1.Reason {
