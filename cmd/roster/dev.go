@@ -85,7 +85,7 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.Source, f.FileName, err = f.topology(sh.in, nodes); err != nil {
+	if f.Source, f.FileName, err = f.topology(sh, nodes); err != nil {
 		return err
 	}
 	if f.Options.Dir != "" {
@@ -128,9 +128,9 @@ func (f devFlags) loadNodes(in io.Reader) ([]*v1.Node, error) {
 // topology returns the named file, or a topology of the model. For the default
 // nodes, that is the model's example; otherwise it is a preset for the given
 // nodes.
-func (f devFlags) topology(in io.Reader, nodes []*v1.Node) (source []byte, name string, err error) {
+func (f devFlags) topology(sh *shell, nodes []*v1.Node) (source []byte, name string, err error) {
 	if f.file != "" {
-		name, source, err = readSource(in, f.file)
+		name, source, err = sh.readSource(f.file)
 		return source, name, err
 	}
 	model := cmp.Or(f.model, "service-specific")

@@ -95,10 +95,10 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 		return nil, err
 	}
 	c := &simulatedCluster{}
-	if c.wanted, c.lines, err = readTopology(sh.in, o.file); err != nil {
+	if c.wanted, c.lines, err = sh.readTopology(o.file); err != nil {
 		return nil, err
 	}
-	if c.from, _, err = readTopology(sh.in, o.from); err != nil {
+	if c.from, _, err = sh.readTopology(o.from); err != nil {
 		return nil, err
 	}
 	topology.AddTasks(nodes, c.wanted)
@@ -112,8 +112,8 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 }
 
 // readTopology reads and parses a topology file. Without a path it returns nothing.
-func readTopology(in io.Reader, path string) (*v1.Topology, topology.LineTable, error) {
-	name, source, err := readSource(in, path)
+func (sh *shell) readTopology(path string) (*v1.Topology, topology.LineTable, error) {
+	name, source, err := sh.readSource(path)
 	if path == "" || err != nil {
 		return nil, nil, err
 	}

@@ -11,6 +11,8 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/fsm/topology"
+	"roster/internal/thousands"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -48,11 +50,11 @@ func readAtMost(in io.Reader, path string, limit int64) (name string, text []byt
 
 // readSource reads a topology file, or stdin if path is `-`. It returns the
 // name for messages. Without a path it returns nothing.
-func readSource(in io.Reader, path string) (name string, source []byte, err error) {
+func (sh *shell) readSource(path string) (name string, source []byte, err error) {
 	if path == "" {
 		return "", nil, nil
 	}
-	name, source, err = readInput(in, path)
+	name, source, err = readInput(sh.in, path)
 	switch {
 	case err != nil:
 		return "", nil, fmt.Errorf("read the topology: %w\n  fix: name the file with -f; `-f -` reads it from the input", err)
@@ -61,7 +63,18 @@ func readSource(in io.Reader, path string) (name string, source []byte, err erro
 	case len(source) == 0:
 		return "", nil, fmt.Errorf("%s is empty: a topology needs a name and at least one pool", path)
 	}
+	sh.warnOfNumbers(name, source)
 	return name, source, nil
+}
+
+// warnOfNumbers names the numbers of a valid topology that may be meant in another way.
+func (sh *shell) warnOfNumbers(name string, source []byte) {
+	if _, err := topology.Parse(name, source); err != nil {
+		return // the command reports its faults
+	}
+	for _, text := range reasons.Texts(thousands.Warnings(source)) {
+		say(sh.err, "Warning: %s: %s.", name, text)
+	}
 }
 
 func addFileFlag(cmd *cobra.Command, path *string, usage string) {
@@ -84,7 +97,7 @@ const drainIdleSchema = 2
 // readSourceFor reads a topology file that goes to a cluster. Presets of 0.1.0 had no
 // drain_idle, so a cluster that cannot store it gets a preset without it.
 func (sh *shell) readSourceFor(ctx context.Context, link *connect.Link, path string) (name string, source []byte, err error) {
-	name, source, err = readSource(sh.in, path)
+	name, source, err = sh.readSource(path)
 	older, found := topology.WithoutPresetIdle(source)
 	if err != nil || !found {
 		return name, source, err

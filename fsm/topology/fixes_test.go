@@ -92,7 +92,7 @@ func TestEveryValueThatAFixSuggestsIsAccepted(t *testing.T) {
 }
 
 func TestEachStoredTargetCanBeWrittenAndReadAgain(t *testing.T) {
-	for _, target := range []string{"2", "2.0", "2.5", "2.125", "0.500", "2000.000"} {
+	for _, target := range []string{"2", "2.0", "2.5", "2.125", "2.500", "2.000", "100.250", "0.500", "2000.000"} {
 		stored, err := Parse("t.yaml", []byte("name: t\npools: [{name: a, services: [imap], scale: {metric: queue, max: 3, target: "+target+"}}]"))
 		if err == nil {
 			_, err = Parse("t.yaml", Format(stored))

@@ -28,15 +28,15 @@ func (r *reader) decimal(n ast.Node) (protoreflect.Value, bool) {
 	}
 	f, err := strconv.ParseFloat(strings.Replace(w.text, ",", ".", 1), 64)
 	switch {
+	case err == nil && !w.quoted && decimalNumber.MatchString(w.text):
+		return protoreflect.ValueOfFloat64(f), true
 	case twofold.MatchString(w.text):
 		large := math.Round(f * 1000)
 		r.suggest(protoreflect.ValueOfFloat64(large))
 		r.suggest(protoreflect.ValueOfFloat64(f))
 		r.refuse(RuleNumber, w.at, w.text+" may have a decimal mark, or a mark between thousands", fmt.Sprintf("write %v for thousands, or %v for decimals", large, f))
-	case err != nil || w.quoted || !decimalNumber.MatchString(w.text):
-		r.refuse(RuleNumber, w.at, "expected a number in decimal digits, without quotes or a unit; found "+english.Quote(w.text), "write only digits, and a point before decimals")
 	default:
-		return protoreflect.ValueOfFloat64(f), true
+		r.refuse(RuleNumber, w.at, "expected a number in decimal digits, without quotes or a unit; found "+english.Quote(w.text), "write only digits, and a point before decimals")
 	}
 	return protoreflect.ValueOfFloat64(0), false
 }

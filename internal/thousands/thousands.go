@@ -1,0 +1,33 @@
+// Package thousands finds the numbers of a YAML file whose point may be meant as a mark between
+// thousands. Such a file is valid, so the result is a warning. The package must not know the keys of files.
+package thousands
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/token"
+
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// twofold matches numbers such as 2.000 and 1.500. A decimal does not need the last zero.
+var twofold = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{2}0$`)
+
+// Warnings says how each such number is read. strictyaml must have accepted the file, which bounds its size.
+func Warnings(source []byte) (all []*v1.Reason) {
+	text := strings.ReplaceAll(string(strictyaml.UTF8(source)), "\r\n", "\n")
+	for _, t := range lexer.Tokenize(strings.TrimPrefix(text, "\ufeff")) {
+		if t.Type != token.FloatType || !twofold.MatchString(t.Value) {
+			continue
+		}
+		decimal := strings.TrimSuffix(strings.TrimRight(t.Value, "0"), ".")
+		all = append(all, reasons.New(reasons.NumberReadAs, "line", strconv.Itoa(t.Position.Line),
+			"written", t.Value, "decimal", decimal, "thousands", strings.Replace(t.Value, ".", "", 1)))
+	}
+	return all
+}
