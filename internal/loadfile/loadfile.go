@@ -1,6 +1,7 @@
 // Package loadfile reads recorded load: CSV with a row for each value, as `roster top` exports it;
 // CSV with a column for each series, as Grafana does; and the JSON of a range query to Prometheus.
-// It refuses a file that could be read in two ways. It must not know what the load is used for.
+// It refuses a file that could be read in two ways, or else says which one it took.
+// It must not know what the load is used for.
 //
 // A file is read twice, so that no cell stays in memory. The first pass finds how it writes times and
 // numbers, and the second one converts them. Begin reading at [Parse].
@@ -32,6 +33,17 @@ const Query = "max by (service, metric) (roster_service_load)"
 type Load struct {
 	Start, End time.Time
 	Series     []Series
+	// DateGuess is nil if the file shows whether the day or the month comes first.
+	DateGuess *DateGuess
+}
+
+// DateGuess says how a date such as 3/4/2026 was read. All dates of its file have the same order.
+type DateGuess struct {
+	// Written is the cell, in quotes.
+	Written string
+	Line    int
+	// Other is the date with day and month exchanged.
+	Date, Other time.Time
 }
 
 // Error is a fault in a file.
@@ -105,9 +117,10 @@ func parse(source []byte, stopped func() error) (*Load, error) {
 // survey is the result of the first pass.
 type survey struct {
 	format
-	timeOf   func(text string) time.Time
-	notation notation
-	counts   map[origin]int
+	timeOf    func(text string) time.Time
+	notation  notation
+	dateGuess *DateGuess
+	counts    map[origin]int
 }
 
 func surveyOf(f format) (*survey, error) {
@@ -126,6 +139,7 @@ func surveyOf(f format) (*survey, error) {
 		return nil, err
 	}
 	s.timeOf = func(text string) time.Time { return times.read(text)[order] }
+	s.dateGuess = times.guess(order)
 	s.notation, err = numbers.notation(f.points)
 	return s, err
 }
@@ -164,7 +178,7 @@ func (s *survey) load(samples map[origin][]Sample) (*Load, error) {
 	if err != nil {
 		return nil, err
 	}
-	load := &Load{}
+	load := &Load{DateGuess: s.dateGuess}
 	first, last, lastName := Sample{Milli: math.MaxInt64}, Sample{}, Name{}
 	for _, series := range all {
 		first.Milli = min(first.Milli, series.Samples[0].Milli)

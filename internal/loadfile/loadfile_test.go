@@ -171,3 +171,29 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestADateThatFitsBothOrdersIsNamed(t *testing.T) {
+	for _, c := range []struct{ first, second, want string }{
+		{"3/4/2026 08:00", "3/4/2026 11:00", "2026-04-03"},
+		{"03-04-2026 00:10 +02:00", "03-04-2026 11:00 +02:00", "2026-04-03"},
+		{"3/4/26 8:00 AM", "3/4/26 1:00 PM", "2026-04-03"},
+		{"1/5/2026 23:59", "1/6/2026", "2026-01-05"},
+		{"4/4/2026 23:59", "5/4/2026", "2026-04-05"},
+		{"4/4/2026 08:00", "4/4/2026 11:00", ""},
+		{"12/4/2026 08:00", "13/4/2026 08:00", ""},
+		{"3.4.2026 08:00", "3.4.2026 11:00", ""},
+		{"2026-04-03 08:00", "2026-04-03 11:00", ""},
+	} {
+		load, err := read(withTimes(c.first, c.second))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		if load.DateGuess != nil {
+			got = load.DateGuess.Date.Format(time.DateOnly)
+		}
+		if got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

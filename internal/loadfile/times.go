@@ -102,6 +102,12 @@ func sinceMidnight(match []string) (time.Duration, bool) {
 	return since, true
 }
 
+// partsOf returns the match of spelled in a cell, or nil.
+func partsOf(text string) []string {
+	text = strings.Join(strings.Fields(strings.ToLower(text)), " ")
+	return spelled.FindStringSubmatch(weekday.ReplaceAllString(text, ""))
+}
+
 // timesOf returns the time of a cell with the day first and with the month first.
 func timesOf(text string, known map[string][2]time.Time) (times [2]time.Time) {
 	if numeric.MatchString(text) {
@@ -109,8 +115,7 @@ func timesOf(text string, known map[string][2]time.Time) (times [2]time.Time) {
 			return [2]time.Time{at, at}
 		}
 	}
-	text = weekday.ReplaceAllString(strings.Join(strings.Fields(strings.ToLower(text)), " "), "")
-	match := spelled.FindStringSubmatch(text)
+	match := partsOf(text)
 	if match == nil {
 		return times
 	}
@@ -138,6 +143,8 @@ type timeColumn struct {
 	unfit [2]cell
 	// twofold is the first cell whose distance from the first row depends on the order.
 	twofold cell
+	// differs is the first cell whose date depends on the order.
+	differs cell
 	// minutes has each minute with a row.
 	minutes [2]map[int64]bool
 }
@@ -168,6 +175,9 @@ func (t *timeColumn) see(c cell) error {
 			t.unfit[n] = cmp.Or(t.unfit[n], c)
 		}
 	}
+	if !both[0].Equal(both[1]) {
+		t.differs = cmp.Or(t.differs, c)
+	}
 	if both[0].Sub(t.first[0]) != both[1].Sub(t.first[1]) {
 		t.twofold = cmp.Or(t.twofold, c)
 	}
@@ -187,6 +197,17 @@ func (t *timeColumn) order() (int, error) {
 		return 1, nil
 	}
 	return 0, ambiguous(t.twofold.line, timeFix, "%s may have the day or the month first", quote(t.twofold.text))
+}
+
+// guess returns how an order reads the first date that depends on it. It returns nil if there is none,
+// or if a date of the file rules out the other order.
+func (t *timeColumn) guess(order int) *DateGuess {
+	other := 1 - order
+	if t.differs.text == "" || t.unfit[other].text != "" {
+		return nil
+	}
+	days := datesOf(partsOf(t.differs.text)[1]) // as written, whatever the zone is
+	return &DateGuess{Written: quote(t.differs.text), Line: t.differs.line, Date: days[order], Other: days[other]}
 }
 
 // continuous reports whether no row is more than an hour after the one before it. With day and

@@ -30,6 +30,11 @@ func followed(load *loadfile.Load, top *v1.Topology, pools []*v1.Pool) (used []l
 	if err != nil {
 		return nil, nil, err
 	}
+	if guess := load.DateGuess; guess != nil {
+		const layout = "2 January 2006"
+		notices = append(notices, reasons.New(reasons.ReplayReadsDate, "written", guess.Written, "line", reasons.Number(guess.Line),
+			"date", guess.Date.Format(layout), "other", guess.Other.Format(layout)))
+	}
 	var unused []loadfile.Series
 	for _, s := range all {
 		if slices.ContainsFunc(pools, func(p *v1.Pool) bool { return follows(p, s.Name) }) {
