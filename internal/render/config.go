@@ -100,6 +100,7 @@ func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 	if err := c.addListeners(o); err != nil {
 		return nil, err
 	}
+	c.dropEmptyBackends()
 	if can.own {
 		c.Notes = slices.DeleteFunc(c.Notes, func(n Note) bool { return n.Kind == GuessedPort || n.Kind == PlainHTTP })
 	} else {
@@ -144,13 +145,16 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 			}
 		}
 		b.Name, b.aliases = names[0], names[1:]
-		if c.addServers(b, from.GetServers(), kind, o.Region, can); len(b.Servers) == 0 {
+		c.addServers(b, from.GetServers(), kind, o.Region, can)
+		// A backend and its port follow from all nodes that can serve it, so no drain or failure changes them.
+		nodePorts := portsOf(from.GetServers(), b, kind, can)
+		if len(nodePorts) == 0 {
 			continue
 		}
 		if traits.Trusts {
 			b.usualPort = 0
 		} else if !traits.Known {
-			b.usualPort = uint16(usual(b.Servers, func(s Server) int { return int(s.Port) }))
+			b.usualPort = uint16(winner(nodePorts))
 		}
 		c.Backends = append(c.Backends, b)
 	}

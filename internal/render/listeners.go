@@ -94,6 +94,20 @@ func (c *Config) addListeners(o Options) error {
 	return nil
 }
 
+// dropEmptyBackends removes the backends whose hosts have no address now. Their ports stay unused.
+func (c *Config) dropEmptyBackends() {
+	empty := func(b *Backend) bool { return b == nil || len(b.Servers) == 0 }
+	for _, l := range c.Listeners {
+		if empty(l.Backend) {
+			l.Backend, l.ByPath = l.ByPath, nil
+		} else if empty(l.ByPath) {
+			l.ByPath = nil
+		}
+	}
+	c.Listeners = slices.DeleteFunc(c.Listeners, func(l *Listener) bool { return empty(l.Backend) })
+	c.Backends = slices.DeleteFunc(c.Backends, empty)
+}
+
 func (c *Config) names() (all []string) {
 	return slice.Map(c.Backends, func(b *Backend) string { return b.Name })
 }
@@ -105,7 +119,7 @@ func (l *Listener) share(other *Backend) {
 	if jmap.Service != "jmap" {
 		jmap, webdav = webdav, jmap
 	}
-	if node := webdav.Servers[0].Node; len(webdav.Paths) == 0 && webdav.daemons[node] != "" && webdav.daemons[node] == jmap.daemons[node] {
+	if len(webdav.Paths) == 0 && webdav.sharesDaemonWith(jmap) {
 		webdav.Paths = []string{"/dav"} // as in Stalwart and Cyrus, the daemons that have both
 	}
 	if len(webdav.Paths) > 0 {
@@ -115,4 +129,13 @@ func (l *Listener) share(other *Backend) {
 	}
 	jmap.Paths = slices.Compact(slices.Sorted(slices.Values(append(jmap.Paths, "/jmap", "/.well-known/jmap"))))
 	l.Backend, l.ByPath = webdav, jmap
+}
+
+// sharesDaemonWith reports whether one daemon serves both backends on the first node of b.
+func (b *Backend) sharesDaemonWith(other *Backend) bool {
+	if len(b.Servers) == 0 {
+		return false
+	}
+	node := b.Servers[0].Node
+	return b.daemons[node] != "" && b.daemons[node] == other.daemons[node]
 }

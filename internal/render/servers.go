@@ -59,21 +59,21 @@ func isHost(host string) bool {
 
 // addServers adds one endpoint of each node to a backend.
 func (c *Config) addServers(b *Backend, from []*v1.BackendServer, kind endpointKind, region string, can abilities) {
-	paths := make(map[string]bool)
 	b.daemons = make(map[string]string)
+	var listed []*v1.BackendServer
 	for _, s := range from {
 		b.daemons[s.GetNode()] = s.GetDaemon()
-		if _, agentPort := agentOf(s); !s.GetAssigned() && !can.own && (!can.asksAgents || agentPort == 0) {
-			continue
-		}
-		if e := c.endpointOf(s, b, kind, can); e != nil {
-			b.Servers = append(b.Servers, newServer(s, e, region))
-			if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
-				paths[folder[1]] = true
-			}
+		_, agentPort := agentOf(s)
+		asked := can.asksAgents && agentPort != 0
+		if s.GetAssigned() || can.own || asked {
+			listed = append(listed, s)
 		}
 	}
-	b.Paths = slices.Sorted(maps.Keys(paths))
+	c.addEndpoints(b, listed, kind, region, can)
+	if len(b.Servers) == 0 {
+		// After the drain of its last node, a backend keeps its port. The other nodes get no clients.
+		c.addEndpoints(b, from, kind, region, can)
+	}
 	if !can.anyHeader {
 		c.keepUsualHeader(b)
 	}
@@ -82,6 +82,33 @@ func (c *Config) addServers(b *Backend, from []*v1.BackendServer, kind endpointK
 			b.Servers[i].Clients = b.Servers[i].Assigned
 		}
 	}
+}
+
+// addEndpoints adds a server for each node that has a usable endpoint, and the paths of these endpoints.
+func (c *Config) addEndpoints(b *Backend, from []*v1.BackendServer, kind endpointKind, region string, can abilities) {
+	paths := make(map[string]bool)
+	for _, s := range from {
+		if e := c.endpointOf(s, b, kind, can); e != nil {
+			b.Servers = append(b.Servers, newServer(s, e, region))
+			if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
+				paths[folder[1]] = true
+			}
+		}
+	}
+	b.Paths = slices.Sorted(maps.Keys(paths))
+}
+
+// portsOf counts the nodes that can serve a backend, by their port.
+func portsOf(from []*v1.BackendServer, b *Backend, kind endpointKind, can abilities) map[int]int {
+	// In a new config, all names have an address. A host that is switched off may have none.
+	var fresh Config
+	counts := make(map[int]int)
+	for _, s := range from {
+		if e := fresh.endpointOf(s, b, kind, can); e != nil {
+			counts[int(e.GetPort())]++
+		}
+	}
+	return counts
 }
 
 func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
@@ -117,13 +144,18 @@ func (c *Config) keepUsualHeader(b *Backend) {
 
 // usual returns the value that most servers with clients have. In a tie, the other servers count,
 // and then the lowest value wins.
-func usual(servers []Server, value func(Server) int) (best int) {
+func usual(servers []Server, value func(Server) int) int {
 	votes := make(map[int]int)
 	for _, s := range servers {
 		if votes[value(s)]++; s.GetsClients {
 			votes[value(s)] += len(servers)
 		}
 	}
+	return winner(votes)
+}
+
+// winner returns the value with the most votes, and the lowest one in a tie.
+func winner(votes map[int]int) (best int) {
 	for v, count := range votes {
 		if cmp.Or(count-votes[best], best-v) > 0 {
 			best = v

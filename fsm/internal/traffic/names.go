@@ -47,7 +47,24 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 		}
 	}
 	r.addFormerStores(stores)
+	r.sortStores(stores)
 	return stores
+}
+
+// sortStores orders the stores of each pool by the first node that can serve them, assigned or not.
+// Balancers give ports in this order, so a drain must not change it.
+func (r *Rule) sortStores(stores map[string]poolStores) {
+	first := make(map[group]int)
+	for i, n := range slices.Backward(r.Nodes) {
+		for _, claim := range n.GetClaims().GetServices() {
+			first[groupOf(n, claim.GetName())] = i
+		}
+	}
+	for _, pools := range stores {
+		for _, groups := range pools {
+			slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(first[a], first[b]) })
+		}
+	}
 }
 
 // addFormerStores adds the stores that no node serves now, so that the other backends keep
