@@ -31,6 +31,8 @@ type cachedPlacement struct {
 	target *placement.Target
 	// refilled is the result of the function refilled.
 	refilled map[string]int
+	// poolsWithSpares is the result of the function poolsWithSpares.
+	poolsWithSpares map[string]bool
 	// shortUndrained is the result of the function shortUndrained.
 	shortUndrained bool
 	// withoutNode is the result of usersWithoutNode.
@@ -51,6 +53,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 		view := cluster.Placement(cluster.Topology)
 		if c.last.target, c.last.err = placement.Place(view); c.last.err == nil {
 			c.last.refilled, c.last.shortUndrained = refilled(view, c.last.target), shortUndrained(view, c.last.target)
+			c.last.poolsWithSpares = poolsWithSpares(view, c.last.target)
 			c.last.withoutNode = usersWithoutNode(cluster)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {

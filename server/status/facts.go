@@ -36,6 +36,8 @@ type facts struct {
 	standIns map[string]map[string]string
 	// refilled is the result of the function refilled.
 	refilled map[string]int
+	// poolsWithSpares is the result of the function poolsWithSpares.
+	poolsWithSpares map[string]bool
 	// short are the pools that have too few nodes.
 	short map[string]bool
 	// floorShort says, by service, why it has too few slots for one of its floors.
@@ -107,6 +109,7 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
+	f.poolsWithSpares = at.poolsWithSpares
 	view := in.cluster().Rollout(in.effective(), at.target)
 	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held

@@ -105,6 +105,9 @@ func (t *sentenceWriter) failureReason(x serviceFailure) *v1.Reason {
 	if at := x.report.GetRetryTime(); at.AsTime().After(t.in.Now) {
 		reasons.With(r, reasons.New(reasons.StartRetried, t.until(at)...))
 	}
+	if t.willReplace(x) {
+		r.Args["replaceable"] = reasons.Flag(true) // --wait goes on for it
+	}
 	return r
 }
 

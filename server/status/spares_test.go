@@ -84,3 +84,16 @@ func TestASuspectNodeWithAClosedPortIsOneFinding(t *testing.T) {
 		}
 	})
 }
+
+func TestAFailureSaysWhetherASpareWillTakeItsSlot(t *testing.T) {
+	for more, want := range map[string]bool{"count: 2}]": true, "count: 5}]": false, `count: 2}], policy: {repair: "off"}`: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, "stalwart", "{name: mail, pools: [{name: mailbox, services: [imap], "+more+"}")
+			s.fail("mail-2", true, "no login")
+			failure := slice.Find(s.status().GetSentences(), (*v1.Reason).GetCode, reasons.ServiceCheckFails)
+			if _, replaceable := failure.GetArgs()["replaceable"]; failure == nil || replaceable != want {
+				t.Errorf("%s: %v", more, failure)
+			}
+		})
+	}
+}

@@ -17,27 +17,32 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// obstacleReads is how many status reads in a row must show the same obstacle. A node
-// that restarts is an obstacle only for a moment.
-const obstacleReads = 20
-
 // obstacle finds out whether a wait can only end after an operator does something.
 type obstacle struct {
-	reads int
+	// why is the obstacle of the last read, or nil. since is when the reads began to show one.
+	why   *v1.Reason
+	since time.Time
 }
 
 // confirm returns why the wait should end now, or nil if it may continue. found is the
-// current obstacle, or nil. A paused rollout ends the wait at once, since only an
-// operator can resume it.
+// current obstacle, or nil.
 func (o *obstacle) confirm(found *v1.Reason) *v1.Reason {
-	if found == nil {
-		o.reads = 0
-		return nil
+	if o.why == nil || patienceFor(o.why) != patienceFor(found) {
+		o.since = time.Now()
 	}
-	if o.reads++; o.reads < obstacleReads && found.GetCode() != reasons.RolloutPaused {
+	o.why = found
+	if time.Since(o.since) < patienceFor(found) {
 		return nil
 	}
 	return found
+}
+
+// atDeadline returns the obstacle for which a wait has reached its deadline, or nil.
+func (o *obstacle) atDeadline(ctx context.Context) *v1.Reason {
+	if !errors.Is(ctx.Err(), context.DeadlineExceeded) || time.Since(o.since) < aMoment {
+		return nil
+	}
+	return o.why
 }
 
 // settleObstacle returns why a cluster cannot settle until an operator does something, or until
@@ -46,7 +51,7 @@ func settleObstacle(ctx context.Context, s *v1.Status) *v1.Reason {
 	if why := pauseReason(s); why != nil {
 		return why
 	}
-	return firstObstacle(ctx, s, s.GetSentences())
+	return surestObstacle(ctx, s, waitsOf(s))
 }
 
 // drainObstacle returns why a draining node cannot become empty: it is down, no other node can
@@ -61,6 +66,32 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason 
 	if code := eligible.AgentBlocks(node); code != eligible.Yes {
 		return eligible.NodeReason(code, node)
 	}
+	needsMove, forbidden := movesLeft(ctx, node, s)
+	if forbidden != nil {
+		return forbidden
+	}
+	if why := pauseReason(s); why != nil && len(needsMove) > 0 {
+		return why
+	}
+	// Status lists only the first queues.
+	waits := record.AwaitedQueues(node, time.Time{})
+	if record.RunningQueueMove(node) != nil {
+		waits = nil
+	}
+	for _, r := range waitsOf(s) {
+		if !holdsDrain(r, node, needsMove) {
+			continue
+		}
+		if r.GetCode() == reasons.FloorShort {
+			return r // no node can take the service
+		}
+		waits = append(waits, r)
+	}
+	return surestObstacle(ctx, s, waits)
+}
+
+// movesLeft returns the next move of each service of a draining node, or why one of them is forbidden.
+func movesLeft(ctx context.Context, node *v1.Node, s *v1.Status) (_ map[string]v1.Action, forbidden *v1.Reason) {
 	// A service that is draining needs no move until its sessions have ended.
 	needsMove := map[string]v1.Action{}
 	for _, a := range node.GetAssignments() {
@@ -74,35 +105,38 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason 
 		needsMove[a.GetService()] = action
 		move := &v1.Move{Node: node.GetId(), Service: a.GetService(), Action: action}
 		if why := freeze.ForbiddenByNode(node, move); why != nil {
-			return why
+			return nil, why
 		}
 		for _, f := range s.GetFreezes() {
 			if why := freeze.Reason(f); freeze.Covers(f.GetScope(), node, move) && outlastsWait(ctx, why) {
-				return why
+				return nil, why
 			}
 		}
 	}
-	if len(needsMove) == 0 {
-		return nil
+	return needsMove, nil
+}
+
+// holdsDrain reports whether the drain of a node depends on what a sentence names.
+func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) bool {
+	serves := slices.ContainsFunc(servicesOf(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
+	here := r.GetArgs()["node"] == node.GetId() && len(needsMove) > 0
+	starts := r.GetArgs()["action"] == enum.Word(v1.Action_ACTION_START) && serves // the replacement
+	switch r.GetCode() {
+	case reasons.QueueLeft, reasons.ServiceCheckFails:
+		return false // the node's record has its queue, and a sick service drains too
+	case reasons.FloorShort, reasons.FloorBroken, reasons.UsersNotBegun:
+		return serves
+	case reasons.SenderFault:
+		return needsMove["smtp-outbound"] == v1.Action_ACTION_DRAIN
+	case reasons.NothingPlaced:
+		return len(needsMove) > 0
+	case reasons.UsersMove, reasons.UsersOffline:
+		return node.GetUserGroups() > 0 && r.GetArgs()["store"] == record.Users(node).GetStore()
+	case reasons.MoveHeld:
+		mayBeAmongThem := hasDetail(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
+		return here || starts || mayBeAmongThem
 	}
-	if why := pauseReason(s); why != nil {
-		return why
-	}
-	var concerning []*v1.Reason
-	for _, r := range s.GetSentences() {
-		args := r.GetArgs()
-		serves := needsMove[args["service"]] == v1.Action_ACTION_DRAIN
-		switch {
-		case r.GetCode() == reasons.FloorShort && serves:
-			return r
-		case args["node"] == node.GetId(),
-			r.GetCode() == reasons.FloorBroken && serves,
-			r.GetCode() == reasons.MoveHeld && serves && args["action"] == enum.Word(v1.Action_ACTION_START), // the replacement
-			r.GetCode() == reasons.MoveHeld && hasDetail(r, reasons.SafeModeHolds) && args["more"] != "":     // status names only one of these moves
-			concerning = append(concerning, r)
-		}
-	}
-	return firstObstacle(ctx, s, concerning)
+	return here || starts
 }
 
 // pauseReason returns why the rollout is paused, or nil.
@@ -112,54 +146,6 @@ func pauseReason(s *v1.Status) *v1.Reason {
 		return nil
 	}
 	return reasons.With(reasons.New(reasons.RolloutPaused, "actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())), p.GetReason())
-}
-
-// firstObstacle returns the first of some sentences of a status that names an obstacle, or nil.
-func firstObstacle(ctx context.Context, s *v1.Status, sentences []*v1.Reason) *v1.Reason {
-	for _, r := range sentences {
-		lasts := false
-		switch r.GetCode() {
-		case reasons.MoveHeld, reasons.StartsWaitForNode:
-			lasts = slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return outlastsWait(ctx, why) })
-		case reasons.FloorBlocksMove:
-			lasts = !inProgress(s.GetSentences())
-		case reasons.FloorBroken:
-			lasts = hasDetail(r, reasons.FloorShort) && !inProgress(s.GetSentences())
-		}
-		if lasts {
-			return r
-		}
-	}
-	return nil
-}
-
-// outlastsWait reports whether the cause of a held move ends only by an operator's action, or
-// after the deadline of the wait.
-func outlastsWait(ctx context.Context, why *v1.Reason) bool {
-	switch why.GetCode() {
-	case reasons.PolicyOff, reasons.PolicyNeedsApproval, reasons.SafeModeHolds,
-		reasons.NodeFrozenByHost, reasons.NodeAhead, reasons.NodeCordoned, reasons.ServiceNeverStopped:
-		return true
-	case reasons.Frozen:
-		end, err := time.Parse(time.RFC3339, why.GetArgs()["until"])
-		deadline, bounded := ctx.Deadline()
-		return err == nil && bounded && end.After(deadline)
-	}
-	return false
-}
-
-// inProgress reports whether the sentences name anything that ends by itself, and may then
-// give a floor more ready nodes.
-func inProgress(sentences []*v1.Reason) bool {
-	return slices.ContainsFunc(sentences, func(r *v1.Reason) bool {
-		switch r.GetCode() {
-		case reasons.ServiceStarting, reasons.DNSPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceStays,
-			reasons.StartRetried, reasons.SlotAtStake, reasons.NodeSuspect, reasons.NodeNotHeard, reasons.NodeUnconfirmed,
-			reasons.CanaryBegins, reasons.CanaryRuns, reasons.Frozen, reasons.MoreReasons:
-			return true
-		}
-		return inProgress(r.GetDetails())
-	})
 }
 
 func hasDetail(r *v1.Reason, code string) bool {

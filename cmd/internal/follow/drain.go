@@ -36,6 +36,9 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 	var left []string
 	var shown *v1.Status
 	var blocker obstacle
+	blocked := func(why *v1.Reason) error {
+		return blockedError(id+" will not become empty by itself", why, append(left, drainHint(id)))
+	}
 	for unassignedReads := 0; ; {
 		node, s, err := read(ctx)
 		switch {
@@ -49,20 +52,25 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 				return node, nil
 			}
 			if unassigned(node) && !slices.ContainsFunc(node.GetReports(), drains) {
+				blocker = obstacle{}
 				unassignedReads++
 			} else {
 				unassignedReads = 0
 				if why := blocker.confirm(drainObstacle(ctx, node, s)); why != nil {
-					return node, blockedError(id+" will not become empty by itself", why, append(left, drainHint(id)))
+					return node, blocked(why)
 				}
 			}
-		case ctx.Err() != nil:
+		case over(ctx):
 		case Temporary(err):
+			blocker = obstacle{}
 			progress(shown, left, err)
 		default:
 			return nil, fmt.Errorf("read %s: %w", id, err)
 		}
 		if !pause.For(ctx, Interval) {
+			if why := blocker.atDeadline(ctx); why != nil {
+				return nil, blocked(why)
+			}
 			return nil, drainWaitError(ctx.Err(), id, left)
 		}
 	}

@@ -41,6 +41,9 @@ type Progress func(s *v1.Status, left []string, lastError error)
 func Settled(ctx context.Context, revision uint64, read Read, progress Progress) (*v1.Status, error) {
 	var last *v1.Status
 	var blocker obstacle
+	blocked := func(why *v1.Reason) error {
+		return blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(last, why))
+	}
 	for {
 		s, err := read(ctx)
 		switch {
@@ -55,18 +58,29 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 				return s, nil
 			}
 			if why := blocker.confirm(settleObstacle(ctx, s)); why != nil {
-				return s, blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(s, why))
+				return s, blocked(why)
 			}
-		case ctx.Err() != nil:
+		case over(ctx):
 		case Temporary(err):
+			blocker = obstacle{}
 			progress(last, nil, err)
 		default:
 			return last, fmt.Errorf("read status: %w", err)
 		}
 		if !pause.For(ctx, Interval) {
+			if why := blocker.atDeadline(ctx); why != nil {
+				return last, blocked(why)
+			}
 			return last, settleWaitError(ctx.Err(), revision, last)
 		}
 	}
+}
+
+// over reports whether a wait has ended. A call can fail for the deadline just before ctx does.
+func over(ctx context.Context) bool {
+	deadline, bounded := ctx.Deadline()
+	late := bounded && !time.Now().Before(deadline)
+	return late || ctx.Err() != nil
 }
 
 // Temporary reports whether the error is temporary.
