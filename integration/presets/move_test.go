@@ -70,7 +70,7 @@ func queuesMove(t *testing.T, release string) {
 		move func()
 	}{
 		{"own-disks", func() { m.move(butTheMailbox, 1) }},
-		{"firewall", func() { defer m.firewall()(); m.move("failed []", queued) }},
+		{"firewall", func() { defer m.firewall()(); m.move("failed [{expanded 401} {filter 1} {mailbox 1}]", queued) }}, // SMTP would change each of them
 		{"cut-off", func() { m.cutOff(); m.move(butTheMailbox, 1) }},
 		{"cancelled", func() { m.begin(); m.CLI("queue", "move", "mail-1", "--cancel").OK(t) }},
 		{"source-killed", func() { m.begin(); m.kill(m.from); m.move(butTheMailbox, 1) }},
