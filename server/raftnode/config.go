@@ -79,6 +79,8 @@ type Config struct {
 	wrapStore func(logStore) logStore
 	// wrapMemory lets tests wrap this member's port of Memory.
 	wrapMemory func(raft.Transport) raft.Transport
+	// afterRaftStart lets tests delay all that follows the start of raft.
+	afterRaftStart func(*Node)
 }
 
 const (

@@ -67,6 +67,9 @@ func (n *Node) start(notices chan<- bool) error {
 		return n.replica.explain(damaged(n.cfg.Dir, "", err))
 	}
 	n.node.Store(r)
+	if n.cfg.afterRaftStart != nil {
+		n.cfg.afterRaftStart(n)
+	}
 	return nil
 }
 
@@ -92,23 +95,7 @@ func (n *Node) raftConfig(notices chan<- bool) *raft.Config {
 func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	n.store.arm(n.stop)
 	n.replica.arm()
-	observations := make(chan raft.Observation, 16)
-	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
-		_, ok := o.Data.(raft.LeaderObservation)
-		return ok
-	})
-	n.raft().RegisterObserver(observer)
-	running.Go(func() {
-		defer n.raft().DeregisterObserver(observer)
-		for range channel.Values(ctx, observations) {
-			n.applyTimeout()
-			leader, known := n.Leader()
-			if known {
-				n.transport.stability.recordLeader(n.Term(), time.Now())
-			}
-			n.leadership.announce(leader)
-		}
-	})
+	running.Go(func() { n.followLeader(ctx) })
 	running.Go(func() { n.commitLoop(ctx) })
 	running.Go(func() { n.readLoop(ctx) })
 	running.Go(func() { n.prepareLeadership(ctx) })
@@ -119,6 +106,33 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 			}
 		})
 	}
+}
+
+// followLeader announces the known leader, and then each change of it, until ctx ends.
+func (n *Node) followLeader(ctx context.Context) {
+	observations := make(chan raft.Observation, 16)
+	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
+		_, ok := o.Data.(raft.LeaderObservation)
+		return ok
+	})
+	n.raft().RegisterObserver(observer)
+	defer n.raft().DeregisterObserver(observer)
+	// Raft runs before an observer can be registered, so it may have found a leader already.
+	if _, known := n.Leader(); known {
+		n.announceLeader()
+	}
+	for range channel.Values(ctx, observations) {
+		n.announceLeader()
+	}
+}
+
+func (n *Node) announceLeader() {
+	n.applyTimeout()
+	leader, known := n.Leader()
+	if known {
+		n.transport.stability.recordLeader(n.Term(), time.Now())
+	}
+	n.leadership.announce(leader)
 }
 
 // shutDown stops everything. It returns false if something did not stop in time.
