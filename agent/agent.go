@@ -59,7 +59,7 @@ type Agent struct {
 	observer      bool
 	modes         map[string]changeMode // by daemon
 	claims        *v1.NodeClaims
-	claimsChanged chan struct{} // has one element if the claims changed since the last hello
+	claimsChanged chan struct{} // has one element if the claims may differ from those of the session
 
 	// servingInterval is the pause between probes of a service that answers.
 	servingInterval time.Duration

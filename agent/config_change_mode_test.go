@@ -57,3 +57,36 @@ func TestANewChangeModeIsSentToTheMembers(t *testing.T) {
 		}
 	})
 }
+
+// An agent whose member knows no leader tries other members, and may keep its session.
+func TestANewChangeModeIsStillSentAfterAHelloToAnotherMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newFixture(t, "imap")
+		r.net.member(t, "127.0.0.1:1")
+		r.net.member(t, "127.0.0.1:2")
+		a, err := New(r.cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		open := func(address string) *session {
+			s, err := a.open(t.Context(), address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		kept := open("127.0.0.1:1")
+		defer kept.close()
+		a.claimMode("imap", v1.ChangeMode_CHANGE_MODE_RESTART)
+		open("127.0.0.1:2").close()
+
+		next, err := kept.watch(t.Context(), t.Context())
+		if next == nil {
+			t.Fatalf("no new session has the claims: %v", err)
+		}
+		defer next.close()
+		if got := next.claims.GetServices()[0].GetChangeMode(); got != v1.ChangeMode_CHANGE_MODE_RESTART {
+			t.Errorf("the new session claims %s", got)
+		}
+	})
+}

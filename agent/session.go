@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -46,6 +47,8 @@ type session struct {
 	// behind is true if the member's cluster is in an older epoch than the held
 	// set.
 	behind bool
+	// claims are those of its Hello.
+	claims *v1.NodeClaims
 	// renewals is how often the certificate had been renewed when the session began.
 	renewals uint64
 	// sequence is the number of the last heartbeat that was sent.
@@ -164,6 +167,9 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-s.a.claimsChanged:
+			if proto.Equal(s.claims, s.a.claimsNow()) {
+				continue // they changed before its Hello
+			}
 			next, err := s.a.open(outer, s.address)
 			return next, cmp.Or(err, errMoved)
 		case <-silence.C:

@@ -86,11 +86,12 @@ func (s *session) handshake(ctx context.Context) (err error) {
 		return err
 	}
 	held := a.held.version()
+	s.claims = a.claimsNow()
 	hello := &v1.Hello{
 		ClusterId:  cluster,
 		Node:       a.cfg.Node,
 		Instance:   a.instance,
-		Claims:     a.claimsNow(),
+		Claims:     s.claims,
 		Epoch:      held.epoch,
 		Generation: held.generation,
 		Version:    a.cfg.Version,
@@ -156,18 +157,11 @@ func (a *Agent) claimMode(daemon string, mode v1.ChangeMode) {
 	if !a.held.setMode(daemon, mode) {
 		return
 	}
-	select {
-	case a.claimsChanged <- struct{}{}:
-	default:
-	}
+	signal(a.claimsChanged)
 }
 
 // claimsNow returns the claims with the current change modes.
 func (a *Agent) claimsNow() *v1.NodeClaims {
-	select {
-	case <-a.claimsChanged:
-	default:
-	}
 	claims := proto.CloneOf(a.claims)
 	for _, c := range claims.GetServices() {
 		c.ChangeMode = a.held.mode(c.GetDaemon())
