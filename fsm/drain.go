@@ -37,6 +37,9 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	drain.AllowStop = d.acceptsOutage(c.GetAllowStop() || old.GetAllowStop())
 	if old != nil {
 		drain.CreateTime, drain.StopDaemons = old.GetCreateTime(), old.GetStopDaemons()
+		if d.since(schema4) {
+			drain = addOperatorsDrain(old, drain)
+		}
 		if proto.Equal(old, drain) {
 			return &storev1.Result{Generation: before.GetGeneration()}
 		}

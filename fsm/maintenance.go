@@ -186,7 +186,7 @@ func (d *draft) endRestoredMaintenance() {
 // forgetRestoredDrain removes the drain of a maintenance from a node that serves at its first report
 // after a restore. Its work has ended, or has not begun.
 func (d *draft) forgetRestoredDrain(n *v1.Node) (undrained bool) {
-	if d.since(schema3) && n.GetSettings().GetDrain().GetMaintenance() != 0 && slices.ContainsFunc(n.GetReports(), record.Serves) {
+	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), record.Serves) {
 		n.Settings = copySettings(n.GetSettings())
 		n.Settings.Drain = nil
 		d.emit(&v1.Event{Kind: EventNodeUndrain, Node: n.GetId()})

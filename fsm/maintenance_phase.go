@@ -43,14 +43,19 @@ func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
 // takeNode drains a node. It keeps an operator's drain, so that the node stays drained afterwards.
 func (d *draft) takeNode(e *v1.MaintenanceNode) {
 	m, n := d.maintenance, d.nodes.get(e.GetNode())
-	if n == nil || record.Observes(n) || n.GetSettings().GetDrain() != nil {
+	if n == nil || record.Observes(n) {
 		return
 	}
 	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId(), AllowStop: d.acceptsOutage(e.GetAllowStop())}
 	if timeout := m.GetSettings().GetDrainTimeout(); timeout != nil {
 		drain.DeadlineTime = timestamppb.New(d.now().Add(timeout.AsDuration()))
 	}
-	d.beginDrain(n, drain, reasons.New(reasons.ForMaintenance))
+	switch old := n.GetSettings().GetDrain(); {
+	case old == nil:
+		d.beginDrain(n, drain, reasons.New(reasons.ForMaintenance))
+	case d.since(schema4) && !maintenance.OwnsDrain(n) && old.GetMaintenance() != m.GetId():
+		d.beginDrain(n, addMaintenancesDrain(old, drain), reasons.New(reasons.ForMaintenance))
+	}
 }
 
 // giveBack lets a node wait for its turn again. A failure stays, since it says why the maintenance has stopped.
@@ -61,10 +66,15 @@ func (d *draft) giveBack(e *v1.MaintenanceNode, why *v1.Reason) {
 	d.releaseNode(e)
 }
 
-// releaseNode cancels the drain that this maintenance or an earlier one has made.
+// releaseNode cancels the drain that this maintenance or an earlier one has made. An operator's drain stays.
 func (d *draft) releaseNode(e *v1.MaintenanceNode) {
-	if n := d.nodes.get(e.GetNode()); n.GetSettings().GetDrain().GetMaintenance() != 0 {
+	switch n := d.nodes.get(e.GetNode()); {
+	case maintenance.OwnsDrain(n):
 		d.undrainNode(n)
+	case n.GetSettings().GetDrain().GetOutlastsMaintenance():
+		after := record.Copy(n)
+		after.Settings = withOperatorsDrainOnly(n.GetSettings())
+		d.putNode(n, after)
 	}
 }
 

@@ -104,6 +104,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.QueueMove.fallback_host":               {schema: schema4},
 	"roster.v1.QueueMove.fallback_port":               {schema: schema4},
 	"roster.v1.QueueMoveProgress.used_fallback":       {schema: schema4},
+	"roster.v1.NodeDrain.outlasts_maintenance":        {schema: schema4},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -116,10 +116,17 @@ func Untouched(e *v1.MaintenanceNode) bool {
 	return e.GetPhase() == Draining && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED
 }
 
+// OwnsDrain reports whether a maintenance has drained a node, and no operator has. Only such a drain
+// ends without an operator.
+func OwnsDrain(n *v1.Node) bool {
+	drain := n.GetSettings().GetDrain()
+	return drain.GetMaintenance() != 0 && !drain.GetOutlastsMaintenance()
+}
+
 // MayGiveBack reports whether a node is untouched, and this maintenance has drained it. Another
 // drain may be for work that is not finished.
 func MayGiveBack(m *v1.Maintenance, n *v1.Node) bool {
-	return Untouched(Find(m, n.GetId())) && n.GetSettings().GetDrain().GetMaintenance() == m.GetId()
+	return Untouched(Find(m, n.GetId())) && OwnsDrain(n) && n.GetSettings().GetDrain().GetMaintenance() == m.GetId()
 }
 
 // IsOutage reports whether a reason against a stop means that users would have no node, or a sick

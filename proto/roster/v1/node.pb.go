@@ -448,15 +448,18 @@ type NodeDrain struct {
 	// Identity of the operator.
 	Actor  string  `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
 	Reason *Reason `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The id of the maintenance that drained the node. 0: an operator did.
+	// The id of the maintenance that drained the node. 0: only an operator did.
 	Maintenance uint64 `protobuf:"varint,60,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	// See AssignmentSet.stop_daemons.
 	StopDaemons bool `protobuf:"varint,61,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
 	// The operator accepts that users have no node, or a sick one. If it is false,
 	// the last node of a store keeps its service. Unset before schema 3.
-	AllowStop     *bool `protobuf:"varint,62,opt,name=allow_stop,json=allowStop,proto3,oneof" json:"allow_stop,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AllowStop *bool `protobuf:"varint,62,opt,name=allow_stop,json=allowStop,proto3,oneof" json:"allow_stop,omitempty"`
+	// An operator has drained the node too, so it stays drained after the
+	// maintenance.
+	OutlastsMaintenance bool `protobuf:"varint,63,opt,name=outlasts_maintenance,json=outlastsMaintenance,proto3" json:"outlasts_maintenance,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *NodeDrain) Reset() {
@@ -534,6 +537,13 @@ func (x *NodeDrain) GetStopDaemons() bool {
 func (x *NodeDrain) GetAllowStop() bool {
 	if x != nil && x.AllowStop != nil {
 		return *x.AllowStop
+	}
+	return false
+}
+
+func (x *NodeDrain) GetOutlastsMaintenance() bool {
+	if x != nil {
+		return x.OutlastsMaintenance
 	}
 	return false
 }
@@ -2158,7 +2168,8 @@ type DrainNodeRequest struct {
 	Id                 string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	ExpectedGeneration *uint64                `protobuf:"varint,3,opt,name=expected_generation,json=expectedGeneration,proto3,oneof" json:"expected_generation,omitempty"`
 	// The longest time that the drain may take. It shortens the drain timeouts of
-	// services that have a longer one. Null: the services' own timeouts apply.
+	// services that have a longer one. Null: the services' own timeouts apply, and
+	// a drained node keeps its deadline. It never extends that of a maintenance.
 	Timeout *durationpb.Duration `protobuf:"bytes,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	Reason  string               `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Drain even if mailboxes exist only on this node. They cannot be reached
@@ -3348,7 +3359,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x10balancer_address\x18\a \x01(\tR\x0fbalancerAddress\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf5\x02\n" +
 	"\tNodeDrain\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12?\n" +
@@ -3358,7 +3369,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vmaintenance\x18< \x01(\x04R\vmaintenance\x12!\n" +
 	"\fstop_daemons\x18= \x01(\bR\vstopDaemons\x12\"\n" +
 	"\n" +
-	"allow_stop\x18> \x01(\bH\x00R\tallowStop\x88\x01\x01B\r\n" +
+	"allow_stop\x18> \x01(\bH\x00R\tallowStop\x88\x01\x01\x121\n" +
+	"\x14outlasts_maintenance\x18? \x01(\bR\x13outlastsMaintenanceB\r\n" +
 	"\v_allow_stop\"\xb2\x01\n" +
 	"\aBackoff\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1a\n" +

@@ -49,7 +49,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		return cmp.Or(cmp.Compare(rank[a], rank[b]), placement.Compare(a.GetId(), b.GetId()))
 	})
 	// An aborted maintenance may have left nodes drained. The others are judged as if those were back.
-	comesBack := func(n *v1.Node) bool { return n.GetSettings().GetDrain().GetMaintenance() != 0 && rank[n] < 0 }
+	comesBack := func(n *v1.Node) bool { return maintenance.OwnsDrain(n) && rank[n] < 0 }
 	after := v.withUndrained(comesBack)
 	var longest, expected time.Duration
 	for _, n := range nodes {

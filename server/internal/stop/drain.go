@@ -7,6 +7,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -43,7 +44,7 @@ func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1
 // operator's drain has had its answer.
 func beforeDrain(c *whatif.Cluster, ids []string) []*v1.Node {
 	unserved := Unserved(c, func(n *v1.Node) bool {
-		return slices.Contains(ids, n.GetId()) && record.Live(n) && (!isDrained(n) || n.GetSettings().GetDrain().GetMaintenance() != 0)
+		return slices.Contains(ids, n.GetId()) && record.Live(n) && (!isDrained(n) || maintenance.OwnsDrain(n))
 	})
 	if len(unserved) == 0 {
 		return c.Nodes
