@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
+	"roster/internal/unplaced"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,6 +36,9 @@ func (s *State) FormerPlaces() []*storev1.FormerPlace { return s.former }
 func (d *draft) keepNames(before, after *v1.Node) {
 	if before == nil || !d.since(schema3) {
 		return
+	}
+	if d.since(schema4) && unplaced.Node(before) {
+		return // it had no names, and must not push those of others out
 	}
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
 		d.remember(&storev1.FormerPlace{Region: region})

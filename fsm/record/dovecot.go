@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"roster/internal/unplaced"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -83,7 +84,7 @@ func CanFence(n *v1.Node) bool {
 // date, so they count only if no live node knows.
 func Groupings(nodes []*v1.Node) map[string]v1.Grouping {
 	all, live := map[string]v1.Grouping{}, map[string]v1.Grouping{}
-	for _, n := range nodes {
+	for _, n := range unplaced.Without(nodes) {
 		if r := Users(n); r.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED {
 			if all[r.GetStore()] = max(all[r.GetStore()], r.GetGrouping()); Live(n) {
 				live[r.GetStore()] = max(live[r.GetStore()], r.GetGrouping())

@@ -44,6 +44,8 @@ func compareSenders(a, b *v1.Node) int {
 	assigned := func(n *v1.Node) *v1.Assignment { return Assignment(n, background.Push) }
 	rank := func(n *v1.Node) int {
 		switch {
+		case Unplaced(n, background.Push): // its report must not silence the node of a pool
+			return 4
 		case Report(n, background.Push).GetCheckFailed():
 			return 3
 		case drained(n):

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/unplaced"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,7 +35,8 @@ func (r *Rule) Answer() *v1.Traffic {
 	}
 	if len(record.SenderDomains(r.Topology)) > 0 {
 		// Nodes that fail their checks are listed too, since they pass SPF only then.
-		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(slices.Concat(slice.Map(r.Nodes, record.SenderAddresses)...))))
+		addresses := slices.Concat(slice.Map(unplaced.Without(r.Nodes), record.SenderAddresses)...)
+		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
 	}
 	return answer
 }
@@ -51,7 +53,7 @@ func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 
 // regions returns the regions that have names in DNS, sorted.
 func (r *Rule) regions() []string {
-	all := slices.Concat(slice.Map(r.Nodes, (*v1.Node).GetRegion), slice.Map(r.Former, (*storev1.FormerPlace).GetRegion))
+	all := slices.Concat(slice.Map(unplaced.Without(r.Nodes), (*v1.Node).GetRegion), slice.Map(r.Former, (*storev1.FormerPlace).GetRegion))
 	all = slices.AppendSeq(all, maps.Keys(r.Topology.GetDns().GetBalancers()))
 	for _, pool := range r.Topology.GetPools() {
 		all = append(all, pool.GetWhere()["region"].GetValues()...)
