@@ -105,6 +105,9 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	r, after := record.Users(before), record.Copy(before)
 	t := d.userTable(r.GetStore())
 	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
+	if d.since(schema4) && h != nil && h.GetNode() != before.GetId() {
+		return // it reports the ticket of another node
+	}
 	switch {
 	case h.GetOff() && r != nil:
 		voidUsers(after)

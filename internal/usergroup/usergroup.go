@@ -58,3 +58,12 @@ func Local(h *v1.UserHost) Set { return From(h.GetRouted()).Or(From(h.GetIncomin
 func Names(t *v1.UserTable, r *v1.UserReport) bool {
 	return slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket()) != nil
 }
+
+// HostOf returns the host that has both the name of a node and the ticket of its report, or nil.
+func HostOf(t *v1.UserTable, node string, r *v1.UserReport) *v1.UserHost {
+	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
+	if h.GetNode() != node {
+		return nil
+	}
+	return h
+}

@@ -2,30 +2,31 @@ package reasons
 
 // The users of Dovecot on shared files.
 const (
-	UsersMixed      = "USERS_MIXED"
-	UsersOffline    = "USERS_OFFLINE"
-	UsersMove       = "USERS_MOVE"
-	UsersArrive     = "USERS_ARRIVE"
-	UsersRegroup    = "USERS_REGROUP"
-	UsersStayOn     = "USERS_STAY_ON"
-	UsersStillOpen  = "USERS_STILL_OPEN"
-	UsersStranded   = "USERS_STRANDED"
-	UsersOnNode     = "USERS_ON_NODE"
-	UsersNotBegun   = "USERS_NOT_BEGUN"
-	UserHostLost    = "USER_HOST_LOST"
-	UserHostSilent  = "USER_HOST_SILENT"
-	UserHostFails   = "USER_HOST_FAILS"
-	OldUserHost     = "OLD_USER_HOST"
-	OwnersUnknown   = "OWNERS_UNKNOWN"
-	NoNodeForUsers  = "NO_NODE_FOR_USERS"
-	NoUserGuard     = "NO_USER_GUARD"
-	SamePeerAddress = "SAME_PEER_ADDRESS"
-	PeerUnreached   = "PEER_UNREACHED"
-	PeerUntrusted   = "PEER_UNTRUSTED"
-	FenceAssumed    = "FENCE_ASSUMED"
-	NoFence         = "NO_FENCE"
-	FenceFailed     = "FENCE_FAILED"
-	HostNotOff      = "HOST_NOT_OFF"
+	UsersMixed        = "USERS_MIXED"
+	UsersOffline      = "USERS_OFFLINE"
+	UsersMove         = "USERS_MOVE"
+	UsersArrive       = "USERS_ARRIVE"
+	UsersRegroup      = "USERS_REGROUP"
+	UsersStayOn       = "USERS_STAY_ON"
+	UsersStillOpen    = "USERS_STILL_OPEN"
+	UsersStranded     = "USERS_STRANDED"
+	UsersOnNode       = "USERS_ON_NODE"
+	UsersNotBegun     = "USERS_NOT_BEGUN"
+	UserHostLost      = "USER_HOST_LOST"
+	UserHostSilent    = "USER_HOST_SILENT"
+	UserHostFails     = "USER_HOST_FAILS"
+	OldUserHost       = "OLD_USER_HOST"
+	OwnersUnknown     = "OWNERS_UNKNOWN"
+	NoNodeForUsers    = "NO_NODE_FOR_USERS"
+	NoUserGuard       = "NO_USER_GUARD"
+	SamePeerAddress   = "SAME_PEER_ADDRESS"
+	UserReportIgnored = "USER_REPORT_IGNORED"
+	PeerUnreached     = "PEER_UNREACHED"
+	PeerUntrusted     = "PEER_UNTRUSTED"
+	FenceAssumed      = "FENCE_ASSUMED"
+	NoFence           = "NO_FENCE"
+	FenceFailed       = "FENCE_FAILED"
+	HostNotOff        = "HOST_NOT_OFF"
 )
 
 const (
@@ -61,10 +62,12 @@ var userTexts = map[string]string{
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}its name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
-	PeerUnreached:   `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes, unless its host is overloaded`,
-	PeerUntrusted:   `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
-	FenceAssumed:    "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
-	FenceFailed:     "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",
+	UserReportIgnored: `its agent reports {{with .node}}for the host of {{.}}{{else}}a table that cannot exist{{end}}; ` +
+		`fix: reboot its host, and revoke its certificate if that does not help`,
+	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes, unless its host is overloaded`,
+	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
+	FenceAssumed:  "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
+	FenceFailed:   "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
 		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
 }

@@ -99,8 +99,11 @@ func userTable(state *fsm.State, node *v1.Node) *v1.UserTable {
 	r := record.Users(node)
 	t := state.UserTable(r.GetStore())
 	has := r.GetEpoch() == t.GetEpoch() && r.GetVersion() == t.GetVersion()
-	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetRunner() != node.GetId() || !usergroup.Names(t, r) {
+	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetRunner() != node.GetId() {
 		return nil
+	}
+	if usergroup.HostOf(t, node.GetId(), r) == nil {
+		return nil // the agent would open the groups of any host with its ticket
 	}
 	return t
 }

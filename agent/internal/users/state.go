@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"roster/agent/internal/jsonfile"
+	"roster/internal/slice"
 	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
@@ -44,11 +45,19 @@ type state struct {
 
 // load returns the stored state. Without one, any user may have a process here.
 func load(cfg Config) (s state) {
-	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID {
+	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID || s.ofOtherHost(cfg.Node) {
 		s = state{memory: recall(cfg.DataDir), BootID: cfg.BootID, Ticket: rand.Text(), Open: usergroup.All()}
 	}
 	s.saved = map[string]string{}
 	return s
+}
+
+// ofOtherHost reports whether the ticket is that of another host. A renamed host finds its ticket under
+// another name too, but the table has no host with its new name.
+func (s *state) ofOtherHost(node string) bool {
+	holder := slice.Find(s.Table.GetHosts(), (*v1.UserHost).GetTicket, s.Ticket)
+	named := slice.Find(s.Table.GetHosts(), (*v1.UserHost).GetNode, node)
+	return holder != nil && holder.GetNode() != node && named != nil
 }
 
 func recall(dataDir string) (m memory) {

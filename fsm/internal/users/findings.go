@@ -112,6 +112,10 @@ func (t *table) brokenLinks(h *host) (all []*v1.Reason) {
 func (t *table) outsiders() (all []*v1.Reason) {
 	for _, n := range t.c.Nodes {
 		r := record.Users(n)
+		if why := t.againstReport(n); why != nil && r.GetStore() == t.GetStore() && record.Live(n) {
+			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), why))
+			continue
+		}
 		follows := r.GetTicket() == "" || takesPart(r) && (len(t.hosts) < usergroup.Count || usergroup.Names(t.stored, r))
 		if n.GetRenamedTo() == "" && len(n.GetReports()) > 0 && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && record.HasUsers(n, c.GetName()))

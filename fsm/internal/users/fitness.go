@@ -118,7 +118,8 @@ func (t *table) links(h *host) (peers, reach, miss []*host) {
 // cutOff reports whether most other hosts cannot pass sessions to a host.
 func (t *table) cutOff(h *host) bool {
 	peers, _, miss := t.links(h)
-	return 2*len(miss) > len(peers)
+	votes := func(o *host) bool { return t.speaksForStore(o.node) }
+	return 2*len(slice.Filter(miss, votes)) > len(slice.Filter(peers, votes))
 }
 
 // reached reports whether a host is not cut off, and has had users or has passed a test.

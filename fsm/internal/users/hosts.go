@@ -20,9 +20,17 @@ func (t *table) admit() {
 		if h == nil && len(t.hosts) >= usergroup.Count {
 			continue
 		}
-		if outdated = outdated || t.knowsLess(r, h == nil); h == nil {
+		if h != nil && h.node != n && fence.Heard(h.node) {
+			continue // two new nodes report one ticket
+		}
+		if t.speaksForStore(n) && t.knowsLess(r, h == nil) {
+			outdated = true
+		}
+		if h == nil {
 			h = &host{UserHost: &v1.UserHost{}}
 			t.hosts = append(t.hosts, h)
+		} else if h.GetAddress() != "" && h.GetAddress() != r.GetAddress() {
+			t.putLast(h)
 		}
 		if h.GetTicket() != r.GetTicket() || h.GetOff() {
 			t.await(h)
@@ -35,6 +43,11 @@ func (t *table) admit() {
 	if outdated {
 		t.beginRecovery()
 	}
+}
+
+// putLast moves a host with a new address to the end. Of two hosts with one address, the later has the fault.
+func (t *table) putLast(h *host) {
+	t.hosts = append(slices.DeleteFunc(t.hosts, func(o *host) bool { return o == h }), h)
 }
 
 // knowsLess reports whether an agent has had a table that this one does not follow from.

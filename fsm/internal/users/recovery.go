@@ -30,7 +30,7 @@ func (t *table) recover() {
 	claimed, done := t.union(t.claims), len(t.unreported()) == 0
 	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && record.Live(n) })
 	lags := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
-	if lags || !slices.ContainsFunc(t.hosts, t.reported) || claimed != usergroup.All() && (unknown || t.on() && !done) {
+	if lags || !slices.ContainsFunc(t.hosts, t.informsRecovery) || claimed != usergroup.All() && (unknown || t.on() && !done) {
 		return
 	}
 	t.endRecovery()
@@ -63,9 +63,12 @@ func (t *table) unreported() []*host {
 	return slice.Filter(t.hosts, func(h *host) bool { return !t.reported(h) && !h.GetOff() })
 }
 
+// informsRecovery reports whether a recovery takes owners and the grouping from the report of a host.
+func (t *table) informsRecovery(h *host) bool { return t.reported(h) && t.speaksForStore(h.node) }
+
 // claims returns the groups that a host says it owns.
 func (t *table) claims(h *host) set {
-	if !t.reported(h) || h.report.GetGrouping() != t.GetGrouping() {
+	if !t.informsRecovery(h) || h.report.GetGrouping() != t.GetGrouping() {
 		return set{}
 	}
 	return usergroup.From(h.report.GetOwned())
@@ -74,7 +77,7 @@ func (t *table) claims(h *host) set {
 // reportedGrouping returns the safest grouping among the hosts that own something. Without one, groups stay on.
 func (t *table) reportedGrouping() v1.Grouping {
 	by, ofOwners := max(t.GetGrouping(), v1.Grouping_GROUPING_OFF), v1.Grouping_GROUPING_UNSPECIFIED
-	for _, h := range slice.Filter(t.hosts, t.reported) {
+	for _, h := range slice.Filter(t.hosts, t.informsRecovery) {
 		if len(h.report.GetOwned()) > 0 {
 			ofOwners = max(ofOwners, h.report.GetGrouping())
 		}

@@ -36,6 +36,9 @@ type Cluster struct {
 func (c Cluster) Next(f Fencing) *v1.UserTable {
 	for _, store := range c.stores() {
 		t := c.table(store)
+		if t.stored == nil && len(t.nodes) == 0 {
+			continue // all reports on this store are ignored
+		}
 		t.admit()
 		t.endFence(f)
 		if t.recover(); !t.GetRecovering() {
@@ -89,7 +92,7 @@ type table struct {
 type host struct {
 	*v1.UserHost
 	incoming, routed, owned, open set
-	// node and report are nil unless a node reports the host's ticket.
+	// node and report are nil unless the host's node reports its ticket.
 	node   *v1.Node
 	report *v1.UserReport
 }
@@ -99,8 +102,13 @@ func (c Cluster) table(store string) *table {
 	t := &table{UserTable: cmp.Or(proto.CloneOf(stored), &v1.UserTable{Store: store}), stored: stored, c: c, next: stored.GetVersion() + 1}
 	byTicket := map[string]*v1.Node{}
 	for _, n := range c.Nodes {
-		if r := record.Users(n); r.GetStore() == store && takesPart(r) {
-			t.nodes, t.next, byTicket[r.GetTicket()] = append(t.nodes, n), max(t.next, r.GetVersion()+1), n
+		r := record.Users(n)
+		if r.GetStore() != store || !takesPart(r) || t.againstReport(n) != nil {
+			continue
+		}
+		t.nodes, t.next = append(t.nodes, n), max(t.next, r.GetVersion()+1)
+		if !fence.Heard(byTicket[r.GetTicket()]) { // the record with a host's former name has its ticket too
+			byTicket[r.GetTicket()] = n
 		}
 	}
 	for _, h := range t.GetHosts() {
