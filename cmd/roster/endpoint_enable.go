@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -18,6 +19,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
 	"roster/internal/render"
+	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -106,6 +108,10 @@ func joinViewer(ctx context.Context, sh *shell, token identity.Token, name strin
 	ctx, cancel := sh.connect.Call(ctx)
 	defer cancel()
 	joined, err := client.Join(ctx, sh.joinConfig(""), token, name)
+	if client.Reason(err) == reasons.RendererExists && hasHostCertificate(identity.In(renderUser), token.Cluster, name) {
+		sh.printLine("This host keeps its certificate. The token was not used.")
+		return nil
+	}
 	if err == nil {
 		err = joined.Store(renderUser)
 	}
@@ -117,6 +123,16 @@ func joinViewer(ctx context.Context, sh *shell, token identity.Token, name strin
 		return err
 	}
 	return contexts.Save(config, &filev1.Context{Name: joined.GetCluster(), Members: joined.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+}
+
+// hasHostCertificate reports whether the files have the certificate that a viewer's token gives to a name.
+func hasHostCertificate(files identity.Files, cluster, name string) bool {
+	leaf, err := files.Leaf()
+	if err != nil || time.Now().After(leaf.NotAfter) {
+		return false
+	}
+	who, err := identity.FromCertificate(leaf)
+	return err == nil && who == identity.Identity{Cluster: cluster, Role: identity.Viewer, Name: render.HostPrefix + name}
 }
 
 // startRenderer saves the flags and starts the unit. It renders once before, so that the operator

@@ -2,19 +2,21 @@ package reasons
 
 // Faults of the programs that keep a balancer's file current, and refusals about them.
 const (
-	RendererFailing   = "RENDERER_FAILING"
-	RendererSilent    = "RENDERER_SILENT"
-	RendererLockedOut = "RENDERER_LOCKED_OUT"
-	RendererExists    = "RENDERER_EXISTS"
-	NoRenderer        = "NO_SUCH_RENDERER"
+	RendererFailing     = "RENDERER_FAILING"
+	RendererSilent      = "RENDERER_SILENT"
+	RendererLockedOut   = "RENDERER_LOCKED_OUT"
+	RendererExists      = "RENDERER_EXISTS"
+	RendererOfOtherHost = "RENDERER_OF_OTHER_HOST"
+	NoRenderer          = "NO_SUCH_RENDERER"
 )
 
 const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer is gone"
 
 var rendererTexts = map[string]string{
-	RendererFailing:   `the balancer {{.name}} does not run the current file`,
-	RendererSilent:    "the balancer {{.name}} may have an old file, because its renderer has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
-	RendererLockedOut: "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
-	RendererExists:    "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
-	NoRenderer:        `no renderer has reported as {{.name}}`,
+	RendererFailing:     `the balancer {{.name}} does not run the current file`,
+	RendererSilent:      "the balancer {{.name}} may have an old file, because its renderer has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
+	RendererLockedOut:   "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
+	RendererExists:      "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
+	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host is gone",
+	NoRenderer:          `no renderer has reported as {{.name}}`,
 }

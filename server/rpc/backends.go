@@ -10,6 +10,8 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/auth"
+	"roster/server/problem"
 )
 
 // backendsPause is the shortest time between two answers of a watch.
@@ -56,6 +58,9 @@ func (b *backendServer) WatchBackends(r *v1.WatchBackendsRequest, stream v1.Back
 
 // ReportRenderer implements BackendService.
 func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRendererRequest) (*v1.ReportRendererResponse, error) {
+	if refusal := refuseRendererName(b.Machine.State(), r.GetName(), auth.Caller(ctx)); refusal != nil {
+		return nil, problem.FromRefusal(refusal)
+	}
 	result, err := b.Leader.writeOnce(ctx, &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure()})
 	if err != nil {
 		return nil, err

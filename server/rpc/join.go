@@ -101,9 +101,20 @@ func (c *Certificates) checkToken(ctx context.Context, r *v1.JoinRequest) error 
 		return toStatus(err)
 	}
 	switch refusal := c.refuseToken(r); {
+	case refusal == nil && r.GetKind() == v1.TokenKind_TOKEN_KIND_VIEWER:
+		return c.checkHostName(ctx, r)
 	case refusal == nil:
 		return checkJoining(c.Machine.State(), r)
 	case refusal.GetReason().GetCode() != reasons.TokenUsedUp:
+		return c.refuse(ctx, r, refusal)
+	}
+	return nil
+}
+
+// checkHostName returns an error if r asks for the certificate of a live balancer.
+func (c *Certificates) checkHostName(ctx context.Context, r *v1.JoinRequest) error {
+	state := c.Machine.State()
+	if refusal := refuseHostName(state, r.GetName(), auth.SourceOf(ctx), c.Leader.timeOf(state)); refusal != nil {
 		return c.refuse(ctx, r, refusal)
 	}
 	return nil

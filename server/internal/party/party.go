@@ -14,12 +14,13 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/render"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
 // HostPrefix begins the name of a viewer that got its certificate with a join token.
-const HostPrefix = "host-"
+const HostPrefix = render.HostPrefix
 
 // Known returns all known parties, such as user/anna and agent/mail-1, sorted. seen are the
 // certificates that this member has seen.
