@@ -85,6 +85,9 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	if oldSchema >= 2 {
 		u.useSchema2(agents)
 	}
+	if oldSchema >= 3 {
+		u.useSchema3()
+	}
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
 		u.replaceAll(c.Members, old)
@@ -151,6 +154,18 @@ func (u *upgrade) useSchema2(agents []*cluster.Agent) {
 	if err := u.c.JSON(&status, "status"); err != nil || status.Serial == 0 {
 		u.t.Fatalf("the zone has the serial %d: %v", status.Serial, err)
 	}
+}
+
+// useSchema3 is like useSchema2. Its maintenance takes a drained node, for which schema 4 has another rule.
+func (u *upgrade) useSchema3() {
+	u.t.Helper()
+	withRecord := strings.NewReplacer("name: scaled", "name: records", "dns: {", "dns: {records: [{name: note, type: TXT, value: kept}], ")
+	u.c.CLI("topology", "apply", "--yes", "-f", u.c.File("records.yaml", withRecord.Replace(topologyOfSchema2))).OK(u.t)
+	u.c.Settled(bound, "records")
+	u.c.CLI("token", "create", "viewer").OK(u.t)
+	u.c.CLI("node", "drain", "spare-1", "--deadline", "1h").OK(u.t)
+	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--reboot", "--no-reboot-code", "1", "--", "false").OK(u.t)
+	u.c.CLI("node", "undrain", "spare-1").OK(u.t)
 }
 
 func (u *upgrade) whileWriting(do func()) {
