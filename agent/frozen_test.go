@@ -38,3 +38,8 @@ func TestTheSetAndTheDrainsOfEachReleaseAreReadWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestTheVerdictsOfEachReleaseAreReadWhole(t *testing.T) {
+	sinceSchema3 := frozen.Schemas(t, "..")[2:]
+	frozen.ReadsWhole[map[string]verdict](t, sinceSchema3, "/var/lib/roster/agent/verdicts")
+}

@@ -127,6 +127,9 @@ func (v *variator) vary(f protoreflect.FieldDescriptor) {
 	case f.IsMap():
 		put := func(m protoreflect.Message, key, text string) {
 			entries, value := m.Mutable(f).Map(), protoreflect.ValueOfString(text)
+			if f.MapValue().Kind() == protoreflect.BoolKind {
+				value = protoreflect.ValueOfBool(text != "")
+			}
 			if f.MapValue().Message() != nil {
 				value = entries.NewValue()
 				value.Message().Mutable(f.MapValue().Message().Fields().Get(0)).List().Append(protoreflect.ValueOfString(text))
@@ -155,12 +158,14 @@ func (v *variator) varyList(f protoreflect.FieldDescriptor) {
 			switch {
 			case f.Message() != nil:
 				copied := proto.Clone(inner(m, f).Interface()).ProtoReflect()
-				if first := f.Message().Fields().Get(0); distinct && first.Kind() == protoreflect.StringKind {
+				if first := f.Message().Fields().Get(0); distinct && first.Kind() == protoreflect.StringKind && !first.IsList() {
 					copied.Set(first, name)
 				}
 				list.Append(protoreflect.ValueOfMessage(copied))
 			case !distinct && list.Len() > 0:
 				list.Append(list.Get(0))
+			case f.Kind() == protoreflect.Uint32Kind:
+				list.Append(protoreflect.ValueOfUint32(uint32(i)))
 			default:
 				list.Append(name)
 			}

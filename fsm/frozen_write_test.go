@@ -24,6 +24,8 @@ import (
 
 	"roster/fsm/topology"
 	"roster/internal/frozen"
+	"roster/internal/maintenance"
+	"roster/internal/usergroup"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -73,6 +75,8 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 	applyTopologyFiles(t)
 	applyRareCases(t)
 	applyRareCasesOfSchema2(t)
+	applyUserTables(t)
+	applyRareCasesOfSchema3(t)
 	recorded.Lock()
 	recorded.done, recorded.logs = true, nil
 	recorded.Unlock()
@@ -251,7 +255,9 @@ func applyRareCasesOfSchema2(t *testing.T) {
 	const service = "smtp-outbound"
 	c := &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: service, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: 25}}}}}
 	b := served(t, c, service)
-	b.register("node-3", c)
+	source := proto.CloneOf(c)
+	source.Services[0].Endpoints[0].Port = 26 // since schema 3, no queue moves to its own endpoint
+	b.register("node-3", source)
 	report := func(progress *v1.QueueMoveProgress, freeze string) {
 		r := b.reports("node-3", v1.ServiceState_SERVICE_STATE_DRAINING, service)
 		r.Reports[0].QueuedMessages, r.HostFreeze = proto.Uint32(3), freeze
@@ -276,6 +282,92 @@ func applyRareCasesOfSchema2(t *testing.T) {
 	b.mustDo(b.resize(4))
 	b.do(enterSafeMode(3, false, "node-2"))
 	b.do(b.resize(3))
+}
+
+// applyUserTables takes a table of users through its states. Release 0.3.0 does that only in its simulation.
+func applyUserTables(t *testing.T) {
+	const byName = v1.Grouping_GROUPING_BY_NAME
+	half := usergroup.All().First(usergroup.Count / 2)
+	first, second := half.Bytes(), usergroup.All().Without(half).Bytes()
+	b := served(t, grouped("imap"), "imap")
+	report := func(node, ticket, address string, answers bool) {
+		r := b.reports(node, v1.ServiceState_SERVICE_STATE_SERVING, "imap")
+		r.Daemons = []*v1.DaemonReport{{Name: grouped("imap").GetServices()[0].GetDaemon(), Users: &v1.UserReport{
+			Store: "nfs", Ticket: ticket, Address: address, Grouping: byName, Owned: first, Answers: map[string]bool{"two": answers},
+			Guard: &v1.UserGuard{Proven: true},
+		}}}
+		b.do(r)
+	}
+	put := func(change func(*v1.UserTable)) {
+		version := b.m.State().UserTable("nfs").GetVersion()
+		table := &v1.UserTable{Store: "nfs", Epoch: b.m.State().Cluster().GetEpoch(), Version: version + 1, Grouping: byName, Hosts: []*v1.UserHost{
+			{Node: "node-1", Ticket: "one", Address: "a", Routed: first, Owned: first, Open: first},
+			{Node: "node-2", Ticket: "two", Address: "b", Routed: second, Owned: second, Open: second},
+		}}
+		change(table)
+		b.do(&storev1.PutUserTable{Table: table, ExpectedVersion: version})
+	}
+	plain := func(*v1.UserTable) {}
+	fences := func(u *v1.UserTable) { u.Fence = &v1.Fence{Node: "node-2", Ticket: "two", Runner: "node-1"} }
+	confirm := &storev1.ConfirmFenced{Id: "node-2"}
+
+	report("node-1", "one", "a", true)
+	report("node-2", "one", "b", true) // the ticket of another node
+	put(plain)
+	report("node-2", "two", "b", true)
+	put(func(u *v1.UserTable) { u.Recovering = true })
+	put(func(u *v1.UserTable) { u.Grouping, u.Moving, u.Hosts[0].Owned = v1.Grouping_GROUPING_OFF, first, nil })
+	put(fences)
+	put(func(u *v1.UserTable) { u.Hosts[1].FenceFailures, u.Hosts[1].FenceError = 1, "no power switch" })
+	b.do(confirm)
+	b.do(b.state("node-2", v1.NodeState_NODE_STATE_DOWN))
+	b.do(confirm)
+	report("node-1", "one", "a", false)
+	b.do(confirm)
+	b.do(confirm)
+	put(plain)
+	report("node-1", "one", "b", true)
+	b.do(confirm)
+	b.do(freezeOf("f1", "service:imap", time.Hour))
+	put(fences)
+	b.do(enterSafeMode(3, false, "node-2"))
+	put(fences)
+	b.do(&storev1.ReplaceNode{Id: "node-1", Force: true})
+	put(func(u *v1.UserTable) { u.Hosts = nil })
+}
+
+// applyRareCasesOfSchema3 reaches further rules of schema 3 that the tests of its release left out.
+func applyRareCasesOfSchema3(t *testing.T) {
+	b := initialised(t)
+	b.nodes(2)
+	settings := &v1.MaintenanceSettings{Work: maintenance.Command, MaxNodes: 2, DrainTimeout: durationpb.New(time.Hour)}
+	run := b.do(&storev1.StartMaintenance{Nodes: []string{"node-1", "node-2"}, Settings: settings}).GetIndex()
+	b.do(drainOf("node-1", 2*time.Hour))
+	for _, node := range []string{"node-1", "node-2"} {
+		b.do(&storev1.AdvanceMaintenance{Run: run, Node: node, Phase: maintenance.Pending, NextPhase: maintenance.Draining})
+		b.do(&storev1.DrainNode{Id: node, Drained: true})
+	}
+	b.do(&storev1.AbortMaintenance{})
+
+	// An unplaced node reports a sender, and leaves its region.
+	top := unified("imap")
+	top.Dns = &v1.Dns{Zone: "z.test"}
+	b.do(&storev1.ApplyTopology{Topology: top})
+	observer := claims("imap")
+	observer.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
+	b.register("node-3", observer)
+	r := b.reports("node-3", v1.ServiceState_SERVICE_STATE_SERVING, "imap")
+	b.do(r)
+	r.Daemons = []*v1.DaemonReport{{Name: "postfix", Sender: &v1.Sender{Addresses: []string{"192.0.2.7"}}}}
+	b.do(r)
+	b.do(&storev1.RemoveNode{Id: "node-3", Force: true})
+
+	b.do(tokenFor(v1.TokenKind_TOKEN_KIND_VIEWER, 1, 1))
+	b.do(&storev1.ReportRenderer{Name: "lb-1"})
+	b.do(use(v1.TokenKind_TOKEN_KIND_VIEWER, 1, "lb-1"))
+	other := b.envelope(&storev1.ReportRenderer{Name: "lb-1"})
+	other.Caller = "roster://example/viewer/host-lb-1"
+	b.send(other)
 }
 
 // withoutPrefixes returns the logs that are not the beginning of another one, shortest first.

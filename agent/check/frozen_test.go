@@ -26,3 +26,8 @@ func TestTheFirstReleaseRemembersAPassedCheckForTheSameCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFailuresOfEachReleaseAreReadWhole(t *testing.T) {
+	sinceSchema3 := frozen.Schemas(t, "../..")[2:]
+	frozen.ReadsWhole[failures](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/check-failed")
+}

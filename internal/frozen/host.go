@@ -50,6 +50,22 @@ func Host(t testing.TB, dir, pattern string) map[string]string {
 	}
 }
 
+// ReadsWhole checks that the type T loses nothing of the JSON files that match a pattern, on the hosts
+// of some fixture folders.
+func ReadsWhole[T any](t testing.TB, dirs []string, pattern string) {
+	t.Helper()
+	for _, dir := range dirs {
+		for name, was := range Host(t, dir, pattern) {
+			var read T
+			readErr := json.Unmarshal([]byte(was), &read)
+			now, writeErr := json.Marshal(&read)
+			if err := errors.Join(readErr, writeErr, Keeps(was, string(now))); err != nil {
+				t.Errorf("%s of %s: %v", name, dir, err)
+			}
+		}
+	}
+}
+
 // Keeps returns an error unless the JSON text now has all that the JSON text was has. It may
 // have more keys, and more elements at the end of a list. English texts may differ.
 func Keeps(was, now string) error {

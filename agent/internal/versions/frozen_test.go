@@ -1,7 +1,6 @@
 package versions
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -15,15 +14,9 @@ import (
 // Agents store these files since schema 2.
 func TestTheVersionsAndThePermitOfEachReleaseAreReadWhole(t *testing.T) {
 	const daemons = "/var/lib/roster/agent/daemons/*/"
-	for _, fixtures := range frozen.Schemas(t, "../../..")[1:] {
-		for path, was := range frozen.Host(t, fixtures, daemons+"version.json") {
-			var read record
-			err := json.Unmarshal([]byte(was), &read)
-			now, _ := json.Marshal(read)
-			if lost := frozen.Keeps(was, string(now)); err != nil || lost != nil {
-				t.Error(path, err, lost)
-			}
-		}
+	sinceSchema2 := frozen.Schemas(t, "../../..")[1:]
+	frozen.ReadsWhole[record](t, sinceSchema2, daemons+"version.json")
+	for _, fixtures := range sinceSchema2 {
 		for path, was := range frozen.Host(t, fixtures, daemons+"store-use.json") {
 			dir := t.TempDir()
 			if err := os.WriteFile(filepath.Join(dir, filepath.Base(path)), []byte(was), 0o600); err != nil {

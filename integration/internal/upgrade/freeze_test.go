@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"roster/integration/cluster"
@@ -22,6 +23,7 @@ region: eu
 zone: eu-1
 labels: {disk: ssd}
 probe_interval: 1s
+fence: [/bin/false, "{node}"]
 balancer: {listen: "127.0.0.1:7510", allow: [127.0.0.1]}
 daemons:
   - preset: dovecot
@@ -43,6 +45,8 @@ daemons:
   - driver: builtin
     services:
       - {name: lmtp, endpoints: [{host: 127.0.0.1, port: 2024, tls: none}]}
+      - {name: smtp-outbound, endpoints: [{host: 127.0.0.1, port: 2025, tls: none}]}
+    sender: {addresses: [192.0.2.7], helo: mail-1.example.org}
   - name: files
     driver: process
     services:
@@ -59,19 +63,59 @@ daemons:
 `
 
 // The floors are 0, so that a maintenance may drain the only node.
-const hostTopology = `# Comments are stored too.
-name: %s
+const firstTopology = `# Comments are stored too.
+name: first
 pools:
-  - {name: all, services: [imap, jmap, lmtp, files, notes%s], scale: {metric: sessions, target: 100, min: 1, max: 2}}
+  - {name: all, services: [imap, jmap, lmtp, files, notes, smtp-outbound, managesieve], scale: {metric: sessions, target: 100, min: 1, max: 2}}
 services:
   - {name: imap, floor: 0, drain_idle: 10s}
   - {name: jmap, floor: 0}
   - {name: lmtp, floor: 0}
   - {name: files, floor: 0, drain_timeout: 1m}
   - {name: notes, floor: 0, drain_timeout: 1m}
-%spolicy: {drain_delay: %s}
-dns: {zone: cluster.example.org, ttl: 5s, name_servers: [ns1.example.org], balancers: {eu: [192.0.2.1]}}
+  - {name: smtp-outbound, floor: 0}
+  - {name: managesieve, floor: 0}
+policy: {drain_delay: 5s}
+dns:
+  zone: cluster.example.org
+  ttl: 5s
+  name_servers: [ns1.example.org]
+  balancers: {eu: [192.0.2.1]}
+  records: [{name: _acme-challenge.imap, type: CNAME, value: imap.acme.example.org}]
 `
+
+// The second topology adds `users` and `domains`, and begins a long drain of managesieve.
+var secondTopology = strings.NewReplacer(
+	"name: first", "name: second",
+	", managesieve]", "], users: by-name",
+	"  - {name: managesieve, floor: 0}\n", "",
+	"name: smtp-outbound,", "name: smtp-outbound, domains: [example.org],",
+	"drain_delay: 5s", "drain_delay: 1h",
+).Replace(firstTopology)
+
+// dovecotDatabases replaces PAM, which cannot be the only passdb with `users`.
+const dovecotDatabases = `passdb {
+  driver = passwd-file
+  args = /etc/dovecot/users
+  result_success = continue-ok
+}
+userdb {
+  driver = passwd-file
+  args = /etc/dovecot/users
+  result_success = continue-ok
+}
+`
+
+const dovecotGuard = `mail_location = maildir:~/mail
+mmap_disable = yes
+mail_fsync = always
+login_trusted_networks = 127.0.0.1
+doveadm_password = test-word
+!include_try /var/lib/roster/agent/dovecot-users.conf
+`
+
+// hostFiles are the paths in the fixture. A boot empties /run, but an upgrade of the agent does not.
+const hostFiles = "etc/roster var/lib/roster run/roster-users etc/dovecot/local.conf etc/dovecot/users etc/dovecot/conf.d/10-auth.conf"
 
 // scripts/freeze.sh runs this.
 func TestWriteTheFrozenHost(t *testing.T) {
@@ -81,11 +125,14 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	}
 	roster, source := cluster.Release(t, root, release.Newest().Version)
 	h := boot(t, network, roster, source, map[string]string{
-		"/etc/roster/agent.yaml":        agentConfig,
-		"/etc/roster/stalwart.toml":     program.Stores{}.Config(1, "test-word"),
-		"/etc/roster/stalwart-password": "test-word",
-		"/first.yaml":                   fmt.Sprintf(hostTopology, "first", ", managesieve", "  - {name: managesieve, floor: 0}\n", "5s"),
-		"/second.yaml":                  fmt.Sprintf(hostTopology, "second", "", "", "1h"),
+		"/etc/roster/agent.yaml":           agentConfig,
+		"/etc/roster/stalwart.toml":        program.Stores{}.Config(1, "test-word"),
+		"/etc/roster/stalwart-password":    "test-word",
+		"/etc/dovecot/conf.d/10-auth.conf": dovecotDatabases,
+		"/etc/dovecot/local.conf":          dovecotGuard,
+		"/etc/dovecot/users":               "ann@example.org:{PLAIN}test-word:65534:65534::/tmp/ann::\n",
+		"/first.yaml":                      firstTopology,
+		"/second.yaml":                     secondTopology,
 	})
 	h.Run("chmod", "600", "/etc/roster/stalwart-password")
 	run := func(command string) { h.Run("sh", "-c", "roster "+command) }
@@ -101,18 +148,22 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	}
 	systemctl(h, "start", "roster-agent")
 	untilStatus(t, h, "the agent is up", func(s *cluster.Status) bool { return len(s.Nodes) == 1 })
+	untilCommand(t, h, "test -e "+agentDir+"/dovecot-users.conf")
 	run("topology apply --yes -f /first.yaml")
 	untilStatus(t, h, "every service is ready", func(s *cluster.Status) bool { return servesAll(s) && s.Ready()["managesieve"] == 1 })
-	run("maintenance run --yes --bake 1s --reason 'a new config'")
+	run("maintenance run --yes --bake 1s --reason 'a new config' --allow-stop --reboot --no-reboot-code 99 -- sh -c 'exit 99'")
+	h.Run("sh", "-c", "systemd-run --unit render roster endpoint render --format haproxy --out /haproxy.cfg --watch --name lb-1 --check false")
+	untilCommand(t, h, "roster status | grep lb-1")
+	systemctl(h, "stop", "render")
 	// One member has a snapshot and later entries, the others only a log.
 	run("member snapshot m1")
 	run("node update mail-1 --capacity 200 --label rack=7")
-	run("topology apply --yes --allow-stop -f /second.yaml")
-	cluster.Until(t, bound, "managesieve drains", func() error {
-		return h.Command("grep", "-q", "managesieve", agentDir+"/daemons/dovecot/drains").Run()
-	})
+	untilCommand(t, h, "roster topology apply --yes --allow-stop -f /second.yaml") // it needs the proof of the guard
+	untilCommand(t, h, "grep managesieve "+agentDir+"/daemons/dovecot/drains")
+	untilCommand(t, h, "grep 192.0.2.7 "+agentDir+"/daemons/builtin/sender.json")
+	untilCommand(t, h, userIsServed)
 	run("freeze --scope service:pop3 --for 1h --reason 'a reason'")
-	cluster.Until(t, bound, "the agent has the freeze", func() error { return h.Command("grep", "-q", "pop3", agentDir+"/set").Run() })
+	untilCommand(t, h, "grep pop3 "+agentDir+"/set")
 	systemctl(h, "stop", "roster-agent")
 	untilStatus(t, h, "the node is down", func(s *cluster.Status) bool { return s.Nodes[0].State == "down" })
 
@@ -123,7 +174,7 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	}
 	systemctl(h, "stop", members...)
 	for name, command := range map[string]string{
-		"snapshot": "cat /snapshot", frozen.HostFile: "tar -cz -C / --exclude=output.log --exclude=lock etc/roster var/lib/roster",
+		"snapshot": "cat /snapshot", frozen.HostFile: "tar -cz -C / --exclude=output.log --exclude=lock " + hostFiles,
 	} {
 		out, err := h.Command("sh", "-c", command).Output()
 		if err != nil {

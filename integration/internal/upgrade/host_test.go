@@ -22,8 +22,13 @@ import (
 // The frozen host runs three members without certificates, and an agent with every driver.
 // Its gate keeps pop3 closed, and managesieve drains. Since schema 2, the cluster has a scaled
 // pool, a DNS zone and a finished maintenance, and the agent has a permit for Stalwart's store.
+// Since schema 3, it has `users`, a sender, a mail certificate, a fixed DNS record and a renderer.
 
-const agentDir = "/var/lib/roster/agent"
+const (
+	agentDir = "/var/lib/roster/agent"
+	// userIsServed is a command that passes if Dovecot's guard lets this host open a mailbox.
+	userIsServed = "roster event list -o json | grep users.moved && doveadm mailbox list -u ann@example.org"
+)
 
 var (
 	members = []string{"roster-server@m1", "roster-server@m2", "roster-server@m3"}
@@ -66,6 +71,7 @@ func boot(t *testing.T, network *netns.Network, roster, source string, files map
 	maps.Copy(all, files)
 	h := systemd.Boot(t, network.Host(), all, "roster-gate.service")
 	h.Run("systemd-sysusers")
+	h.Run("sh", "-c", "umount /etc/resolv.conf; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf") // the sender's checks stay on the host
 	h.Run("mkdir", "-p", "/var/lib/roster")
 	return h
 }
@@ -83,6 +89,17 @@ func ask(t *testing.T, h *systemd.Host, command string) (answer string) {
 		return err
 	})
 	return answer
+}
+
+// untilCommand repeats a shell command on the host until it passes.
+func untilCommand(t *testing.T, h *systemd.Host, command string) {
+	t.Helper()
+	cluster.Until(t, bound, command, func() error {
+		if out, err := h.Command("sh", "-c", command).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
 }
 
 // untilStatus waits for a condition of the host's cluster.
@@ -152,14 +169,24 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 				systemctl(h, "restart", member)
 			}
 			untilStatus(t, h, "the cluster has the newest schema", func(s *cluster.Status) bool { return s.Schema == fsm.Schema && servesAll(s) })
+			if hasUsers(files) {
+				untilCommand(t, h, userIsServed)
+				untilCommand(t, h, "roster endpoint render --format zone | grep ip4:192.0.2.7")
+				untilCommand(t, h, "roster endpoint forget lb-1")
+			}
 		})
 	}
 }
+
+func hasUsers(files map[string]string) bool { return files[agentDir+"/users.json"] != "" }
 
 // checkStoredSet checks that the agent serves what its files say, and keeps these files.
 func checkStoredSet(t *testing.T, h *systemd.Host, files map[string]string) {
 	t.Helper()
 	for service, port := range served {
+		if service == "imap" && hasUsers(files) {
+			continue // a host that has booted owns no users until a member confirms them
+		}
 		cluster.Until(t, bound, service+" serves from the stored set", func() error {
 			return h.Command("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/"+port).Run()
 		})

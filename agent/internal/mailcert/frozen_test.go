@@ -1,0 +1,12 @@
+package mailcert
+
+import (
+	"testing"
+
+	"roster/internal/frozen"
+)
+
+func TestThePathsOfEachReleaseAreReadWhole(t *testing.T) {
+	sinceSchema3 := frozen.Schemas(t, "../../..")[2:]
+	frozen.ReadsWhole[Files](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/certificate.json")
+}
