@@ -4,9 +4,9 @@ GO ?= go
 TIME ?= 10m
 TOOL := $(GO) tool -modfile=tools.mod
 # With -trimpath, all clones and copies of the tree share one build cache.
-export GOFLAGS := $(GOFLAGS) -trimpath
+export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 
-.PHONY: help build packages release vulncheck setup test full simulation faults lint generate check dev bench
+.PHONY: help build packages release vulncheck setup test full hunt mutants simulation faults lint generate check dev bench
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -27,19 +27,25 @@ setup: ## download what tests need; as root, also install Debian's packages of r
 	@scripts/install-test-daemons.sh
 	@scripts/download-release-modules.sh
 
-test: setup ## run all but the long tests, with real daemons if they are installed
+test: ## run the quick tests, which need only Go
 	@scripts/test.sh -short
 
-full: setup ## run the checks that take too long for every commit; PARTS="mutants fuzz" selects some
+full: setup ## run every fixed test once; CONTINUE=1 continues a run, PARTS="race slow" selects parts
 	@scripts/full.sh $(PARTS)
 
+hunt: ## search for new faults with new seeds; TIME=10m says how long, PARTS=fuzz selects searches
+	@scripts/hunt.sh "$(TIME)" $(PARTS)
+
+mutants: setup ## check that the tests catch every mutant; MUTANTS='queue-*' selects some
+	@scripts/mutants.sh
+
 simulation: ## run random schedules of a whole cluster in virtual time; TIME=10m says how long
-	ROSTER_SIMULATION_TIME=$(TIME) $(GO) test -count=1 -timeout 0 -v -run '^TestRandomSchedules' ./integration/virtual
+	ROSTER_SIMULATION_TIME=$(TIME) scripts/simulate.sh -count=1 -timeout 0 -v -run '^TestRandomSchedules'
 
 faults: setup ## break clusters of real processes and check what users saw; SCENARIOS=Leader selects some
-	@SCENARIOS="$(SCENARIOS)" scripts/full.sh faults
+	@SCENARIOS="$(SCENARIOS)" scripts/measure.sh faults
 
-lint: ## check the format, the Go code and the proto files
+lint: ## check the format, the code, the scripts and the proto files
 	@scripts/lint.sh
 
 generate: ## generate Go code, the JSON gateway and OpenAPI from proto/
@@ -52,4 +58,4 @@ dev: ## run a whole cluster in one process and show its state
 	$(GO) run ./cmd/roster dev
 
 bench: ## measure decisions, writes, failover and fan-out on this machine
-	@scripts/full.sh bench
+	@scripts/measure.sh bench

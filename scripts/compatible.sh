@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks that programs written against each release keep working: its protocols, with
-# buf breaking, and its exported Go API, with apidiff.
+# buf breaking, and its exported Go API, with apidiff. It also refuses exported names that the
+# newest release lacks; see scripts/new-names.sh.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
@@ -11,7 +12,8 @@ apidiff=$(go tool -modfile=tools.mod -n apidiff)
 quietly() { "$@" 2>"$work/log" || { cat "$work/log" >&2; return 1; }; }
 
 quietly "$apidiff" -m -w "$work/api" roster
-for version in $(cut -d' ' -f1 internal/release/releases.txt); do
+mapfile -t versions < <(cut -d' ' -f1 internal/release/releases.txt | sort -V)
+for version in "${versions[@]}"; do
   tree=$work/$version
   mkdir "$tree"
   scripts/release-tree.sh "$version" "$tree" || {
@@ -28,4 +30,7 @@ for version in $(cut -d' ' -f1 internal/release/releases.txt); do
     exit 1
   fi
   echo "the protocols and the Go API of $version are kept"
+  if [ "$version" = "${versions[-1]}" ]; then
+    quietly "$apidiff" -m "$tree.api" "$work/api" | scripts/new-names.sh
+  fi
 done

@@ -127,6 +127,7 @@ nodes_up() { [ "$("$bin" node list --timeout 2s -o json | grep -c '"state": "up"
 # --- up
 
 give_ports() { # give_ports NAME…
+  # shellcheck disable=SC2206 # the variable is a list of numbers
   local given=(${ROSTER_DEV_PORTS:-}) next=${ROSTER_DEV_PORT:-10400} i=0
   if [ ${#given[@]} -gt 0 ] && [ ${#given[@]} -lt $# ]; then
     fail "ROSTER_DEV_PORTS has ${#given[@]} ports, $# are needed"

@@ -8,13 +8,14 @@
 # message and exits with 0. Tests that need a missing daemon are skipped with a reason.
 #
 # In the tests of DNS, BIND, Knot and NSD are the secondaries, and Unbound is the resolver.
-# Ansible runs the role in scripts/packages.
+# Ansible runs the role in scripts/packages. shellcheck and pyflakes3 are for `make lint`, and gcc
+# is for the race detector.
 #
 # The services of the packages are not started. Tests start their own instances in their
 # own folders.
 set -u -o pipefail
 
-packages=(dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap ansible-core python3-apt chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
+packages=(make gcc libc6-dev shellcheck pyflakes3 openssl dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap ansible-core python3-apt chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
 
 missing=()
 for package in "${packages[@]}"; do

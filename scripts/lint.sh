@@ -1,15 +1,29 @@
 #!/usr/bin/env bash
-# Checks the format and the proto files, and runs the linters of .golangci.yml.
-# It also checks that the generated code is up to date and the API of the release is kept. It runs no tests.
+# Checks the format, the scripts and the proto files, and runs the linters of .golangci.yml, also
+# on tests. It checks that go.mod and the generated code are up to date, that the mutants apply,
+# and that the API of each release is kept. It runs no tests.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 buf() { go tool -modfile=tools.mod buf "$@"; }
+installed() {
+  if command -v "$1" >/dev/null; then return; fi
+  echo "NOT CHECKED: $1 is not installed; fix: run make setup as root" >&2
+  return 1
+}
 
-unformatted=$(gofmt -l $(git ls-files '*.go' | grep -v '\.pb\.go$'))
+unformatted=$(git ls-files '*.go' ':!*.pb.go' | xargs gofmt -l)
 if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted" >&2
   exit 1
 fi
+if installed shellcheck; then
+  # SC2148 asks for a first line "#!", which scripts that are embedded in Go do not have.
+  git ls-files .ci/run '*.sh' ':!*/templates/*' | xargs shellcheck --external-sources --severity=warning --exclude=SC2148
+fi
+if installed pyflakes3; then git ls-files '*.py' | xargs pyflakes3; fi
+go mod tidy -diff
+scripts/mutants.sh --check
+scripts/list-tests.sh promise >/dev/null # fails for a promise without a test
 buf lint
 scripts/compatible.sh
 

@@ -2,33 +2,82 @@
 # Applies each patch of testdata/mutants/ to a copy of the tree and runs the test that
 # the patch names. The test must fail. Each patch begins with `# claim: …`, the rule that
 # it breaks, and `# test: ./pkg -run 'TestName'`. With `# says: TEXT`, the test must print that text.
-# MUTANTS=glob selects some patches (default: all). MUTANTS_SAMPLE=N runs only N of them, chosen
-# by the hash of the commit. The others must still apply.
+#
+#   scripts/mutants.sh             all mutants
+#   scripts/mutants.sh --changed   those whose patch, patched files or tests differ from the commit
+#                                  MUTANTS_SINCE (default: the newest release)
+#   scripts/mutants.sh --check     only checks that each patch applies
+#
+# MUTANTS=glob selects some patches (default: all).
 # MUTANTS_JOBS=N works on N copies at a time (default: 2).
 set -u -o pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
+. scripts/test-env.sh
+mode=${1:---all}
+if ! [[ $mode =~ ^--(all|changed|check)$ ]]; then
+  echo "usage: $0 [--changed|--check]" >&2
+  exit 2
+fi
+simulation=./integration/virtual
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 mkdir "$work/taken" "$work/source"
 
+package_of() { sed -n 's/^# test: \([^ ]*\).*/\1/p' "$1" | head -1; }
+patched_by() { sed -n 's,^+++ b/\([^[:space:]]*\).*,\1,p' "$1"; }
+
+files_of() { # files_of PATCH: prints the patch, the files that it changes, and those of its tests
+  local package names
+  package=$(package_of "$1")
+  echo "testdata/mutants/$(basename "$1")"
+  patched_by "$1"
+  if [ "$package" = $simulation ]; then
+    git ls-files $simulation
+  else
+    names=$(grep '^# test: ' "$1" | grep -oE 'Test\w+' | paste -sd '|')
+    git grep -lE "^func ($names)" -- "$package"/*_test.go
+  fi
+}
+
+selected() { # selected PATCH
+  [ "$mode" != --changed ] || grep -qxFf "$work/changed" <(files_of "$1")
+}
+
+if [ "$mode" = --changed ]; then
+  since=${MUTANTS_SINCE:-$(sort -V internal/release/releases.txt | awk 'END {print $3}')}
+  if ! git diff --name-only "$since" -- >"$work/changed"; then
+    echo "this clone lacks the commit $since, so all mutants run"
+    mode=--all
+  fi
+fi
+
 # The tree may change while the script runs.
 cp -r testdata/mutants "$work/patches"
-git ls-files -z | grep -zv '^testdata/mutants/' | xargs -0 cp --parents -t "$work/source"
-commit=$(git rev-parse HEAD) stale=0
+touch "$work/selected"
+stale=0
 for patch in "$work"/patches/${MUTANTS:-*}.patch; do
-  name=$(basename "$patch" .patch)
-  if git apply --check "$patch"; then
-    echo "$(git hash-object --stdin <<<"$commit $name") $patch" >>"$work/applying"
-  else
-    echo "BROKEN  $name: it no longer applies"
+  if ! git apply --check "$patch"; then
+    echo "BROKEN  $(basename "$patch" .patch): it no longer applies"
     stale=$((stale + 1))
+  elif selected "$patch"; then
+    echo "$(package_of "$patch") $patch" >>"$work/selected"
   fi
 done
+if [ "$mode" = --check ]; then exit $((stale > 0)); fi
+git ls-files -z | grep -zv '^testdata/mutants/' | xargs -0 cp --parents -t "$work/source"
 # Patches of one package follow each other, since they share compiled packages.
-sort "$work/applying" | sed -n "1,${MUTANTS_SAMPLE:-\$}p" | while read -r _ patch; do
-  echo "$(sed -n 's/^# test: \([^ ]*\).*/\1/p' "$patch" | head -1) $patch"
-done | sort | cut -d' ' -f2- >"$work/list"
+sort "$work/selected" | cut -d' ' -f2- >"$work/list"
+
+build_tests() { # build_tests PACKAGE OUTPUT
+  # Linking takes most of the time, so the program has no debug information.
+  local flags=(-c -vet=off -ldflags='-s -w' -o "$2")
+  if [ "$1" = $simulation ]; then
+    scripts/simulate.sh "${flags[@]}"
+  else
+    go test "${flags[@]}" "$1"
+  fi
+}
 
 # check_mutant TREE PATCH prints one line about a patch: caught, MISSED or BROKEN.
 check_mutant() {
@@ -41,12 +90,9 @@ check_mutant() {
     echo "BROKEN  $name: it must begin with '# claim:' and '# test: ./pkg -run NAME'"
     return
   fi
-  # Goroutines run in random order, so a story may need several runs. The first failure ends them.
-  if [[ "$args" == *TestStories/* ]]; then args+=" -test.count=10"; fi
   (cd "$tree" && git apply "$patch")
   rm -f "$tree.test"
-  # Linking takes most of the time, so the program has no debug information.
-  if ! (cd "$tree" && go test -c -trimpath -vet=off -ldflags='-s -w' -o "$tree.test" "$package") >"$tree.log" 2>&1 || [ ! -x "$tree.test" ]; then
+  if ! (cd "$tree" && build_tests "$package" "$tree.test") >"$tree.log" 2>&1 || [ ! -x "$tree.test" ]; then
     echo "BROKEN  $name: it does not compile"
   elif (cd "$tree/$package" && eval "'$tree.test' -test.timeout=5m -test.failfast ${args/* -run /-test.run }") >"$tree.log" 2>&1; then
     echo "MISSED  $name: $claim"
@@ -58,7 +104,7 @@ check_mutant() {
     echo "caught  $name: $claim ($((SECONDS - start)) s)"
   fi
   # `git apply -R` could undo the change at a similar place, and so break the next mutants.
-  sed -n 's,^+++ b/,,p' "$patch" | while read -r file _; do cp "$work/source/$file" "$tree/$file"; done
+  patched_by "$patch" | while read -r file; do cp "$work/source/$file" "$tree/$file"; done
 }
 
 # worker NUMBER makes a copy of the tree and takes patches until none is left.
@@ -72,7 +118,8 @@ worker() {
 }
 
 for job in $(seq "${MUTANTS_JOBS:-2}"); do worker "$job" & done | tee "$work/said"
+awk -F '[ :]+' '{print ($1 == "caught" ? "pass" : "fail"), "mutant", $2}' "$work/said" >>"${ROSTER_RESULTS:-/dev/null}"
 caught=$(grep -c '^caught' "$work/said")
 wanted=$(wc -l <"$work/list")
 echo "$caught mutants caught, $((wanted - caught)) missed, $stale no longer apply, in $SECONDS s"
-[ "$stale" -eq 0 ] && [ "$caught" -eq "$wanted" ] && [ "$wanted" -gt 0 ]
+[ "$stale" -eq 0 ] && [ "$caught" -eq "$wanted" ]

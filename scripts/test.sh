@@ -1,30 +1,26 @@
 #!/usr/bin/env bash
-# Runs tests, and prints a summary: the time of each package, the slowest tests, the
-# skipped tests with their reasons, and the repeated tests.
-# The arguments are those of scripts/testsummary. Without packages, all are tested.
-# ROSTER_REQUIRE=daemons,root turns the named skips into failures.
+# Runs `go test` with fixed seeds, and prints the summary of scripts/testsummary.
+# The arguments are those of `go test`. Without packages, all are tested.
 # RAPID_CHECKS is the number of cases for each property (default 100).
 set -u -o pipefail
-cd "$(dirname "$0")/.."
-# Property tests allocate much memory and keep little of it.
-export GOGC="${GOGC:-400}"
+cd "$(dirname "$0")/.." || exit
+. scripts/test-env.sh
 export RAPID_CHECKS="${RAPID_CHECKS:-100}"
-echo "$RAPID_CHECKS cases for each property"
-# With -short, rapid checks a fifth of the cases.
-if [[ " $* " == *" -short "* ]]; then RAPID_CHECKS=$((5 * RAPID_CHECKS)); fi
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
 
-# The tests of many packages run the program, so it is built once for all of them.
-if [ -z "${ROSTER_BINARY:-}" ]; then
-  race=""
-  if [[ " $* " == *" -race "* ]]; then race=-race; fi
-  go build $race -o "$work/" ./cmd/roster ./integration/checker || exit 1
+if [[ " $* " == *" -short "* ]]; then
+  RAPID_CHECKS=$((5 * RAPID_CHECKS)) # with -short, rapid checks a fifth of the cases
+elif [ -z "${ROSTER_BINARY:-}" ]; then
+  # The tests of many packages run the program, so it is built once for all of them.
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  trap 'exit 130' INT TERM
+  race=()
+  if [[ " $* " == *" -race "* ]]; then race=(-race); fi
+  go build "${race[@]}" -o "$work/" ./cmd/roster ./integration/checker || exit 1
   export ROSTER_BINARY="$work/roster"
 fi
-# Tests of whole clusters wait most of the time. So they start first, and two packages,
-# with two tests each, run for every processor. `make lint` runs vet.
+
+# Many tests wait most of the time, so two packages run for every processor. `make lint` runs vet.
 jobs=$((2 * $(getconf _NPROCESSORS_ONLN)))
-if [[ " $* " != *" ./"* ]]; then set -- "$@" ./integration/... ./...; fi
+if [[ " $* " != *" ./"* ]]; then set -- "$@" ./...; fi
 go run ./scripts/testsummary -vet=off -count=1 -timeout 20m -p $jobs -parallel $jobs "$@"

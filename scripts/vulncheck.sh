@@ -5,7 +5,7 @@
 # Exit codes: 0 none found · 1 the check did not run · 2 the database cannot be reached ·
 # 3 vulnerabilities were found
 set -u -o pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
 database=${GOVULNDB:-https://vuln.go.dev}
 
 case $database in

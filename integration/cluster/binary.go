@@ -44,6 +44,7 @@ func Main(m *testing.M, after ...func()) {
 // returns that one.
 func Binary(t testing.TB) string {
 	t.Helper()
+	require.Processes(t)
 	if path := os.Getenv("ROSTER_BINARY"); path != "" {
 		return path
 	}

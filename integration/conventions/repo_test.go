@@ -2,19 +2,10 @@ package conventions
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 )
-
-func TestModuleFilesAreTidy(t *testing.T) {
-	cmd := exec.Command("go", "mod", "tidy", "-diff")
-	cmd.Dir = root
-	if msg, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("go mod tidy would change something: %v\n%s", err, msg)
-	}
-}
 
 func TestEachDirectDependencyHasItsReason(t *testing.T) {
 	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))

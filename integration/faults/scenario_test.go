@@ -16,8 +16,8 @@ import (
 // scenario describes a fault. The cluster is healthy before each run, and must be
 // healthy again after it.
 type scenario struct {
-	// runs is how often `make faults` runs the scenario. slice is how often .ci/run does;
-	// 0 leaves it out.
+	// runs is how often `make faults` runs the scenario. slice is how often it does with
+	// ROSTER_FAULTS=slice; 0 leaves it out.
 	runs, slice int
 	// nodes is how many nodes can serve; 0 means four. All but one of them serve.
 	nodes int
@@ -54,7 +54,7 @@ func (sc scenario) count(t *testing.T) int {
 	factor, err := strconv.ParseFloat(text, 64)
 	switch {
 	case text == "" || text == "slice":
-		t.Skipf("takes minutes: make faults runs it")
+		t.Skip("breaks a real cluster; `make full` and `make faults` run it")
 	case err != nil || factor <= 0:
 		t.Fatalf("%s=%s: it must be a factor such as 0.1, or slice", size, text)
 	}

@@ -1,7 +1,7 @@
-// Package require decides what a test does if the machine lacks something that the test
-// needs. The test is skipped with a reason. It fails instead if ROSTER_REQUIRE names
-// the missing thing. The package owns the words of ROSTER_REQUIRE, and
-// ROSTER_TEST_SLOW. It must not know any test, and has no state.
+// Package require decides which command runs a test, and what the test does if the machine
+// lacks something that it needs. It is then skipped with a reason, or fails if ROSTER_REQUIRE
+// names the missing thing. The package owns the levels of tests and the words of
+// ROSTER_REQUIRE. It must not know any test.
 package require
 
 import (
@@ -50,6 +50,7 @@ func skipOrFail(t testing.TB, word, reason string) {
 // Root skips the test unless it runs as user id 0.
 func Root(t testing.TB) {
 	t.Helper()
+	mustHaveLevel(t)
 	if os.Getuid() != 0 {
 		skipOrFail(t, WordRoot, "not running as root")
 	}
@@ -58,6 +59,7 @@ func Root(t testing.TB) {
 // Network skips the test unless it can create its own networks.
 func Network(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	if os.Getuid() != 0 {
 		skipOrFail(t, WordNetwork, "network namespaces need root")
 	}
@@ -74,6 +76,7 @@ func Network(t testing.TB) {
 // Daemons skips the test unless Dovecot and Postfix are installed and may run.
 func Daemons(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	if os.Getuid() != 0 {
 		skipOrFail(t, WordDaemons, "Postfix runs as root only")
 	}
@@ -87,6 +90,7 @@ func Daemons(t testing.TB) {
 // Systemd skips the test unless it can boot a system with mail daemons.
 func Systemd(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	if os.Getuid() != 0 {
 		skipOrFail(t, WordSystemd, "it needs root")
 	}
@@ -112,6 +116,7 @@ func Debian(t testing.TB) {
 // HAProxy skips the test unless HAProxy is installed.
 func HAProxy(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	if _, err := exec.LookPath("haproxy"); err != nil {
 		skipOrFail(t, WordDaemons, "haproxy is not installed (scripts/install-test-daemons.sh installs it)")
 	}
@@ -120,6 +125,7 @@ func HAProxy(t testing.TB) {
 // NameServers skips the test unless BIND, its tools and Unbound are installed.
 func NameServers(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	for _, program := range []string{"named", "named-checkzone", "tsig-keygen", "knotd", "nsd", "unbound"} {
 		if _, err := exec.LookPath(program); err != nil {
 			skipOrFail(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
@@ -139,6 +145,7 @@ func Nginx(t testing.TB) {
 // Promtool skips the test unless the command line of Prometheus is installed.
 func Promtool(t testing.TB) {
 	t.Helper()
+	mustHaveLevel(t)
 	if _, err := exec.LookPath("promtool"); err != nil {
 		skipOrFail(t, WordDaemons, "promtool is not installed (scripts/install-test-daemons.sh installs it)")
 	}
@@ -147,6 +154,7 @@ func Promtool(t testing.TB) {
 // TLSClients skips the test unless curl and Python are installed.
 func TLSClients(t testing.TB) {
 	t.Helper()
+	mustHaveLevel(t)
 	for _, program := range []string{"curl", "python3"} {
 		if _, err := exec.LookPath(program); err != nil {
 			skipOrFail(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
@@ -157,27 +165,9 @@ func TLSClients(t testing.TB) {
 // Browser skips the test unless Chromium is installed.
 func Browser(t testing.TB) {
 	t.Helper()
+	Processes(t)
 	if _, err := exec.LookPath("chromium"); err != nil {
 		skipOrFail(t, WordBrowser, "chromium is not installed (scripts/install-test-daemons.sh installs it)")
-	}
-}
-
-// Slow skips a test that takes minutes, unless ROSTER_TEST_SLOW is set.
-func Slow(t testing.TB) {
-	t.Helper()
-	if os.Getenv("ROSTER_TEST_SLOW") == "" {
-		skipOrFail(t, WordSlow, "takes minutes; set ROSTER_TEST_SLOW=1 (make full does)")
-	}
-}
-
-// Long skips a test that takes more than about ten seconds, if the tests run with -short.
-// `make test` sets that flag. `make full` runs the test, and .ci/run does if .ci/promises.txt
-// names it. Call Long in the test function itself, because scripts/parts.sh finds these
-// tests by this call.
-func Long(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("takes long; `make full PARTS=long` runs it")
 	}
 }
 

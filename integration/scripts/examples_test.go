@@ -48,7 +48,7 @@ func examples(t *testing.T, d *devCluster) {
 	t.Run("grpcurl", func(t *testing.T) {
 		env := env
 		if program := os.Getenv("GRPCURL"); program == "" {
-			require.Slow(t) // grpcurl is built first, from tools.mod
+			require.SlowPart(t) // grpcurl is built first, from tools.mod
 		}
 		r := run(t, env, "examples/grpcurl.sh", "node-1").ok(t)
 		for _, want := range []string{"roster.v1.FreezeService", ".google.protobuf.Duration duration = 3", "STATUS_STATE_OK", `"scope": "node:node-1"`, `there is no node "there-is-none"`, `"kind": "freeze.ended"`} {

@@ -50,8 +50,9 @@ func failedTests(results map[key]*result, pkg string) (failed []key) {
 	return failed
 }
 
-// goTest runs `go test`, and prints its progress and its failures.
-func goTest(out io.Writer, args []string) map[key]*result {
+// goTest runs `go test`, and prints its progress and its failures. If onPass is not nil, it
+// gets the results of each package that passes.
+func goTest(out io.Writer, args []string, onPass func(map[key]*result)) map[key]*result {
 	results := map[key]*result{}
 	cmd := exec.Command("go", append([]string{"test", "-json"}, args...)...)
 	cmd.Stderr = os.Stderr
@@ -60,7 +61,7 @@ func goTest(out io.Writer, args []string) map[key]*result {
 		err = cmd.Start()
 	}
 	if err == nil {
-		readEvents(out, bufio.NewReader(stdout), results)
+		readEvents(out, bufio.NewReader(stdout), results, onPass)
 		err = cmd.Wait()
 	}
 	// The exit code 1 needs a failed test that explains it. Any other end may have left
@@ -72,7 +73,7 @@ func goTest(out io.Writer, args []string) map[key]*result {
 	return results
 }
 
-func readEvents(out io.Writer, in *bufio.Reader, results map[key]*result) {
+func readEvents(out io.Writer, in *bufio.Reader, results map[key]*result, onPass func(map[key]*result)) {
 	began, told, ended := time.Now(), time.Now(), 0
 	for {
 		line, err := in.ReadBytes('\n')
@@ -86,6 +87,11 @@ func readEvents(out io.Writer, in *bufio.Reader, results map[key]*result) {
 		case e.Package == "": // a message of the compiler
 			fmt.Fprint(out, e.Output)
 		case record(out, e, results):
+			if e.Test == "" && e.Action == "pass" && onPass != nil {
+				own := maps.Clone(results)
+				maps.DeleteFunc(own, func(k key, _ *result) bool { return k.pkg != e.Package })
+				onPass(own)
+			}
 			if ended++; time.Since(told) >= time.Minute {
 				told = time.Now()
 				fmt.Fprintf(out, "...  %d tests in %s\n", ended, told.Sub(began).Round(time.Second))

@@ -1,14 +1,14 @@
 // Command testsummary runs `go test` with its own arguments. It prints failures with their
-// output, the time of each package and of each slow test, each skipped test with its
+// output, the time of each package and of each slow test, how many tests were skipped for each
 // reason, each test that it repeated, and the counts. It exits with 1 if a test failed.
 //
-// The argument "then" separates the arguments of several runs, which have one summary.
-// Packages must begin with "./". If ROSTER_REPEATED names a file, the lines about repeated
-// tests are also appended to it.
+// Packages must begin with "./". With the only argument "-", it reads the output of
+// `go test -json` instead, and repeats nothing. If ROSTER_RESULTS names a file, the results are
+// also appended to it, for scripts/gate.sh.
 package main
 
 import (
-	"errors"
+	"bufio"
 	"fmt"
 	"io"
 	"maps"
@@ -29,20 +29,14 @@ func summarize(out io.Writer, args []string) bool {
 	began := time.Now()
 	all := map[key]*result{}
 	var repeated []string
-	for more := true; more; {
-		own := args
-		i := slices.Index(args, "then")
-		if more = i >= 0; more {
-			own, args = args[:i], args[i+1:]
-		}
-		results := goTest(out, own)
-		repeated = append(repeated, repeatFailed(out, own, results)...)
-		for k, r := range results {
-			if !all[k].failed() { // a later run of the same package must not hide a failure
-				all[k] = r
-			}
-		}
+	if slices.Equal(args, []string{"-"}) {
+		readEvents(out, bufio.NewReader(os.Stdin), all, nil)
+	} else {
+		// A package is saved as soon as it passes, so that an interrupted gate can leave it out.
+		all = goTest(out, args, func(passed map[key]*result) { save(out, resultLines(passed)) })
+		repeated = repeatFailed(out, args, all)
 	}
+	save(out, append(resultLines(all), repeated...))
 	printSkips(out, all)
 	counts, ok := map[string]int{}, true
 	for _, k := range sorted(all) {
@@ -56,9 +50,6 @@ func summarize(out io.Writer, args []string) bool {
 	}
 	for _, line := range repeated {
 		fmt.Fprintln(out, line)
-		if err := appendLine(os.Getenv("ROSTER_REPEATED"), line); err != nil {
-			fmt.Fprintln(out, err)
-		}
 	}
 	fmt.Fprintf(out, "%d passed, %d failed, %d skipped, %d repeated, in %s\n",
 		counts["pass"], counts["fail"]+counts[""], counts["skip"], len(repeated), time.Since(began).Round(time.Second))
@@ -66,15 +57,14 @@ func summarize(out io.Writer, args []string) bool {
 }
 
 func printSkips(out io.Writer, results map[key]*result) {
-	skipped := map[string][]string{}
+	skipped := map[string]int{}
 	for _, k := range sorted(results) {
 		if r := results[k]; r.action == "skip" && k.test != "" {
-			reason := skipReason(r.output)
-			skipped[reason] = append(skipped[reason], k.test)
+			skipped[skipReason(r.output)]++
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
-		fmt.Fprintf(out, "skipped %d: %s (%s)\n", len(skipped[reason]), reason, strings.Join(skipped[reason], ", "))
+		fmt.Fprintf(out, "skipped %d: %s\n", skipped[reason], reason)
 	}
 }
 
@@ -88,16 +78,4 @@ func skipReason(lines []string) string {
 		}
 	}
 	return "no reason given"
-}
-
-func appendLine(path, line string) error {
-	if path == "" {
-		return nil
-	}
-	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(file, line)
-	return errors.Join(err, file.Close())
 }

@@ -11,7 +11,7 @@ import (
 	"roster/integration/require"
 )
 
-// sample is a test file. TestFlaky does the given thing in its first run, and then passes.
+// sample is a test file. TestFlaky logs a line, and does the given thing only in its first run.
 // TestSteady fails in its second run.
 const sample = `package p
 
@@ -30,6 +30,7 @@ func TestSteady(t *testing.T) {
 
 func TestFlaky(t *testing.T) {
 	t.Run("part", func(t *testing.T) {
+		t.Log(%q)
 		if first("flaky") {
 			%s
 		}
@@ -39,34 +40,37 @@ func TestFlaky(t *testing.T) {
 func TestSkipped(t *testing.T) { t.Log("looking"); t.Skip("needs a moon") }
 `
 
-func TestOnlySingleTestsOfIntegrationAreRepeatedAndEachIsNamed(t *testing.T) {
-	require.Long(t)
+func TestOnlySingleTestsOfRealProcessesAreRepeatedAndEachIsNamed(t *testing.T) {
+	require.Real(t)
 	for name, c := range map[string]struct {
-		dir, does string
-		ok        bool
-		ending    string
+		logs, does string
+		ok         bool
+		ending     string
 	}{
-		"it passes alone":    {"integration/p", "t.Fail()", true, "REPEATED roster/integration/p TestFlaky: it failed, and then passed alone\n3 passed, 0 failed, 1 skipped, 1 repeated"},
-		"it fails again":     {"integration/p", `os.Remove("flaky"); t.Fail()`, false, "REPEATED roster/integration/p TestFlaky: it failed twice\n1 passed, 2 failed, 1 skipped, 1 repeated"},
-		"a unit test":        {"server", "t.Fail()", false, "FAILED roster/server TestFlaky/part\n1 passed, 2 failed, 1 skipped, 0 repeated"},
-		"a panic":            {"integration/p", "panic(1)", false, " 0 repeated"},
-		"an exit":            {"integration/p", "os.Exit(3)", false, " 0 repeated"},
-		"a race in a member": {"integration/p", `t.Error("m1 printed WARNING: DATA RACE")`, false, " 0 repeated"},
-		"it does not build":  {"integration/p", "undefined()", false, "FAILED roster/integration/p\n0 passed, 1 failed, 0 skipped, 0 repeated"},
-		"nothing fails":      {"server", "", true, "skipped 1: needs a moon (TestSkipped)\n3 passed, 0 failed, 1 skipped, 0 repeated"},
+		"it passes alone":    {realProcesses, "t.Fail()", true, "REPEATED roster/p TestFlaky: it failed, and then passed alone\n3 passed, 0 failed, 1 skipped, 1 repeated"},
+		"it fails again":     {realProcesses, `os.Remove("flaky"); t.Fail()`, false, "REPEATED roster/p TestFlaky: it failed twice\n1 passed, 2 failed, 1 skipped, 1 repeated"},
+		"a unit test":        {"", "t.Fail()", false, "FAILED roster/p TestFlaky/part\n1 passed, 2 failed, 1 skipped, 0 repeated"},
+		"a panic":            {realProcesses, "panic(1)", false, " 0 repeated"},
+		"an exit":            {realProcesses, "os.Exit(3)", false, " 0 repeated"},
+		"a race in a member": {realProcesses, `t.Error("m1 printed WARNING: DATA RACE")`, false, " 0 repeated"},
+		"it does not build":  {realProcesses, "undefined()", false, "FAILED roster/p\n0 passed, 1 failed, 0 skipped, 0 repeated"},
+		"nothing fails":      {"", "", true, "skipped 1: needs a moon\n3 passed, 0 failed, 1 skipped, 0 repeated"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			t.Setenv("GOFLAGS", "-trimpath")
-			t.Setenv("ROSTER_REPEATED", "repeated")
+			t.Setenv("ROSTER_RESULTS", "results")
 			write(t, "go.mod", "module roster\ngo 1.24\n")
-			write(t, filepath.Join(c.dir, "p_test.go"), fmt.Sprintf(sample, c.does))
+			write(t, "p/p_test.go", fmt.Sprintf(sample, c.logs, c.does))
 			var out strings.Builder
 			ok := summarize(&out, []string{"-vet=off", "./..."})
 			if text := out.String(); ok != c.ok || !strings.HasSuffix(text[:strings.LastIndex(text, ", in ")], c.ending) {
 				t.Errorf("passed: %v\n%s", ok, text)
 			}
-			if kept, _ := os.ReadFile("repeated"); (len(kept) > 0) != strings.HasPrefix(c.ending, "REPEATED") {
+			kept, _ := os.ReadFile("results")
+			passed := strings.Contains(string(kept), "pass roster/p\n")
+			repeated := strings.Contains(string(kept), "REPEATED")
+			if passed != c.ok || repeated != strings.HasPrefix(c.ending, "REPEATED") {
 				t.Errorf("the file has %q", kept)
 			}
 		})
@@ -76,7 +80,7 @@ func TestOnlySingleTestsOfIntegrationAreRepeatedAndEachIsNamed(t *testing.T) {
 func TestNothingIsRepeatedUnderTheRaceDetector(t *testing.T) {
 	for goflags, args := range map[string][]string{"-trimpath": {"-race", "./..."}, "-p=1": {"--race=true"}, "-race": {"./..."}} {
 		t.Setenv("GOFLAGS", goflags)
-		results := map[key]*result{{"roster/integration/p", ""}: {action: "fail"}, {"roster/integration/p", "TestA"}: {action: "fail"}}
+		results := map[key]*result{{"roster/p", ""}: {action: "fail"}, {"roster/p", "TestA"}: {action: "fail", output: []string{realProcesses}}}
 		if lines := repeatFailed(io.Discard, args, results); len(lines) > 0 {
 			t.Errorf("GOFLAGS=%s %v: %v", goflags, args, lines)
 		}
@@ -84,6 +88,7 @@ func TestNothingIsRepeatedUnderTheRaceDetector(t *testing.T) {
 }
 
 func TestAGoTestThatDoesNotBeginIsAFailure(t *testing.T) {
+	t.Setenv("ROSTER_RESULTS", "")
 	if summarize(io.Discard, []string{"-count=many"}) {
 		t.Error("it passed")
 	}

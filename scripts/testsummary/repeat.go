@@ -10,8 +10,11 @@ import (
 	"strings"
 )
 
-// Tests in integration/ run clusters of real processes, whose time limits can pass on an
-// overloaded machine. So such a test gets one more try, alone. No other test does.
+// The time limits of real processes can pass on an overloaded machine. So a test of real
+// processes gets one more try, alone. No other test does.
+
+// realProcesses is the line that require.Processes logs. `make test` has no such test.
+const realProcesses = "this test runs real processes"
 
 // mostRepeated is how many tests are repeated. If more fail, the load is not the cause.
 const mostRepeated = 5
@@ -32,7 +35,7 @@ func repeatFailed(out io.Writer, args []string, results map[key]*result) (lines 
 	flags := slices.DeleteFunc(slices.Clone(args), func(a string) bool { return strings.HasPrefix(a, "./") })
 	for _, k := range failed {
 		fmt.Fprintln(out, "=== again, alone:", k)
-		again := goTest(out, slices.Concat(flags, []string{"-count=1", "-run", "^" + k.test + "$", k.pkg}))
+		again := goTest(out, slices.Concat(flags, []string{"-count=1", "-run", "^" + k.test + "$", k.pkg}), nil)
 		if again[k] == nil || again[k].action != "pass" || slices.ContainsFunc(slices.Collect(maps.Values(again)), (*result).failed) {
 			lines = append(lines, fmt.Sprintf("REPEATED %s: it failed twice", k))
 			continue
@@ -47,18 +50,23 @@ func repeatFailed(out io.Writer, args []string, results map[key]*result) (lines 
 	return lines
 }
 
-// repeatable returns the failed tests of the packages in integration/ that ran to their
+// repeatable returns the failed tests of real processes, in packages that ran to their
 // end without a crash.
 func repeatable(results map[key]*result) (failed []key) {
 	crashed := map[string]bool{}
+	hasProcesses := map[key]bool{}
 	for k, r := range results {
+		if strings.Contains(strings.Join(r.output, ""), realProcesses) {
+			test, _, _ := strings.Cut(k.test, "/")
+			hasProcesses[key{k.pkg, test}] = true
+		}
 		if r.action == "" || r.failed() && slices.ContainsFunc(r.output, crash.MatchString) {
 			crashed[k.pkg] = true
 		}
 	}
 	for _, k := range sorted(results) {
-		if k.test == "" && results[k].failed() && strings.HasPrefix(k.pkg+"/", "roster/integration/") && !crashed[k.pkg] {
-			failed = append(failed, failedTests(results, k.pkg)...)
+		if hasProcesses[k] && results[k].failed() && !crashed[k.pkg] {
+			failed = append(failed, k)
 		}
 	}
 	return failed

@@ -67,9 +67,6 @@ func (s settings) listener(protocol string, port int) {
 
 func TestTheDriverKeepsTheContractWith16(t *testing.T) {
 	require.Long(t)
-	if !server.Real() {
-		require.Slow(t)
-	}
 	keepsTheContract(t, func(t *testing.T, spec daemon.Spec) *node {
 		return newNode16(t, spec, func(s settings) {
 			for _, service := range spec.Services {

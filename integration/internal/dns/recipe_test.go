@@ -174,7 +174,7 @@ func TestEachRecipeFollowsTheZoneWithoutItsFirstPrimary(t *testing.T) {
 }
 
 func TestTheTimeOfALostRegion(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	require.NameServers(t)
 	network, inside := netns.Enter(t)
 	if !inside {

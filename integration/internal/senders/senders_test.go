@@ -73,7 +73,7 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 	s.awaitQueue(s.front, messages)
 
 	t.Run("the mail leaves when the record exists", func(t *testing.T) {
-		require.Slow(t) // the next check is up to a minute away
+		require.SlowPart(t) // the next check is up to a minute away
 		s := *s
 		s.t = t
 		s.publish(records + missing)

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Runs the tests that print the figures of docs/reference/performance.md. They are not a gate.
+#
+#   scripts/measure.sh bench|faults
+set -eu -o pipefail
+cd "$(dirname "$0")/.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+go build -o "$work/" ./cmd/roster ./integration/checker
+export ROSTER_BINARY=$work/roster ROSTER_TEST_SOAK=1
+
+measure() { go test -count=1 -p 1 -v "$@" | grep -vE '^ *=== '; }
+
+case ${1:-} in
+  bench)
+    ROSTER_BENCH=${ROSTER_BENCH:-full} measure -timeout 60m -run Bench ./integration/{bench,traffic,stalwart}
+    measure -timeout 30m -run TimeOfALostRegion ./integration/internal/dns
+    ;;
+  faults) ROSTER_FAULTS=${ROSTER_FAULTS:-1} measure -timeout 24h -run "${SCENARIOS:-.}" ./integration/faults ;;
+  *)
+    echo "usage: $0 bench|faults" >&2
+    exit 2
+    ;;
+esac
