@@ -292,7 +292,7 @@ func TestWhatHappensIsWhatThePlanAnnouncedWaveByWave(t *testing.T) {
 }
 
 func TestTenTransitionsHappenAsTheirPlansAnnounced(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	t.Parallel() // it waits most of the time
 	asPlanned(t, []string{
 		"weighted", "unified", "service-specific", "geographic", "paired", "mixed", "weighted", "geographic", "unified", "mixed", "service-specific",

@@ -127,7 +127,7 @@ func names() []string {
 }
 
 func TestNoCommandTakesAServiceBelowItsFloorBetweenAnyTwoModels(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	checkTour(t, site.Tour(names()...))
 }
 

@@ -10,12 +10,14 @@ import (
 
 	"roster/client"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 // Each of twenty runs of half a minute has a fault that restarts no process. After all
 // runs, members must not need more memory, files or goroutines than before.
 func TestAllStaysFlatUnderRandomFaults(t *testing.T) {
+	require.Soak(t)
 	used := map[string][]usage{}
 	runScenario(t, scenario{runs: 20, fault: func(s *testbed) {
 		if len(used) == 0 {

@@ -23,7 +23,7 @@ import (
 
 // Stalwart never bans loopback addresses, so the test uses another address.
 func TestTenMinutesOfProbesAtARealStalwartBanNobody(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}
@@ -61,7 +61,24 @@ func TestTenMinutesOfProbesAtARealStalwartBanNobody(t *testing.T) {
 }
 
 func TestTenMinutesOfProbesAtDebiansDaemonsBanNobody(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
+	tenMinutes(t, debiansDaemons(t))
+}
+
+func TestProbesOfDebiansDaemonsPassOnlyWithTheRightTLS(t *testing.T) {
+	require.Long(t)
+	asked, prober := debiansDaemons(t), &probe.Prober{}
+	awaitAnswers(t, prober, asked)
+	for _, q := range asked {
+		if err := prober.Check(t.Context(), q.endpoint); (err == nil) != q.right {
+			t.Errorf("%v: %v", q.endpoint, err)
+		}
+	}
+}
+
+// debiansDaemons starts Dovecot, Postfix and Apache, and returns each port with each setting of tls.
+func debiansDaemons(t *testing.T) []probeCase {
+	t.Helper()
 	const starttls, implicit = v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
 	d, web := startDovecot(t), startApache(t)
 	var asked []probeCase
@@ -81,7 +98,7 @@ func TestTenMinutesOfProbesAtDebiansDaemonsBanNobody(t *testing.T) {
 	} {
 		asked = append(asked, everyWay(p.service, loopback.Host, uint32(p.port), p.speaks)...)
 	}
-	tenMinutes(t, asked)
+	return asked
 }
 
 // everyWay returns a port with each setting of tls.
@@ -95,16 +112,22 @@ func everyWay(service, host string, port uint32, speaks v1.Tls) (all []probeCase
 	return all
 }
 
-// tenMinutes sends probes as often as an agent does. Right settings must work all the
-// time, and wrong ones never.
-func tenMinutes(t *testing.T, asked []probeCase) {
+// awaitAnswers waits until each probe with right settings passes.
+func awaitAnswers(t *testing.T, prober *probe.Prober, asked []probeCase) {
 	t.Helper()
-	prober := &probe.Prober{}
 	for _, q := range asked {
 		if q.right {
 			await.Within(t, time.Minute, time.Second, q.endpoint.GetService()+" answers", func() error { return prober.Check(t.Context(), q.endpoint) })
 		}
 	}
+}
+
+// tenMinutes sends probes as often as an agent does. Right settings must work all the
+// time, and wrong ones never.
+func tenMinutes(t *testing.T, asked []probeCase) {
+	t.Helper()
+	prober := &probe.Prober{}
+	awaitAnswers(t, prober, asked)
 	var all sync.WaitGroup
 	var right, wrong atomic.Int64
 	end := time.Now().Add(10 * time.Minute)

@@ -130,7 +130,7 @@ func TestADayOfProbesAndChecksBansNobody(t *testing.T) {
 }
 
 func TestADayOfProbesAtTheNormalPaceBansNobody(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	aDay(t, 2, 10*time.Second)
 }
 

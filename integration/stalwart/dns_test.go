@@ -17,12 +17,23 @@ import (
 )
 
 func TestNoClientOfDNSNoticesAnyChangeOfTenNodes(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
+	changeBehindDNS(t, 10, site.Tour("unified", "service-specific", "weighted", "paired", "geographic")...)
+}
+
+func TestNoClientOfDNSNoticesThatFiveNodesChangeTheirModel(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	changeBehindDNS(t, 5, "unified", "paired")
+}
+
+// changeBehindDNS applies models one after the other, while clients find the nodes in DNS.
+func changeBehindDNS(t *testing.T, nodes int, walk ...string) {
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
 	}
-	s := newMailSite(t, network, scenario{nodes: 10, mode: v1.ChangeMode_CHANGE_MODE_GATE})
+	s := newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE})
 	dns.Start(t, s.Cluster)
 	s.adjust = func(preset *v1.Topology) {
 		preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 100}, DrainDelay: durationpb.New(10 * time.Second)}
@@ -55,7 +66,6 @@ func TestNoClientOfDNSNoticesAnyChangeOfTenNodes(t *testing.T) {
 			})
 		}
 	}
-	walk := site.Tour("unified", "service-specific", "weighted", "paired", "geographic")
 	change(walk[0])
 	if err := s.servers.addUsers(ann, ben, cem, dora); err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ func TestNoClientNoticesThatNodesOf16ChangeTheirModel(t *testing.T) {
 }
 
 func TestNoClientNoticesAnyChangeOfTenNodes(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	changeModels(t, 10, "0.15", site.Tour("unified", "service-specific", "weighted", "paired", "geographic")...)
 }
 

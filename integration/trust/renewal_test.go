@@ -29,7 +29,7 @@ func TestCertificatesRenewThemselvesUnderLoad(t *testing.T) {
 }
 
 func TestCertificatesRenewThemselvesFiftyTimes(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	t.Parallel()
 	renewUnderLoad(t, 50)
 }

@@ -20,7 +20,7 @@ func TestNodesThatStartTogetherServeEveryUser(t *testing.T) {
 }
 
 func TestTenFreshClustersServeEveryUser(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	for i := range 10 {
 		t.Run(fmt.Sprint(i), freshCluster)
 	}

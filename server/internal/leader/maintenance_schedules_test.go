@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/require"
 	"roster/internal/maintenance"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -17,15 +18,18 @@ import (
 // Operators start, resume and abort maintenances and drain nodes, while members stop and the
 // leader changes. Each subtest is the schedule of one seed. The world checks the floors.
 func TestMaintenancesAndDrainsNeverTakeTooManyNodesTogether(t *testing.T) {
-	schedules := 10
-	if n, err := strconv.Atoi(os.Getenv("RAPID_CHECKS")); err == nil {
-		if testing.Short() { // like rapid
-			n /= 5
-		}
-		schedules = max(schedules, n/10)
-	}
+	followSchedules(t, 0, 10)
+}
+
+func TestNewSchedulesOfMaintenancesNeverTakeTooManyNodesTogether(t *testing.T) {
+	require.Soak(t)
+	first, _ := strconv.ParseUint(os.Getenv("ROSTER_SEED"), 10, 64) // without one, it begins at 0
+	followSchedules(t, first, 500)
+}
+
+func followSchedules(t *testing.T, first uint64, schedules int) {
 	grants := 0
-	for seed := range uint64(schedules) {
+	for seed := first; seed < first+uint64(schedules); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			size := []string{"all: true", "count: 5"}[random.IntN(2)]
