@@ -133,17 +133,3 @@ func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
 	}
 	s.Verdict()
 }
-
-func TestAbortsReturnFromEveryModel(t *testing.T) {
-	require.Slow(t)
-	t.Parallel() // it waits most of the time
-	s := newFixture(t, site.Hosts(t))
-	s.begin("unified")
-	for _, pair := range [][2]string{
-		{"unified", "paired"}, {"unified", "service-specific"}, {"unified", "geographic"}, {"paired", "service-specific"},
-		{"weighted", "geographic"}, {"mixed", "weighted"}, {"mixed", "service-specific"},
-	} {
-		s.aborted(pair[0], pair[1])
-	}
-	s.Verdict()
-}

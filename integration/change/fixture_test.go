@@ -20,12 +20,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return newFixtureOf(t, cluster.Options{}, nodes)
-}
-
-func newFixtureOf(t *testing.T, options cluster.Options, nodes []cluster.Node) *fixture {
-	t.Helper()
-	return &fixture{site.New(t, options, nodes), t, nodes}
+	return &fixture{site.New(t, cluster.Options{}, nodes), t, nodes}
 }
 
 // begin applies a model and starts the checker.
@@ -52,10 +47,9 @@ func serving(all []site.Assignment) map[string]bool {
 
 // plan has the keys of `roster topology plan -o json` that tests read.
 type plan struct {
-	Basis       string        `json:"basis"`
-	KeepsFloors bool          `json:"keeps_floors"`
-	Needs       []string      `json:"needs"`
-	Unkept      cluster.Texts `json:"unkept"`
+	Basis       string   `json:"basis"`
+	KeepsFloors bool     `json:"keeps_floors"`
+	Needs       []string `json:"needs"`
 	Waves       []struct {
 		Moves []move `json:"moves"`
 	} `json:"waves"`
@@ -119,10 +113,6 @@ type rollout struct {
 		Actor  string       `json:"actor"`
 		Reason cluster.Text `json:"reason"`
 	} `json:"pause"`
-	Canary *struct {
-		Nodes   []string     `json:"nodes"`
-		Failure cluster.Text `json:"failure"`
-	} `json:"canary"`
 	Waiting cluster.Texts `json:"waiting"`
 	Starts  int           `json:"starts"`
 	Stops   int           `json:"stops"`
@@ -190,17 +180,6 @@ func (s *fixture) addressOf(service, node string) string {
 	}
 	s.t.Fatalf("there is no %s on %s", service, node)
 	return ""
-}
-
-// untilReason waits until status has one sentence with this code and all these values.
-func (s *fixture) untilReason(code string, values ...string) {
-	s.t.Helper()
-	s.Until(site.Bound, fmt.Sprintf("status says %s %q", code, values), func(status *cluster.Status) error {
-		if status.Sentences.Include(code, values...) {
-			return nil
-		}
-		return fmt.Errorf("%s: %s", status.State, status.Sentences.String())
-	})
 }
 
 func writeFile(t *testing.T, path, text string) {

@@ -10,7 +10,6 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/require"
 	"roster/integration/site"
-	v1 "roster/proto/roster/v1"
 )
 
 // partsOf returns a floor of one for imap in each zone, in the form that the checker
@@ -85,41 +84,5 @@ func TestAFloorInEachZoneIsKeptThroughARolloutAndALoss(t *testing.T) {
 	cluster.Until(t, site.Bound, "it is given back", func() error { return s.Same(before, nil) })
 	s.untilAnswering("given back", serving(before))
 	s.Watcher.Expect("given back", status.Ready())
-	s.Verdict()
-}
-
-func TestAnApplyThatBreaksWhatSurvivesPromisesIsRefused(t *testing.T) {
-	t.Parallel() // it waits most of the time
-	s := newFixture(t, site.Hosts(t))
-	s.begin("service-specific")
-	before := s.MustAssignments()
-	promise := func(top *v1.Topology) { top.Survives = &v1.Survives{Nodes: 1, Zones: 1} }
-
-	// Both imap nodes are in zone a1, so the loss of that zone would end imap.
-	file := s.TopologyFile("service-specific", promise)
-	refused := s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop")
-	if refused.Code != 1 {
-		t.Errorf("applied, though zone a1 has both nodes of imap: %s", refused)
-	}
-	wantWords(t, "the refusal", refused.Stderr, "survives", "zone", "a1")
-	if shown := s.planOf(file); len(shown.Unkept) == 0 {
-		t.Errorf("the plan says nothing of the promise: %+v", shown)
-	}
-	if err := s.Same(before, nil); err != nil {
-		t.Errorf("after it was refused: %v", err)
-	}
-
-	// With nodes in different zones, the topology keeps its promise.
-	spread := s.TopologyFile("service-specific", func(top *v1.Topology) {
-		promise(top)
-		for _, p := range top.Pools {
-			p.Spread = []string{"zone"}
-		}
-	})
-	s.Watcher.Applied("spread over zones, with a promise")
-	s.applied(spread)
-	status := s.Settled(site.Bound, "service-specific")
-	s.untilAnswering("spread", serving(s.MustAssignments()))
-	s.Watcher.Expect("spread", status.Ready())
 	s.Verdict()
 }

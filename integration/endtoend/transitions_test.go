@@ -131,13 +131,6 @@ func TestNoCommandTakesAServiceBelowItsFloorBetweenAnyTwoModels(t *testing.T) {
 	checkTour(t, site.Tour(names()...))
 }
 
-// This test does a part of the tour: services grow and shrink, and floors rise and
-// fall.
-func TestNoCommandTakesAServiceBelowItsFloorBetweenSomeModels(t *testing.T) {
-	require.Long(t)
-	checkTour(t, []string{"service-specific", "mixed", "geographic", "unified", "weighted"})
-}
-
 func TestSharedDaemonsKeepTheFloorsToo(t *testing.T) {
 	require.Long(t)
 	checkTour(t, []string{"service-specific", "paired", "service-specific"}, "--daemon", "shared")

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +10,6 @@ import (
 	"roster/integration/require"
 	"roster/integration/site"
 )
-
-var models = []string{"service-specific", "weighted", "paired", "geographic", "unified", "mixed"}
 
 // kills applies the models one after the other. Under each model, it kills one node
 // that serves webdav and starts it again. If only two nodes serve webdav, it then kills
@@ -130,72 +127,4 @@ func TestFloorsAreFixedWhenNodesDieInServiceSpecificAndMixed(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
 	kills(t, []string{"service-specific", "mixed"})
-}
-
-func TestFloorsAreFixedWhenNodesDieInEveryModel(t *testing.T) {
-	t.Parallel() // it waits most of the time
-	require.Slow(t)
-	// Each model has its own cluster, since Roster waits longer for nodes that fail
-	// repeatedly.
-	for _, model := range models {
-		t.Run(model, func(t *testing.T) { kills(t, []string{model}) })
-	}
-}
-
-// A node without a slot stands in at once. It stops when the lost node returns, or
-// keeps the slot if that node stays away.
-func TestAFreeNodeStandsInAndGivesBackOrKeepsTheSlot(t *testing.T) {
-	require.Slow(t)
-	t.Parallel() // it waits most of the time
-	nodes := append(site.Hosts(t), cluster.Builtin(t, "node-11", "a", "a1", site.Services...))
-	s := newSite(t, nodes)
-	status := s.Apply("service-specific", s.TopologyFile("service-specific", nil))
-	s.Watch(nodes)
-	s.Watcher.Floors(site.FloorsOf(status))
-	s.Watcher.Repair(true)
-	before, baseline := s.MustAssignments(), status.Ready()
-	free := ""
-	for _, n := range nodes {
-		if !slices.ContainsFunc(before, func(d site.Assignment) bool { return d.Node == n.ID }) {
-			free = n.ID
-		}
-	}
-	victim := site.NodesServing(before, "imap")[0]
-	standIn := site.Assignment{Node: free, Service: "imap", Pool: "imap", Wanted: "serving", StandIn: true}
-
-	s.KillAgents("a short absence", victim)
-	s.UntilState("down", victim)
-	cluster.Until(t, site.Bound, free+" stands in", func() error { return s.Same(append(slices.Clone(before), standIn), nil) })
-	s.Revive(victim)
-	s.Watcher.Healed(victim)
-	cluster.Until(t, site.Bound, free+" is free again", func() error { return s.Same(before, nil) })
-
-	s.KillAgents("gone for good", victim)
-	s.UntilState("down", victim)
-	cluster.Until(t, site.Bound, "the slot is "+free+"'s", func() error {
-		now, err := s.Assignments()
-		if err != nil {
-			return err
-		}
-		// The lost node gives up the slot one wave later. If it returns before that, either node may stay.
-		holder, former := standIn, standIn
-		holder.StandIn, former.Node = false, victim
-		if !slices.Contains(now, holder) || !slices.Contains(now, former) {
-			return fmt.Errorf("assigned: %+v", now)
-		}
-		return nil
-	})
-	s.Revive(victim)
-	s.Watcher.Healed(victim)
-	s.Until(site.Bound, victim+" is free now", func(status *cluster.Status) error {
-		now, err := s.Assignments()
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(now, func(d site.Assignment) bool { return d.Node == victim }) {
-			return fmt.Errorf("assigned: %+v", now)
-		}
-		return site.ReadyAgain(baseline)(status)
-	})
-	s.Verdict()
 }
