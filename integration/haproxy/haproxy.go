@@ -168,6 +168,30 @@ func (p *Proxy) Await(service string, servers ...string) {
 	})
 }
 
+// AwaitFullWeight waits until agents have given these servers their full weight. A service gets it
+// half a minute after it has become ready.
+func (p *Proxy) AwaitFullWeight(service string, servers ...string) {
+	p.t.Helper()
+	await.Within(p.t, 2*patience, 200*time.Millisecond, "the servers of "+service+" have their full weight", func() error {
+		text, err := p.socket.Ask(p.t.Context(), "show stat")
+		if err != nil {
+			return err
+		}
+		// A server also has the weight 100 until its agent has answered for the first time.
+		const weight, agentStatus = 18, 62 // columns
+		full := map[string]bool{}
+		for line := range strings.Lines(text) {
+			if row := strings.Split(line, ","); len(row) > agentStatus && row[0] == service {
+				full[row[1]] = row[weight] == "100" && strings.HasSuffix(row[agentStatus], "L7OK")
+			}
+		}
+		if slices.ContainsFunc(servers, func(server string) bool { return !full[server] }) {
+			return fmt.Errorf("HAProxy says:\n%s", text)
+		}
+		return nil
+	})
+}
+
 // Sends returns an error unless HAProxy sends clients of a service to exactly these servers.
 func (p *Proxy) Sends(service string, servers ...string) error {
 	up, err := p.up(service)

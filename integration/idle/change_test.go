@@ -18,7 +18,6 @@ import (
 	"roster/integration/haproxy"
 	"roster/integration/netns"
 	"roster/integration/require"
-	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -114,7 +113,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	c.Settled(bound, "unified")
 	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, "--bind", netns.Hub)
 	proxy.Await("imap", ids...)
-	pause.For(t.Context(), 30*time.Second) // all nodes reach their full weight
+	proxy.AwaitFullWeight("imap", ids...)
 
 	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
 	defer p.stop()

@@ -92,7 +92,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 		t.Fatalf("from %v to %v", before, grown)
 	}
 	proxy.Await("imap", grown...)
-	pause.For(t.Context(), 30*time.Second) // the node reaches its full weight
+	proxy.AwaitFullWeight("imap", added...)
 	if on := connect(100); on[added[0]] < 90 {
 		t.Errorf("100 new sessions went to %v, and %s is new", on, added[0])
 	}

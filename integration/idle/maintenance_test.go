@@ -66,7 +66,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	proxy := haproxy.Follow(t, s.background, haproxy.AsRendered, "--bind", netns.Hub)
 	proxy.Await("imap", s.ids...)
 	proxy.Await("smtp-inbound", s.ids...)
-	pause.For(t.Context(), 30*time.Second) // all nodes reach their full weight
+	proxy.AwaitFullWeight("imap", s.ids...)
 	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
 	defer p.stop()
 	for i := range sessions {

@@ -2,6 +2,7 @@ package stalwart
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestAMaintenanceWithoutACommandReplacesEveryStalwart(t *testing.T) {
 	if s == nil {
 		return
 	}
-	pause.For(t.Context(), 30*time.Second) // all nodes reach their full weight
+	s.proxy.AwaitFullWeight("imap", slices.Collect(maps.Keys(s.hosts))...)
 	waiting := newIdlers(t, s.proxy)
 	waiting.join(slices.Repeat(users, sessions/len(users))...)
 	before, clients, began := s.processes(), use(t, 0), time.Now()

@@ -57,12 +57,14 @@ func TestStatusWarnsBeforeACrashAndOfSlowChecks(t *testing.T) {
 	bindIMAP("[::]:143")
 	s.awaitWarning("ok", daemon.WarnCannotStart, 0)
 
-	for range 2 {
+	stall := func() {
 		fix := s.loseDatabase(1, fakestalwart.DatabaseSilent)
 		time.Sleep(9 * time.Second) // the length of the stall
 		fix()
-		time.Sleep(6 * time.Second) // TCP sends again, and a check passes
 	}
+	stall()
+	time.Sleep(6 * time.Second) // TCP sends again, and a check passes. Status does not show that
+	stall()
 	s.awaitWarning("ok", "CHECK_SLOW", 1)
 	if now := s.processes(); !reflect.DeepEqual(now, processes) {
 		t.Errorf("the processes were %v, and are %v", processes, now)

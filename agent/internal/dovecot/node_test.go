@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/procfs"
+	"roster/integration/await"
 	"roster/integration/require"
 	"roster/internal/usergroup"
 	filev1 "roster/proto/roster/file/v1"
@@ -89,15 +90,17 @@ func must(t *testing.T, err error) {
 
 func eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for end := time.Now().Add(40 * time.Second); !is(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timeout: %s", what)
+	await.Within(t, 40*time.Second, 50*time.Millisecond, what, func() error {
+		if !is() {
+			return errors.New("it does not hold yet")
 		}
-	}
+		return nil
+	})
 }
 
 func newNode(t *testing.T, config string) *node {
 	require.Root(t)
+	require.Processes(t)
 	for _, program := range []string{"imap", "pop3", "managesieve", "submission", "lmtp"} {
 		if stamp("/usr/lib/dovecot/"+program) == "" {
 			t.Skipf("Dovecot's %s is not installed; run make setup", program)

@@ -250,7 +250,7 @@ func TestASlowTargetGetsTheWholeMessage(t *testing.T) {
 	}
 	real := sender.way
 	sender.way = faulty{real, func(o offer, content io.Reader) (bool, error) {
-		time.Sleep(3 * time.Second)
+		time.Sleep(3 * time.Second) // this is the slow target
 		return real.take(t.Context(), o, content)
 	}}
 	if err := sender.Hand(t.Context(), from.wait("deferred")[0]); err != nil {

@@ -51,7 +51,7 @@ func serve(service, port string) {
 	if err != nil {
 		panic(err)
 	}
-	time.Sleep(10 * time.Minute)
+	time.Sleep(10 * time.Minute) // it ends by itself if its test was killed
 	os.Exit(1)
 }
 
