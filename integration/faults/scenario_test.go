@@ -88,6 +88,9 @@ func runScenario(t *testing.T, sc scenario) {
 	s.random, s.row = randomOf(t), r
 	for run := range runs {
 		s.part = float64(run) / float64(max(1, runs-1))
+		if runs == 1 && os.Getenv(size) != "slice" {
+			s.part = 1 // the only run has the longest fault
+		}
 		term := s.now().GetTerm()
 		s.begin()
 		sc.fault(s)

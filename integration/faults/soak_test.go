@@ -32,7 +32,7 @@ func TestAllStaysFlatUnderRandomFaults(t *testing.T) {
 		for _, m := range s.Members {
 			used[m.Name] = append(used[m.Name], s.usage(m))
 		}
-		if s.part == 1 {
+		if s.part == 1 && len(used[s.Members[0].Name]) > 1 {
 			flat(s.t, used)
 		}
 	}})
