@@ -82,6 +82,7 @@ daemons:
 }
 
 func TestADovecotThatEndsSessionsIsNotReloaded(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	cfg := Config{Node: "n", Dir: t.TempDir(), Members: []string{"127.0.0.1:1"}, Daemons: []*filev1.DaemonConfig{{
 		Preset: "dovecot", Storage: "local", Process: &filev1.ProcessConfig{Apply: []string{"doveadm", "reload"}},

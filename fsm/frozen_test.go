@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"roster/integration/require"
 	"roster/internal/frozen"
 )
 
@@ -72,6 +73,7 @@ func TestLimitsAndDefaultsChangeOnlyWithASchema(t *testing.T) {
 }
 
 func TestApplyChangesOnlyWithASchema(t *testing.T) {
+	require.Long(t)
 	for i, dir := range frozen.Schemas(t, "..") {
 		fields, steps, faults := frozen.ReadList(t, filepath.Join(dir, "fields.txt")), 0, 0
 		same := func(log int, step frozen.Step, got frozen.Outcome) bool {

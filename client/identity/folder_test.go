@@ -5,12 +5,13 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"roster/integration/require"
 )
 
 func TestRootGivesAwayNoFileBehindALink(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give files away")
-	}
+	require.Real(t)
+	require.Root(t)
 	const other = 12345
 	dir, elsewhere := t.TempDir(), t.TempDir()
 	secret, own := filepath.Join(elsewhere, "secret"), filepath.Join(dir, "own")

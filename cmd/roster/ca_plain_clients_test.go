@@ -73,6 +73,7 @@ func (c *ownCluster) wantTrusted(when, dir string) {
 }
 
 func TestPlainTLSClientsKeepTheirFilesUntilTheOldAuthorityEnds(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	require.TLSClients(t)
 	c := startOwnCluster(t)

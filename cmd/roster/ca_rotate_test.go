@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"roster/client/identity"
+	"roster/integration/require"
 	"roster/server/authority"
 )
 
 func TestSkippingTheWaitLocksOutOnlyTheUsersThatItNames(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	active, absent := c.user("anna", "viewer"), c.user("ben", "viewer")
@@ -50,6 +52,7 @@ func TestSkippingTheWaitLocksOutOnlyTheUsersThatItNames(t *testing.T) {
 }
 
 func TestTheAdminWhoSkipsTheLastWaitKeepsAccess(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	anna := c.user("anna", "admin")

@@ -12,6 +12,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/ask"
 	"roster/cmd/internal/output"
+	"roster/integration/require"
 )
 
 // wantNoTrace checks that a command fails, prints no result, and leaves dir as it was.
@@ -27,6 +28,7 @@ func wantNoTrace(t *testing.T, what, dir string, args ...string) {
 }
 
 func TestARestoreOrInitThatFailsLeavesNothing(t *testing.T) {
+	require.Real(t)
 	c, namesake := startOwnCluster(t), startOwnCluster(t)
 	restore, other := c.backup(), namesake.backup()
 	c.first.stop()
@@ -54,6 +56,7 @@ func TestARestoreOrInitThatFailsLeavesNothing(t *testing.T) {
 }
 
 func TestAJoinThatCannotSucceedKeepsTheToken(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c, other := startOwnCluster(t), startOwnCluster(t)
 	file := writeFile(t, filepath.Join(c.dir, "file"), "")
@@ -131,6 +134,7 @@ func TestATokenIsReadWithALimit(t *testing.T) {
 }
 
 func TestCommandsThatWriteFilesPrintJSON(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	field := func(name, out string) string {

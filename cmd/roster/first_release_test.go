@@ -14,12 +14,14 @@ import (
 
 	"roster/client/identity"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	"roster/server/authority"
 )
 
 // The tests in this file do steps of scripts that were written for 0.1.0.
 
 func TestAJoinTakesTheOutputOfTokenCreateInEveryFormat(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	for _, format := range []string{"table", "json", "yaml"} {
@@ -34,6 +36,7 @@ func TestAJoinTakesTheOutputOfTokenCreateInEveryFormat(t *testing.T) {
 }
 
 func TestAJoinCanBeRepeatedAfterARotation(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	m := c.newMember("m2")
@@ -93,6 +96,7 @@ func proxyTo(t *testing.T, address string) string {
 }
 
 func TestAnAgentThatReachesNoMemberDirectlyUsesItsProxy(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	// Nothing listens there. Without the dot, the name would be exempt from the proxy.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"roster/client"
+	"roster/integration/require"
 	"roster/proto/reasons"
 	"roster/server/raftnode"
 )
@@ -34,6 +35,7 @@ func (c *ownCluster) wantEnded(token string) {
 }
 
 func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	old, listed, token, anna := c.first, c.join("m2"), c.token("member"), c.user("anna", "viewer")
@@ -65,6 +67,7 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 }
 
 func TestARecoveryEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	lost, token := c.addVoter("m2"), c.token("member")
@@ -78,6 +81,7 @@ func TestARecoveryEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 }
 
 func TestARestoreCountsOnlyMembersWithAVote(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	c.join("m2")
@@ -93,6 +97,7 @@ func TestARestoreCountsOnlyMembersWithAVote(t *testing.T) {
 }
 
 func TestAfterARestoreCertificatesNewerThanTheSnapshotCanBeRevoked(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	restore := c.backup()
@@ -114,6 +119,7 @@ func TestAfterARestoreCertificatesNewerThanTheSnapshotCanBeRevoked(t *testing.T)
 }
 
 func TestAMistypedNameIsReported(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
 	c.user("anna", "operator")

@@ -89,8 +89,8 @@ services:
 // Without a gate, no rule can refuse connections. So another process takes over, and no
 // port refuses a client during that.
 func TestAdoptedStalwartsAreReplacedWithoutAGate(t *testing.T) {
-	require.Daemons(t)
 	require.Slow(t)
+	require.Daemons(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -102,6 +102,7 @@ func onlyDaemon(t *testing.T, text string) discovered {
 }
 
 func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
+	require.Real(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}

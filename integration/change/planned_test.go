@@ -287,6 +287,7 @@ func nextFloors(p plan, model string) map[string]int {
 }
 
 func TestWhatHappensIsWhatThePlanAnnouncedWaveByWave(t *testing.T) {
+	require.Real(t)
 	t.Parallel() // it waits most of the time
 	asPlanned(t, []string{"service-specific", "mixed", "paired"})
 }

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"roster/integration/require"
 )
 
 func page(t *testing.T, name string) string {
@@ -73,6 +75,7 @@ func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 // The agent's unit must not stop the agent's daemons together with the agent. It also
 // must not restrict the agent, since the daemons inherit all restrictions.
 func TestTheUnitsAreReadBySystemdAndTheAgentsLeavesItsDaemonsAlone(t *testing.T) {
+	require.Real(t)
 	agent, server := page(t, "scripts/packages/units/roster-agent.service"), page(t, "scripts/packages/units/roster-server.service")
 	for _, key := range []string{"KillMode=process", "OOMPolicy=continue", "Restart=always", "StartLimitIntervalSec=0"} {
 		if !strings.Contains(agent, "\n"+key+"\n") {

@@ -180,6 +180,7 @@ func (k keepalive) wantAlive(when string) {
 // and stops it, with either driver. The process is not restarted, and no session ends
 // before the end of its drain.
 func TestARunningDovecotIsObservedTakenOverDrainedAndStopped(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	for _, name := range []string{agent.DriverProcess, agent.DriverExec} {
 		t.Run(name, func(t *testing.T) { adoptDovecot(t, name) })
@@ -305,6 +306,7 @@ func open(t *testing.T, dir string, i *daemons.Instance, command *filev1.Process
 // The agent takes nothing over if the pid file names another Dovecot, or a process that
 // is not Dovecot.
 func TestAnotherDovecotIsNotTakenOver(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	dir, ports := loopback.Dir(t), loopback.Ports(t, 2)
 	other, err := daemons.Dovecot(filepath.Join(dir, "other"), "other-imap", loopback.Host, ports[0])
@@ -338,6 +340,7 @@ func TestAnotherDovecotIsNotTakenOver(t *testing.T) {
 }
 
 func TestARunningPostfixIsTakenOverAndStopped(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	dir, port := loopback.Dir(t), loopback.Ports(t, 1)[0]
 	i, err := daemons.Postfix(filepath.Join(dir, "mx"), "n1-mx", loopback.Host, port)

@@ -65,6 +65,7 @@ func run(t *testing.T, argv []string, env ...string) {
 }
 
 func TestDovecotDrainsWithoutEndingSessions(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	port := loopback.Ports(t, 1)[0]
 	i, err := daemons.Dovecot(filepath.Join(loopback.Dir(t), "imap"), "n1-imap", loopback.Host, port)

@@ -137,6 +137,7 @@ func TestSharedDaemonsKeepTheFloorsToo(t *testing.T) {
 }
 
 func TestDevOnceGivesTheCountsOfEveryModel(t *testing.T) {
+	require.Real(t)
 	for _, name := range names() {
 		t.Run(name, func(t *testing.T) {
 			text, _ := topology.Example(name)
@@ -154,6 +155,7 @@ func TestDevOnceGivesTheCountsOfEveryModel(t *testing.T) {
 }
 
 func TestDevCutsOffAndBringsBackANodeAndTheLeader(t *testing.T) {
+	require.Real(t)
 	c := cluster.Dev(t, "--model", "service-specific")
 	watcher := cluster.Watch(t, c.NodeTargets(slices.Sorted(maps.Keys(models["unified"].counts))...), 20*time.Millisecond, cluster.DevHeartbeat)
 	watcher.Floors(floorsOf(models["service-specific"]))

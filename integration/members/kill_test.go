@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 // sessions returns the members with which an agent has had sessions, in order.
@@ -78,6 +79,7 @@ func (s *site) busiest(among []*cluster.Member) *cluster.Member {
 }
 
 func TestNoAcknowledgedWriteIsLostWhenAnyMemberIsKilled(t *testing.T) {
+	require.Real(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))

@@ -8,11 +8,13 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 )
 
 // One host must not stop the other members, neither by an operator's command nor by a
 // copied data folder.
 func TestNoHostEndsAMajorityThatWorks(t *testing.T) {
+	require.Real(t)
 	s := &site{Cluster: cluster.New(t, cluster.Options{Members: 3}), t: t}
 	stopped := s.others(s.Leader(bound))[0]
 	left := s.others(stopped)

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 func TestASiteWithNewAddressesIsRecoveredAndGrowsAgain(t *testing.T) {
+	require.Real(t)
 	c := cluster.New(t, cluster.Options{Members: 2})
 	c.Leader(bound)
 	old := c.Members

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/integration/session"
 )
 
@@ -40,6 +41,7 @@ func (s *site) restoreAt(lost *cluster.Member, file string) *cluster.Member {
 }
 
 func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
+	require.Real(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	before := s.untilHealthy("all is well", "first", 3)
@@ -153,6 +155,7 @@ func (s *site) refusedRestores(file string) {
 }
 
 func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
+	require.Real(t)
 	s := newSite(t, 1)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	file := filepath.Join(s.Dir, "roster.snapshot")

@@ -3,9 +3,12 @@ package netns
 import (
 	"net"
 	"testing"
+
+	"roster/integration/require"
 )
 
 func TestANewHostDoesNotCutOffAnother(t *testing.T) {
+	require.Real(t)
 	n, ok := Enter(t)
 	if !ok {
 		return

@@ -183,6 +183,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestProbesUnderstandDovecot(t *testing.T) {
+	require.Real(t)
 	d := startDovecot(t)
 	const none, starttls, implicit = v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
 	t.Run("it closes a connection that lacks its header", func(t *testing.T) {

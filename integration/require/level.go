@@ -10,7 +10,7 @@ import (
 // Real, Long, Slow or Soak in its own function, where scripts/list-tests.sh finds the call.
 
 // Real is the level of a test that takes seconds, but needs more than Go: root, an installed
-// program, or a cluster of real processes. .ci/run and `make full` run it.
+// program, or a cluster in real time. .ci/run and `make full` run it.
 func Real(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

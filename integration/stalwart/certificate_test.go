@@ -9,6 +9,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/internal/renewal"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 	"roster/internal/slice"
 	"roster/internal/testcert"
@@ -18,6 +19,7 @@ import (
 )
 
 func TestCertificatesOfStalwartExpireAndAreRenewed(t *testing.T) {
+	require.Slow(t)
 	// The database has one path for all nodes, so each node mounts its own folder there.
 	shared, nodes := t.TempDir(), []renewal.Node{}
 	s := threeReal(t, scenario{

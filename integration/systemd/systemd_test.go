@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"roster/integration/netns"
+	"roster/integration/require"
 )
 
 func TestASystemBootsAgainWithItsFiles(t *testing.T) {
+	require.Real(t)
 	n, inside := netns.Enter(t)
 	if !inside {
 		return

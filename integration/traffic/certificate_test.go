@@ -16,6 +16,7 @@ import (
 	"roster/integration/haproxy"
 	"roster/integration/internal/renewal"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/internal/testcert"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -56,6 +57,7 @@ func loginWithTLS(t *testing.T, address string) net.Conn {
 }
 
 func TestCertificatesOfDovecotAndPostfixExpireAndAreRenewed(t *testing.T) {
+	require.Real(t)
 	s := newSite(t)
 	if s == nil {
 		return

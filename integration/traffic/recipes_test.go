@@ -120,6 +120,7 @@ func TestTwoBalancersShareAnAddressOnDebian13(t *testing.T) {
 }
 
 func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
+	require.Long(t)
 	envoy := os.Getenv("ROSTER_TEST_ENVOY")
 	if envoy == "" {
 		t.Skip("set ROSTER_TEST_ENVOY to the path of Envoy")
@@ -154,6 +155,7 @@ func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
 }
 
 func TestWithTheRuleForAzureAStoppedAgentSendsNoReset(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -14,11 +14,13 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAJoinTokenThatMustNotBeUsedIsRefusedWithAnEvent(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	c := cluster.New(t, cluster.Options{Validity: time.Hour, Members: 1})
 	parse := func(role identity.Role, flags ...string) identity.Token {

@@ -11,6 +11,7 @@ import (
 
 // Otherwise, somebody who edits an old text would undo the work of a colleague.
 func TestTheEditorSaysThatANewerRevisionIsInForce(t *testing.T) {
+	require.Real(t)
 	require.Browser(t)
 	t.Parallel()
 	c := cluster.Dev(t)

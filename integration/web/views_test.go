@@ -58,6 +58,7 @@ func (b *browser) prefer(scheme string) {
 
 // The day has an event at noon, and no figures from 14:00 to 20:00.
 func TestAChartHasAxesAndTheValuesUnderThePointer(t *testing.T) {
+	require.Real(t)
 	require.Browser(t)
 	t.Parallel()
 	b := openBrowser(t)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"roster/integration/require"
 )
 
 func run(t *testing.T, dir, script string) string {
@@ -37,6 +39,7 @@ git init -q; git add .; git commit -qm first; git commit -qm second --allow-empt
 git rev-parse HEAD`
 
 func TestTheScriptAndGoBuildNameTheSameVersionInEveryKindOfTree(t *testing.T) {
+	require.Real(t)
 	dir := t.TempDir()
 	commit := run(t, "../..", "to='"+dir+"/origin'"+smallRepository)
 	known := Newest().Version + "+20270105093000.g" + commit[:7]
@@ -57,6 +60,7 @@ func TestTheScriptAndGoBuildNameTheSameVersionInEveryKindOfTree(t *testing.T) {
 }
 
 func TestPackageManagersSortBuildsBetweenReleases(t *testing.T) {
+	require.Real(t)
 	at := time.Date(2027, 1, 5, 9, 30, 0, 0, time.UTC)
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(Newest().Version, "%d.%d.%d", &major, &minor, &patch); err != nil {

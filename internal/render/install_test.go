@@ -66,6 +66,7 @@ func TestEachFileOfTheOperatorIsKept(t *testing.T) {
 }
 
 func TestAContainerThatMountsTheFileSeesEachChange(t *testing.T) {
+	require.Real(t)
 	require.Network(t) // it has the rights for namespaces
 	file, inside := filepath.Join(t.TempDir(), "mounted.cfg"), filepath.Join(t.TempDir(), "inside")
 	if err := errors.Join(os.WriteFile(file, []byte("a long old text"), 0o600), os.WriteFile(inside, nil, 0o600)); err != nil {

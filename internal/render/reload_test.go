@@ -34,6 +34,7 @@ func greet(t *testing.T, port int) {
 
 // After a reload, all servers are up until their first check. Here that check is hours away.
 func TestHAProxyDropsNoClientBeforeItHasCheckedItsServers(t *testing.T) {
+	require.Real(t)
 	require.HAProxy(t)
 	ports := loopback.Ports(t, 9)
 	var nodes []*v1.Node

@@ -206,6 +206,7 @@ func TestAConfigWithoutBackendsOrWithOnePortTwiceIsRefused(t *testing.T) {
 }
 
 func TestTheBalancersAcceptEveryConfig(t *testing.T) {
+	require.Real(t)
 	require.HAProxy(t)
 	require.Nginx(t)
 	dir := t.TempDir()

@@ -87,6 +87,7 @@ func (c scraped) series() (all []map[string]string) {
 }
 
 func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
+	require.Real(t)
 	require.Promtool(t)
 	var file ruleFile
 	if err := yaml.Unmarshal(alertRules, &file); err != nil {

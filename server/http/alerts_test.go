@@ -112,6 +112,7 @@ func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *test
 }
 
 func TestPromtoolAcceptsTheAlertRules(t *testing.T) {
+	require.Real(t)
 	require.Promtool(t)
 	file := filepath.Join(t.TempDir(), "alerts.rules.yaml")
 	if err := os.WriteFile(file, alertRules, 0o600); err != nil {

@@ -52,6 +52,7 @@ func TestEveryPanelOfTheBoardShowsASeriesThatExists(t *testing.T) {
 }
 
 func TestPromtoolAcceptsTheQueriesOfTheBoard(t *testing.T) {
+	require.Real(t)
 	require.Promtool(t)
 	var rules []map[string]string
 	for _, queries := range boardQueries(t) {

@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/integration/netns"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -20,6 +21,7 @@ func at(port int) string     { return net.JoinHostPort(netns.Hub, strconv.Itoa(p
 func atIPv6(port int) string { return net.JoinHostPort(netns.HubIPv6, strconv.Itoa(port)) }
 
 func TestClosedServicesRefuseNewSessionsAndKeepOpenOnes(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -75,6 +77,7 @@ func TestClosedServicesRefuseNewSessionsAndKeepOpenOnes(t *testing.T) {
 }
 
 func TestTheInnerDriverRunsEverythingOrNothing(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -120,6 +123,7 @@ type selector struct{ *listener }
 func (selector) ClosesAlone(service string) bool { return service == "jmap" || service == "webdav" }
 
 func TestAServiceIsLeftToADriverThatClosesItAlone(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -162,6 +166,7 @@ func (taken) Set(_ context.Context, want daemon.Set) error {
 }
 
 func TestAnotherProgramKeepsItsClients(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

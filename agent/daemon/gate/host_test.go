@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/integration/await"
 	"roster/integration/netns"
+	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -45,6 +46,7 @@ func (h host) counts(spec daemon.Spec, want int) {
 }
 
 func TestAddressesThatTheConfigLacksAreClosedAndCounted(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -89,6 +91,7 @@ func TestAddressesThatTheConfigLacksAreClosedAndCounted(t *testing.T) {
 }
 
 func TestForwardedSessionsAreCountedAndEnded(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -141,6 +144,7 @@ func TestForwardedSessionsAreCountedAndEnded(t *testing.T) {
 }
 
 func TestOnlyALostTableLeavesAWarning(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -7,9 +7,11 @@ import (
 	"roster/agent/daemon"
 	"roster/integration/await"
 	"roster/integration/netns"
+	"roster/integration/require"
 )
 
 func TestARefusalKeepsSessionsAndSharedPortsAndEndsByItself(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -6,9 +6,11 @@ import (
 
 	"roster/agent/daemon/gate"
 	"roster/integration/netns"
+	"roster/integration/require"
 )
 
 func TestAShieldedPortIsForThisHostAlone(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -13,9 +13,11 @@ import (
 
 	"roster/agent/daemon"
 	"roster/integration/netns"
+	"roster/integration/require"
 )
 
 func TestALostTableIsSeenAndRestored(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -69,6 +71,7 @@ func TestALostTableIsSeenAndRestored(t *testing.T) {
 }
 
 func TestWhatHasLeftTheConfigIsOpened(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -93,6 +96,7 @@ func TestWhatHasLeftTheConfigIsOpened(t *testing.T) {
 // While the table is missing, a load balancer may send clients to a service
 // that is not wanted.
 func TestSessionsThatBeganWithoutTheTableLiveOn(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -112,6 +116,7 @@ func TestSessionsThatBeganWithoutTheTableLiveOn(t *testing.T) {
 }
 
 func TestDaemonsWithOnePortAtTwoAddressesAreApart(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -132,6 +137,7 @@ func TestDaemonsWithOnePortAtTwoAddressesAreApart(t *testing.T) {
 }
 
 func TestTwoAgentsInOneNetworkHaveTablesOfTheirOwn(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -166,6 +172,7 @@ func TestTheUnitLoadsTheTableOfTheUsualFolder(t *testing.T) {
 }
 
 func TestPublishedPortsOfContainersAreClosed(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -199,6 +206,7 @@ func TestPublishedPortsOfContainersAreClosed(t *testing.T) {
 }
 
 func TestNoConnectionIsLostWhileTheTableIsReplaced(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"roster/integration/netns"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -69,6 +70,7 @@ func TestTheKernelsTableAsTextHasTheSameSockets(t *testing.T) {
 }
 
 func TestAnEndpointIsAtItsOwnAddressesOnly(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
@@ -101,6 +103,7 @@ func TestAnEndpointIsAtItsOwnAddressesOnly(t *testing.T) {
 }
 
 func TestConnectionsAreEndedFromThisSide(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

@@ -15,10 +15,12 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/integration/loopback"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
 func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	port := loopback.Ports(t, 1)[0]
 	n := newNode16(t, specOf(t, claim("jmap", port), claim("webdav", port)), func(s settings) {
@@ -53,6 +55,7 @@ func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
 }
 
 func TestRostersLoginWorksFromTheHostAlone(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, web := imapNode(t, func(s settings) { s.users("ann") })
 	d := n.driver()
@@ -70,6 +73,7 @@ func TestRostersLoginWorksFromTheHostAlone(t *testing.T) {
 }
 
 func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	var domain string
 	n, web := imapNode(t, func(s settings) { domain = s.users("ann") })
@@ -101,6 +105,7 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 }
 
 func TestABanAfterTheFirst500IsFound(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	if _, inside := netns.Enter(t); !inside { // there, the host has an address beside loopback
 		return
@@ -124,6 +129,7 @@ func TestABanAfterTheFirst500IsFound(t *testing.T) {
 
 // Stalwart applies its rules for paths to requests from the node's own address too.
 func TestARuleForJMAPDoesNotLockTheAgentOut(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	if _, inside := netns.Enter(t); !inside {
 		return

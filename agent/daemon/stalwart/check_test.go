@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/integration/fakestalwart"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
@@ -30,6 +31,7 @@ func nodeWithRedis(t *testing.T, version string) *node {
 }
 
 func TestTheCheckSeesEachLostStore(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	for _, version := range []string{"0.15", "0.16"} {
 		t.Run(version, func(t *testing.T) {
@@ -53,6 +55,7 @@ func TestTheCheckSeesEachLostStore(t *testing.T) {
 }
 
 func TestARefusedLoginHidesNoLostStore(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	for _, version := range []string{"0.15", "0.16"} {
 		t.Run(version, func(t *testing.T) {
@@ -80,6 +83,7 @@ func TestARefusedLoginHidesNoLostStore(t *testing.T) {
 }
 
 func TestAPasswordOnTheMetricsStopsNothing(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, _ := imapNode(t, func(s settings) {
 		s.update("x:Metrics", program.Object{"prometheus": program.Object{"@type": "Enabled", "authUsername": "prom",
@@ -99,6 +103,7 @@ func TestAPasswordOnTheMetricsStopsNothing(t *testing.T) {
 }
 
 func TestChecksWriteNothingIntoStalwartsLog(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, _ := imapNode(t, func(s settings) { s.users("boss") })
 	d := n.driver()

@@ -10,6 +10,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
@@ -35,6 +36,7 @@ func (n *node) expectWarning(d *stalwart.Driver, when string, want bool) {
 }
 
 func TestAnEditedListenerIsReportedWhileStalwartRuns(t *testing.T) {
+	require.Real(t)
 	n, _ := imapNode(t, func(s settings) { s.users("boss") })
 	d := n.driver()
 	n.set(d, imapOpen)
@@ -70,6 +72,7 @@ func TestAnEditedListenerIsReportedWhileStalwartRuns(t *testing.T) {
 }
 
 func TestTheHostNameOfAnAdoptedStalwartIsTestedBeforeItsNextStart(t *testing.T) {
+	require.Real(t)
 	for host, works := range map[string]bool{"mail-1": false, "mail-1.example.test": true} {
 		t.Run(host, func(t *testing.T) {
 			ports := loopback.Ports(t, 2)
@@ -94,6 +97,7 @@ func TestTheHostNameOfAnAdoptedStalwartIsTestedBeforeItsNextStart(t *testing.T) 
 }
 
 func TestTheFilesOfAStoppedStalwartAreTested(t *testing.T) {
+	require.Real(t)
 	for name, c := range map[string]struct{ version, old, edited string }{
 		"broken JSON":     {"0.16", "}", ""},
 		"broken TOML":     {"0.15", "[version]", "[version"},
@@ -122,6 +126,7 @@ func TestTheFilesOfAStoppedStalwartAreTested(t *testing.T) {
 }
 
 func TestAMissingProgramIsReportedWhileStalwartRuns(t *testing.T) {
+	require.Real(t)
 	n, _ := imapNode(t, func(s settings) { s.users("boss") })
 	n.config.Program = filepath.Join(loopback.Dir(t), "stalwart")
 	if err := os.Symlink(server.Path, n.config.Program); err != nil {

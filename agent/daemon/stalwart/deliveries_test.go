@@ -12,6 +12,7 @@ import (
 	"roster/agent/daemon"
 	"roster/integration/loopback"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
@@ -47,6 +48,7 @@ func slowRelay(t *testing.T, confirm <-chan struct{}) (port int, received <-chan
 }
 
 func TestDeliveriesAreCountedWithoutMetricsAndDelayAStop(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	if _, inside := netns.Enter(t); !inside { // Stalwart sends no mail to loopback
 		return

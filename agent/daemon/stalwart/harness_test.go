@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"roster/integration/await"
+	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 
 	"roster/agent/daemon"
@@ -106,6 +107,7 @@ report.threads-per-node = 5
 
 func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 	t.Helper()
+	require.Processes(t)
 	server.Need(t, version)
 	dir := loopback.Dir(t)
 	n := &node{T: t, version: version, spec: spec, store: filepath.Join(dir, "store")}

@@ -5,10 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
 func TestHowStalwartWouldSend(t *testing.T) {
+	require.Real(t)
 	type object = program.Object
 	n, _ := imapNode(t, func(s settings) { s.users() })
 	d := n.driver()

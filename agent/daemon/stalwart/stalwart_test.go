@@ -64,6 +64,7 @@ func listeners(spec daemon.Spec) string {
 
 // A node whose only service is outbound SMTP has a process without a port.
 func TestOutboundIsSwitchedWithoutARestart(t *testing.T) {
+	require.Real(t)
 	port := loopback.Ports(t, 1)[0]
 	n := newNode(t, specOf(t, claim("imap", port), claim("smtp-outbound")), "")
 	d := n.driver()
@@ -96,6 +97,7 @@ func TestOutboundIsSwitchedWithoutARestart(t *testing.T) {
 
 // If one setting has an error, Stalwart applies no new settings.
 func TestOutboundIsOnUntilItsSettingsTakeEffect(t *testing.T) {
+	require.Real(t)
 	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0]), claim("smtp-outbound")), "\n[server.allowed-ip]\nnonsense = \"\"\n")
 	d := n.driver()
 	on := daemon.Set{"imap": daemon.Open, "smtp-outbound": daemon.Open}
@@ -119,6 +121,7 @@ func inBothVersions(t *testing.T, test func(*testing.T, *node)) {
 }
 
 func TestTheOperatorsFileIsNotTouched(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	inBothVersions(t, fileIsNotTouched)
 }
@@ -144,6 +147,7 @@ func fileIsNotTouched(t *testing.T, n *node) {
 // Stalwart never refuses loopback connections, so the test reads the rules from
 // Stalwart.
 func TestJMAPAndWebDAVAreSwitchedAtOnePort(t *testing.T) {
+	require.Real(t)
 	port := loopback.Ports(t, 1)[0]
 	for version, host := range map[string]func(*testing.T, daemon.Spec) *node{
 		"0.15": func(t *testing.T, spec daemon.Spec) *node { return newNode(t, spec, "") },
@@ -176,6 +180,7 @@ func TestJMAPAndWebDAVAreSwitchedAtOnePort(t *testing.T) {
 
 // Two nodes with the same id number would lose each other's messages.
 func TestANodeIDBelongsToTheFirstNodeWithIt(t *testing.T) {
+	require.Real(t)
 	ports := loopback.Ports(t, 2)
 	open := daemon.Set{"imap": daemon.Open}
 	first := newNode(t, specOf(t, claim("imap", ports[0])), "")
@@ -220,6 +225,7 @@ func TestANodeIDBelongsToTheFirstNodeWithIt(t *testing.T) {
 }
 
 func TestCheckFailsWithoutTheStore(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	inBothVersions(t, checkFailsWithoutTheStore)
 }
@@ -258,6 +264,7 @@ func checkFailsWithoutTheStore(t *testing.T, n *node) {
 }
 
 func TestAddressesThatCanBeBannedAreReported(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	if _, inside := netns.Enter(t); inside { // there, the host has an address beside loopback
 		inBothVersions(t, exposedAddressesAreReported)
@@ -287,6 +294,7 @@ func exposedAddressesAreReported(t *testing.T, n *node) {
 }
 
 func TestWrongConfigsAreRefusedWithTheFix(t *testing.T) {
+	require.Real(t)
 	port := loopback.Ports(t, 1)[0]
 	for name, c := range map[string]struct {
 		replace, with string

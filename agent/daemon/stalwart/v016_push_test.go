@@ -63,6 +63,7 @@ func (n *node) follow(d *stalwart.Driver, want daemon.Set, shards *v1.PushShards
 var bothShards, noShards = &v1.PushShards{Total: 2, Shards: []uint32{1, 2}}, &v1.PushShards{Total: 2}
 
 func TestPushMovesWithoutANewServingProcess(t *testing.T) {
+	require.Real(t)
 	n, _ := pushNode(t)
 	placed := true
 	n.spec.Placed = func(string) bool { return placed }
@@ -94,6 +95,7 @@ func TestPushMovesWithoutANewServingProcess(t *testing.T) {
 }
 
 func TestAStoppedSenderIsReplaced(t *testing.T) {
+	require.Real(t)
 	n, _ := pushNode(t)
 	d := n.driver()
 	n.follow(d, withPush, bothShards)
@@ -111,6 +113,7 @@ func TestAStoppedSenderIsReplaced(t *testing.T) {
 }
 
 func TestARenamedDaemonKeepsItsSenders(t *testing.T) {
+	require.Real(t)
 	n, _ := pushNode(t)
 	earlier := n.open()
 	n.follow(earlier, withPush, bothShards)
@@ -127,6 +130,7 @@ func TestARenamedDaemonKeepsItsSenders(t *testing.T) {
 }
 
 func TestSendersEndWithTheServiceAndWithTheServingProcess(t *testing.T) {
+	require.Real(t)
 	n, _ := pushNode(t)
 	refused := errors.New("another series")
 	var mayStart error
@@ -159,6 +163,7 @@ func TestSendersEndWithTheServiceAndWithTheServingProcess(t *testing.T) {
 }
 
 func TestShardsThatTheOperatorSetsAreReportedAndKept(t *testing.T) {
+	require.Real(t)
 	for _, c := range []struct {
 		total    uint32
 		variable string
@@ -173,6 +178,7 @@ func TestShardsThatTheOperatorSetsAreReportedAndKept(t *testing.T) {
 }
 
 func TestAProcessFromBeforeTheServiceNeedsARestart(t *testing.T) {
+	require.Real(t)
 	n, _ := pushNode(t)
 	all := n.spec.Services
 	n.spec.Services = all[:1]
@@ -189,6 +195,7 @@ func TestAProcessFromBeforeTheServiceNeedsARestart(t *testing.T) {
 }
 
 func TestWithoutACoordinatorTheServingProcessSendsPush(t *testing.T) {
+	require.Real(t)
 	n, _ := imapNode(t, func(settings) {})
 	n.spec.Services, n.spec.Placed = append(n.spec.Services, claim("push")), func(string) bool { return true }
 	d := n.driver()
@@ -199,6 +206,7 @@ func TestWithoutACoordinatorTheServingProcessSendsPush(t *testing.T) {
 }
 
 func TestPushNeedsVersion16(t *testing.T) {
+	require.Real(t)
 	n := newNode(t, specOf(t, claim("push")), "")
 	if _, err := stalwart.New(n.spec, n.config, false); err == nil {
 		t.Error("the driver accepts the service")

@@ -15,6 +15,7 @@ import (
 )
 
 func TestNodesThatStartTogetherServeEveryUser(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	freshCluster(t)
 }
@@ -67,6 +68,7 @@ func freshCluster(t *testing.T) {
 }
 
 func TestAProcessOfTheLastReleaseReadsTheRolesAgain(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, web := imapNode(t, func(s settings) {
 		s.users("ann")
@@ -90,6 +92,7 @@ func TestAProcessOfTheLastReleaseReadsTheRolesAgain(t *testing.T) {
 }
 
 func TestAStartTakesNoLeaseOfAnotherHost(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, web := imapNode(t, func(s settings) { s.users("boss") })
 	for _, other := range []string{"mail-2.example.test", "b.mail-2.example.test"} {

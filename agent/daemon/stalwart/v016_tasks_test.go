@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/integration/loopback"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 	v1 "roster/proto/roster/v1"
 )
@@ -62,6 +63,7 @@ func notice(o daemon.Observation, code string) *v1.Notice {
 }
 
 func TestATaskRunsEverywhereUntilItIsPlaced(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	var placed atomic.Pointer[[]string]
 	n, _ := taskNode(t, &placed, func(settings) {})
@@ -93,6 +95,7 @@ func TestATaskRunsEverywhereUntilItIsPlaced(t *testing.T) {
 }
 
 func TestANewProcessBeginsWithAllTasks(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	var placed atomic.Pointer[[]string]
 	placed.Store(&allTasks)
@@ -130,6 +133,7 @@ func (s settings) addTask(ago time.Duration) (id string) {
 }
 
 func TestADrainCountsTheTasksThatMayRunAndAnOldOneIsAWarning(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	var placed atomic.Pointer[[]string]
 	placed.Store(&allTasks)
@@ -158,6 +162,7 @@ func TestADrainCountsTheTasksThatMayRunAndAnOldOneIsAWarning(t *testing.T) {
 }
 
 func TestAStopThatCutsADeliverySaysSo(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	if _, inside := netns.Enter(t); !inside { // Stalwart sends no mail to loopback
 		return
@@ -184,6 +189,7 @@ func TestAStopThatCutsADeliverySaysSo(t *testing.T) {
 }
 
 func TestATaskThatCannotBeTakenAwayIsAWarningAndNoFailure(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	var placed atomic.Pointer[[]string]
 	placed.Store(&allTasks)
@@ -196,6 +202,7 @@ func TestATaskThatCannotBeTakenAwayIsAWarningAndNoFailure(t *testing.T) {
 }
 
 func TestAnEditedRoleIsCorrectedAndADeletedOneIsAWarning(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, _ := taskNode(t, new(atomic.Pointer[[]string]), func(settings) {})
 	d, want := n.driver(), daemon.Set{"submission": daemon.Open}
@@ -213,6 +220,7 @@ func TestAnEditedRoleIsCorrectedAndADeletedOneIsAWarning(t *testing.T) {
 }
 
 func TestOnlyAStalwartThatCanMoveTasksMayListThem(t *testing.T) {
+	require.Real(t)
 	n := newNode(t, specOf(t, claim("indexing")), "")
 	_, err := stalwart.New(n.spec, n.config, false)
 	_, foreign := stalwart.Around(nil, n.spec, n.config, true)

@@ -87,6 +87,7 @@ func accepts(port int) bool {
 }
 
 func TestARoleSelectsWhatANodeServes(t *testing.T) {
+	require.Real(t)
 	ports := loopback.Ports(t, 3)
 	imap, smtp, other := ports[0], ports[1], ports[2]
 	n := newNode16(t, specOf(t, claim("imap", imap), claim("smtp-inbound", smtp), claim("smtp-outbound")),
@@ -113,6 +114,7 @@ func TestARoleSelectsWhatANodeServes(t *testing.T) {
 // Without DNS, Stalwart cannot resolve Pyzor's host, and then applies no new
 // settings.
 func TestUnappliedRulesAreNotReportedAsActive(t *testing.T) {
+	require.Real(t)
 	port := loopback.Ports(t, 1)[0]
 	n := newNode16(t, specOf(t, claim("jmap", port), claim("webdav", port)), func(s settings) {
 		s.listener("http", port)

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	leak.Main(m)
 }
 
-func TestKeepsTheContract(t *testing.T) {
+func TestKeepsTheContractUnderSystemd(t *testing.T) {
 	require.Slow(t)
 	if !host.Enter(t) {
 		return
@@ -61,6 +61,7 @@ func TestKeepsTheContract(t *testing.T) {
 }
 
 func TestWhatSystemdDoesByItselfIsLeftToIt(t *testing.T) {
+	require.Real(t)
 	if !host.Enter(t) {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 
 	"roster/integration/haproxy"
 	"roster/integration/loopback"
+	"roster/integration/require"
 )
 
 func fixed(service string) Answer {
@@ -70,6 +71,7 @@ func TestOtherAddressesAndSilentClientsGetNothing(t *testing.T) {
 }
 
 func TestHAProxyFollowsTheAnswers(t *testing.T) {
+	require.Real(t)
 	var state atomic.Uint32
 	state.Store(uint32(Ready))
 	address := serve(t, "127.0.0.0/8", func(service string) Answer {

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/internal/slice"
 )
 
 func TestEndpointsGetALastingAddressOfThisHostAlone(t *testing.T) {
+	require.Real(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

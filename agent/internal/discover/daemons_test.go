@@ -97,6 +97,7 @@ var postfixLayouts = map[string]struct {
 }
 
 func TestAPortOfPostfixGetsTheServiceThatItsSettingsShow(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	for name, layout := range postfixLayouts {
 		t.Run(name, func(t *testing.T) {
@@ -118,6 +119,7 @@ func TestAPortOfPostfixGetsTheServiceThatItsSettingsShow(t *testing.T) {
 }
 
 func TestAPortOfDovecotGetsTheServiceThatItsSettingsShow(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	listener := func(service, name string, lines ...string) string {
 		return fmt.Sprintf("service %s {\ninet_listener %s {\n%s\n}\n}\n", service, name, strings.Join(lines, "\n"))

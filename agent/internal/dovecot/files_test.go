@@ -16,11 +16,13 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/require"
 	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestEveryProtocolReachesTheOwnerWithTLSAndTheClientsAddress(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	for _, family := range []string{"IPv4", "IPv6"} {
 		t.Run(family, func(t *testing.T) {
@@ -90,6 +92,7 @@ func (n *node) inboxStatus(users string) ([]byte, error) {
 var temporary = regexp.MustCompile(`^$|UNAVAILABLE|SYS/TEMP|TRYLATER|Internal error|^4|` + refusal)
 
 func TestAfterABootUsersAreRefusedOnlyTemporarily(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	booted := newNode(t, correct()).start()
 	must(t, os.RemoveAll(booted.cfg.Dir))
@@ -108,6 +111,7 @@ func TestAfterABootUsersAreRefusedOnlyTemporarily(t *testing.T) {
 }
 
 func TestLoginsWaitDuringAMove(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to, third := newNode(t, correct()).start(), newNode(t, correct()).start(), newNode(t, correct()).start()
 	from.own(all)
@@ -141,6 +145,7 @@ func TestLoginsWaitDuringAMove(t *testing.T) {
 }
 
 func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := newNode(t, correct()).start()
 	users := []string{ann, bob, "carl", "dora@a@b"}
@@ -167,6 +172,7 @@ func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
 }
 
 func TestWithTheGroupsOffOnlyANodesOwnLoginsEndTheirWait(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	const off = v1.Grouping_GROUPING_OFF
 	n := newNode(t, correct()).start()
@@ -191,6 +197,7 @@ func TestWithTheGroupsOffOnlyANodesOwnLoginsEndTheirWait(t *testing.T) {
 }
 
 func TestAliasesMasterUsersAndCachesFollowTheGroups(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	config := "auth_cache_size = 1M\nauth_master_user_separator = *\n" +
 		db("passdb", "masters", "FILE/masters;master = yes;result_success = continue") + db("passdb", "aliases", "FILE/aliases"+goOn) +
@@ -211,6 +218,7 @@ func TestAliasesMasterUsersAndCachesFollowTheGroups(t *testing.T) {
 }
 
 func TestOnlyTheRightPasswordIsAccepted(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := owner(t, "auth_mechanisms = plain cram-md5\nservice anvil {\nunix_listener anvil-auth-penalty {\nmode = 0\n}\n}\n")
 	for range 2 {
@@ -251,6 +259,7 @@ func TestAnInvalidAddressNeverReachesTheRoutes(t *testing.T) {
 }
 
 func TestOnlyADovecotThatGreetsAnswers(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := newNode(t, correct()+"protocols = lmtp\n")
 	answers := func() bool { return !silent(n) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/preset"
+	"roster/integration/require"
 	"roster/proto/strictyaml"
 )
 
@@ -40,6 +41,7 @@ func losesTheClientsAddress(n *node) bool {
 }
 
 func TestTheGuardFindsEachFaultInTheFileAndInTheRunningDovecot(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	users := func(dbs string) string { return passdb() + dbs + include }
 	imap := func(text string) string { return "protocol imap {\n" + text + "\n}\n" }
@@ -105,6 +107,7 @@ func (n *node) expect(fault error, peers ...string) {
 }
 
 func TestTheGuardFollowsTheRunningDovecotAndNotItsFile(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := newNode(t, correct()).start()
 	n.expect(nil)
@@ -134,6 +137,7 @@ func TestTheGuardFollowsTheRunningDovecotAndNotItsFile(t *testing.T) {
 }
 
 func TestADatabaseThatIsAwayIsNoFaultAndBouncesNothing(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	asksThePassdb := strings.NewReplacer("allow_all_users=yes", "", "static_allow_all_users = yes", "").Replace(static())
 	n := newNode(t, passdb()+db("userdb", "a", asksThePassdb+goOn)+include).start()
@@ -145,6 +149,7 @@ func TestADatabaseThatIsAwayIsNoFaultAndBouncesNothing(t *testing.T) {
 }
 
 func TestAConfigThatChangesWithoutAReloadIsFound(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	change := func(n *node, config string) {
 		n.mustLogin("imap", ann)
@@ -171,6 +176,7 @@ func TestAFolderThatOutlastsABootIsAFault(t *testing.T) {
 }
 
 func TestWithoutAChangeNothingRunsAndNothingIsWritten(t *testing.T) {
+	require.Real(t)
 	n := newNode(t, correct())
 	cfg := n.cfg
 	cfg.ReadOnly = true
@@ -198,6 +204,7 @@ func TestWithoutAChangeNothingRunsAndNothingIsWritten(t *testing.T) {
 }
 
 func TestThePresetsCheckPassesOnANodeThatOwnsNothing(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	for _, users := range []string{userdb(), db("userdb", "all", static()+goOn)} {
 		n := newNode(t, passdb()+users+include).start()

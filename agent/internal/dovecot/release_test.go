@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon/procfs"
+	"roster/integration/require"
 )
 
 // owner returns a node with all groups, whose timeouts never pass.
@@ -50,6 +51,7 @@ func (n *node) endsLate(id procfs.ID) {
 }
 
 func TestSessionsGetAGoodbyeAndOthersStay(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := owner(t, "service imap {\nprocess_min_avail = 2\n}\nservice lmtp {\nprocess_min_avail = 2\n}\n")
 	stay := []*client{n.mustLogin("imap", bob), owner(t, "").mustLogin("imap", ann)}
@@ -72,6 +74,7 @@ func TestSessionsGetAGoodbyeAndOthersStay(t *testing.T) {
 }
 
 func TestADeliveryThatHasBegunEndsByItself(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := owner(t, "")
 	c, other := n.mustLogin("lmtp", "ANN+x@example.org"), n.mustLogin("lmtp", bob)
@@ -91,6 +94,7 @@ func (n *node) reading(cmd *exec.Cmd) procfs.ID {
 }
 
 func TestPostfixsLMTPClientIsLeftAlone(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := owner(t, "")
 	program := filepath.Join(t.TempDir(), "lmtp")
@@ -111,6 +115,7 @@ func (n *node) blocked() {
 }
 
 func TestEachKindOfProcessKeepsItsGroupOpenForALimitedTime(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	session := func(victim string, sig syscall.Signal) func(*node) procfs.ID {
 		return func(n *node) procfs.ID {
@@ -154,6 +159,7 @@ func TestEachKindOfProcessKeepsItsGroupOpenForALimitedTime(t *testing.T) {
 }
 
 func TestHarmlessProcessesDoNotHoldAGroup(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n, other := owner(t, ""), owner(t, "")
 	n.mustLogin("lmtp", ann).deliver()
@@ -167,6 +173,7 @@ func TestHarmlessProcessesDoNotHoldAGroup(t *testing.T) {
 }
 
 func TestSessionsEndWhateverHappenedToTheMaster(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	stop := func(n *node) { _, _ = n.master.Process.Signal(syscall.SIGTERM), n.master.Wait() }
 	for name, happen := range map[string]func(*node){
@@ -193,6 +200,7 @@ func TestSessionsEndWhateverHappenedToTheMaster(t *testing.T) {
 }
 
 func TestAProcessOfAnUnknownDovecotIsReportedAndGetsNoSignal(t *testing.T) {
+	require.Real(t)
 	n := owner(t, "shutdown_clients = no\n")
 	c := n.mustLogin("imap", ann)
 	log := n.child("log")
@@ -205,6 +213,7 @@ func TestAProcessOfAnUnknownDovecotIsReportedAndGetsNoSignal(t *testing.T) {
 }
 
 func TestHibernatedSessionsEnd(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	n := newNode(t, correct()+"imap_hibernate_timeout = 1s\nservice imap {\nunix_listener imap-master {\nuser = dovecot\n}\n}\n").start().own(all)
 	leaves, stays := n.mustLogin("imap", ann), n.mustLogin("imap", bob)
@@ -220,6 +229,7 @@ func TestHibernatedSessionsEnd(t *testing.T) {
 }
 
 func TestTheGroupOfAKilledProcessStaysOpenUntilItsPagesAreWritten(t *testing.T) {
+	require.Real(t)
 	n := owner(t, "")
 	written, asked := make(chan struct{}), make(chan string, 100)
 	syncfs = func(fd int) error {

@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"roster/integration/await"
+	"roster/integration/require"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAMessageArrivesAsItWasQueued(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	const filter = "content_filter=smtp:[scan.invalid]"
 	from := start(t, filter)
@@ -80,6 +82,7 @@ func editMessages(conn net.Conn) {
 }
 
 func TestTheWorkOfAMilterAndOfEarlierDeliveriesIsNotRepeated(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	milter := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
 	defer milter.Close()
@@ -109,6 +112,7 @@ func TestTheWorkOfAMilterAndOfEarlierDeliveriesIsNotRepeated(t *testing.T) {
 }
 
 func TestAnSMTPPortGetsAMessageOnlyIfItTakesAllRecipients(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to := start(t, "always_bcc="), start(t, "always_bcc=", "mynetworks=", "smtpd_relay_restrictions=defer_unauth_destination", "relay_domains=lab.test")
 	sender := must[*Sender](t)(NewSender(t.Context(), from.Postfix, from.key, &v1.QueueMove{Host: "127.0.0.1", Port: to.port}, nil))
@@ -127,6 +131,7 @@ func TestAnSMTPPortGetsAMessageOnlyIfItTakesAllRecipients(t *testing.T) {
 }
 
 func TestOnlyTheSourceReachesTheEntry(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	s := start(t)
 	e, sender := s.open(s, &v1.QueueMove{})
@@ -160,6 +165,7 @@ func (f faulty) take(_ context.Context, o offer, content io.Reader) (bool, error
 }
 
 func TestAnInterruptedHandoverLeavesOneCopy(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to := start(t), start(t)
 	_, sender := to.open(from, &v1.QueueMove{})
@@ -205,6 +211,7 @@ func TestAnInterruptedHandoverLeavesOneCopy(t *testing.T) {
 }
 
 func TestAMessageThatPostfixDeliversIsLeftAlone(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	silent := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
@@ -226,6 +233,7 @@ func TestAMessageThatPostfixDeliversIsLeftAlone(t *testing.T) {
 }
 
 func TestATargetTakesAllRecipientsOrNone(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	boxes := []string{"virtual_mailbox_domains=lab.test", "virtual_transport=smtp:[127.0.0.1]"}
 	from := start(t, append(boxes, "virtual_mailbox_maps=static:x")...)
@@ -240,6 +248,7 @@ func TestATargetTakesAllRecipientsOrNone(t *testing.T) {
 }
 
 func TestASlowTargetGetsTheWholeMessage(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to := start(t), start(t)
 	_, sender := to.open(from, &v1.QueueMove{})
@@ -262,6 +271,7 @@ func TestASlowTargetGetsTheWholeMessage(t *testing.T) {
 }
 
 func TestOnlyTheReceiptsOfTheSameHostSettleAMessage(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to, successor := start(t), start(t), start(t)
 	entry, sender := to.open(from, &v1.QueueMove{})
@@ -287,6 +297,7 @@ func TestOnlyTheReceiptsOfTheSameHostSettleAMessage(t *testing.T) {
 }
 
 func TestACheckOpensNoQueueFile(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to := start(t), start(t, "disable_vrfy_command=yes", "smtpd_junk_command_limit=1", "message_size_limit=100000")
 	_, sender := to.open(from, &v1.QueueMove{})

@@ -30,6 +30,7 @@ func write(t *testing.T, path, text string) {
 }
 
 func TestHowAStoppedPostfixWouldSend(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	for _, c := range []struct {
 		main, options, want string

@@ -218,6 +218,7 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 }
 
 func TestASickDovecotSaysGoodbyeUnlessItHangs(t *testing.T) {
+	require.Real(t)
 	require.Daemons(t)
 	t.Parallel()
 	ports := startDovecot(t, loopback.Dir(t), false)

@@ -44,6 +44,7 @@ func pass(t *testing.T, from, to net.Conn) {
 
 // On loopback, both sides nearly always send within one tick of the kernel's clock.
 func TestOnlySessionsThatWaitForNothingAreEnded(t *testing.T) {
+	require.Real(t)
 	require.Root(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -48,6 +48,7 @@ func (p *Proxy) getAs(t *testing.T, user int, url string, cookies ...*http.Cooki
 // Every user can read the link in the arguments of the program that opens the browser. A
 // browser sends the cookie to every port of the host.
 func TestAnotherUserOfTheHostCannotUseThePageEvenWithLinkAndCookie(t *testing.T) {
+	require.Real(t)
 	require.Root(t)
 	const operator, another = 60001, 60002
 	p, _ := start(t, 0, func(p *Proxy) { p.user = operator })

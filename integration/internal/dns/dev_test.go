@@ -11,6 +11,7 @@ import (
 )
 
 func TestTheCommandsForDNSWorkWithATestCluster(t *testing.T) {
+	require.Real(t)
 	require.NameServers(t)
 	if _, inside := netns.Enter(t); !inside {
 		return

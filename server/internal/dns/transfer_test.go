@@ -100,6 +100,7 @@ func TestASecondaryIsToldUntilItAnswers(t *testing.T) {
 }
 
 func TestAnswersAndTransfersOf5000Nodes(t *testing.T) {
+	require.Real(t)
 	require.NameServers(t)
 	const nodes, regions = 5000, 50
 	l, ready := newCluster(t), map[string][]string{}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/require"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -154,6 +155,7 @@ func TestTheOperatorEndsSafeMode(t *testing.T) {
 }
 
 func TestAWholeZoneOrRegionIsNoReasonForSafeMode(t *testing.T) {
+	require.Long(t)
 	for what, lost := range map[string][]string{
 		"zone c1":  {"node-7", "node-8"},
 		"region a": {"node-1", "node-2", "node-3"},

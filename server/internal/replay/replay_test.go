@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/integration/require"
 	"roster/internal/loadfile"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -61,6 +62,7 @@ func sizesOf(pool *filev1.ReplayPool) (sizes []uint32) {
 }
 
 func TestReplaysBesideKubernetesAndTheIdealSize(t *testing.T) {
+	require.Long(t)
 	const day, week = 24 * 60, 7 * 24 * 60
 	swing := func(m float64) float64 { return 6000 * (1 + 0.15*math.Sin(2*math.Pi*m/20)) }
 	for _, c := range []struct {
