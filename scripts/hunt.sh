@@ -79,7 +79,7 @@ for_each() { # for_each KIND: calls try_KIND PACKAGE TEST SECONDS, with equal sh
     "try_$1" "$package" "$name" $((share > 2 ? share : 2))
     tried=$((tried + 1))
   done
-  echo "$tried of ${#tests[@]} tests were tried"
+  echo "$tried of ${#tests[@]} tests had their turn"
 }
 
 # Cases differ much in their cost. So a property runs in rounds, which grow while they are short.
@@ -136,6 +136,8 @@ search_schedules() {
   local seconds=$(((end - SECONDS) * 4 / 5)) code
   ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt . scripts/simulate.sh -vet=off -count=1 -timeout 0 -v -run '^TestRandomSchedules'
   code=$?
+  # It can be stopped after it has found a fault, while it still shrinks the story.
+  if grep -qE '[1-9][0-9]* unknown faults|\sNO$' "$work/log"; then code=1; fi
   report $code "schedules for $seconds s"
 }
 
