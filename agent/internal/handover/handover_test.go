@@ -324,6 +324,7 @@ func TestACheckOpensNoQueueFile(t *testing.T) {
 }
 
 func TestNoMessageGoesToTheSMTPPortWhileOneIsUnconfirmed(t *testing.T) {
+	require.Real(t)
 	t.Parallel()
 	from, to := start(t, "always_bcc="), start(t, "always_bcc=")
 	order := &v1.QueueMove{FallbackHost: "127.0.0.1", FallbackPort: to.port}
