@@ -1,13 +1,13 @@
 package users
 
 import (
-	"net"
 	"slices"
 
 	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/unplaced"
+	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,7 +47,7 @@ func (t *table) hasNewName(h *v1.UserHost, n *v1.Node) bool {
 	if hasOwnHost || fence.Heard(former) || !fence.Heard(n) || n.GetAddress() == "" {
 		return false
 	}
-	peerIP, _, _ := net.SplitHostPort(h.GetAddress()) // it is empty after an error
+	peerIP, _, _ := hostport.Split(h.GetAddress()) // it is empty after an error
 	callsFromThere := n.GetAddress() == former.GetAddress() || n.GetAddress() == peerIP
 	return callsFromThere && record.Users(n).GetAddress() == h.GetAddress()
 }
