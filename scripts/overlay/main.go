@@ -36,6 +36,10 @@ var edits = []edit{
 	{"select.go", "j := cheaprandn(uint32(norder + 1))", "; if replays() { j = uint32(replayNext(replaySelects) % uint64(norder+1)) }"},
 	{"time.go", "t.rand = cheaprand()", "; if replays() { t.rand = uint32(replayNext(replayTimers)) }"},
 
+	// Addresses differ between runs. As keys of a map, they would decide in which order a context
+	// cancels its children, and gRPC closes its connections.
+	{"alg.go", "func interhash(p unsafe.Pointer, h uintptr) uintptr {", "if replayIsAddress((*iface)(p)) { return h };"},
+
 	// Real time must not decide which goroutine runs: through preemption, a slow system call, or
 	// a mutex for which a goroutine has waited long.
 	{"proc.go", "func retake(now int64) uint32 {", "if replayOn { return 0 };"},
