@@ -36,7 +36,9 @@ type mailDaemon struct {
 	standby bool
 	// number changes whenever the process starts or ends. Older timers then do nothing.
 	number int
-	ended  chan struct{}
+	// pid and ended belong to the process, which other services may share.
+	pid   int64
+	ended chan struct{}
 	// refusedUntil is when the gate opens by itself.
 	refusedUntil time.Time
 	// sessions has the time at which each session ends. queue has the accepted messages.
@@ -93,8 +95,11 @@ func (d *mailDaemon) store() string {
 // listens reports whether it accepts connections from its own host.
 func (d *mailDaemon) listens() bool { return d.up && !d.mute && !d.closed && !d.reopens }
 
+// stalls reports whether its process does nothing.
+func (d *mailDaemon) stalls() bool { return d.h.has(frozen) || d.suffers(hung) }
+
 // greets reports whether it answers a probe.
-func (d *mailDaemon) greets() bool { return d.listens() && !d.h.has(frozen, hung(d.service)) }
+func (d *mailDaemon) greets() bool { return d.listens() && !d.stalls() }
 
 func (d *mailDaemon) lacksStore() bool { return d.store() != "" && d.h.has(storeLost, storeHung) }
 
@@ -110,7 +115,7 @@ func (d *mailDaemon) state() judge.State {
 	switch {
 	case open && time.Now().Before(d.refusedUntil):
 		return judge.Refused
-	case open && d.worked && (d.h.has(hung(d.service)) || d.lacksStore()):
+	case open && d.worked && (d.suffers(hung) || d.lacksStore()):
 		return judge.Sick
 	case d.greets() && open:
 		return judge.Works
@@ -176,7 +181,7 @@ func (d *mailDaemon) unnoticed() time.Duration {
 	switch {
 	case !d.listens():
 		return 0
-	case d.h.has(hung(d.service)):
+	case d.suffers(hung):
 		return checkInterval + probe.Timeout
 	case d.h.has(storeHung):
 		return checkInterval + check.Timeout
@@ -195,8 +200,13 @@ func (d *mailDaemon) agentStarts() {
 
 func (d *mailDaemon) start() {
 	d.number++
-	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.h.has(mute(d.service))
-	d.ended, d.started, d.unchecked = make(chan struct{}), time.Now(), "start"
+	if other := d.runningSibling(); other != nil {
+		d.pid, d.ended = other.pid, other.ended
+	} else {
+		d.pid, d.ended = int64(1000*d.port+d.number), make(chan struct{})
+	}
+	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.suffers(mute)
+	d.started, d.unchecked = time.Now(), "start"
 	if story.IsTask(d.service) { // no probe can wait for it, so its driver returns only when it runs
 		d.up = true
 		d.refresh(judge.Fails)
@@ -222,7 +232,9 @@ func (d *mailDaemon) end(how judge.Kind) {
 	if !d.running {
 		return
 	}
-	close(d.ended)
+	if d.runningSibling() == nil {
+		close(d.ended)
+	}
 	d.number++
 	d.running, d.up, d.closed, d.crashed, d.sessions = false, false, false, how == judge.Fails, nil
 	d.refresh(how)
@@ -231,20 +243,21 @@ func (d *mailDaemon) end(how judge.Kind) {
 }
 
 var (
-	errRefused = fmt.Errorf("%w: %w", probe.ErrRefused, syscall.ECONNREFUSED)
-	errGone    = errors.New("the process is gone")
+	errRefused  = fmt.Errorf("%w: %w", probe.ErrRefused, syscall.ECONNREFUSED)
+	errNoResult = errors.New("the command was killed")
+	errGone     = errors.New("the process is gone")
 )
 
 func (d *mailDaemon) probe(ctx context.Context) (err error) {
 	w := d.h.w
 	d.h.enter()
 	w.mu.Unlock()
-	d.h.waitWhile(ctx, func() bool { return d.listens() && d.h.has(hung(d.service)) })
+	d.h.waitWhile(ctx, func() bool { return d.listens() && d.suffers(hung) })
 	defer w.mu.Unlock()
 	switch {
 	case !d.listens():
 		err = errRefused
-	case d.h.has(hung(d.service)):
+	case d.suffers(hung):
 		err = probe.ErrTimeout
 	}
 	d.noteUnchecked()
@@ -271,20 +284,33 @@ func (d *mailDaemon) check(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
+	if d.h.has(noResult("check")) && ctx.Err() == nil {
+		return errNoResult
+	}
 	if d.unchecked == "start" && ctx.Err() != nil && d.answered.After(d.assigned) {
 		w.disturb(0) // it came back with a hung store, and only this check shows that it is sick
 	}
+	for _, s := range d.siblings() {
+		s.checked(ctx.Err() != nil)
+	}
+	if d.checkFailed {
+		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
+	}
+	return nil
+}
+
+// checked notes the end of a check. late is true if it has reached its time limit.
+func (d *mailDaemon) checked(late bool) {
 	d.unchecked, d.checkFailed = "", d.checkFails()
 	if d.passed {
-		d.flaps.note(d.checkFailed, ctx.Err() != nil)
+		d.flaps.note(d.checkFailed, late)
 		d.refresh(judge.Fails)
 	}
 	if d.checkFailed {
 		d.checkFailedAt = time.Now()
-		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
+	} else {
+		d.passed = true
 	}
-	d.passed = true
-	return nil
 }
 
 // knock answers a member that tests the port.

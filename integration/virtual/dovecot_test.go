@@ -132,7 +132,7 @@ func (w *world) dovecotAt(address string) *mailDaemon {
 }
 
 // greetsPeers is like greets, for the ports that no drain closes.
-func (d *mailDaemon) greetsPeers() bool { return d.up && !d.mute && !d.h.has(frozen, hung(d.service)) }
+func (d *mailDaemon) greetsPeers() bool { return d.up && !d.mute && !d.stalls() }
 
 // unfit reports whether a Dovecot must get no clients, because it lacks its guard or its files.
 func (d *mailDaemon) unfit() bool {

@@ -39,25 +39,37 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
-			return d.run()
-		}
-		if d.idle && d.wants == judge.Draining && want[daemon.Idle] != daemon.Closed && want[d.service] == daemon.Absent {
-			d.end(judge.Stops) // it crashed in its drain, and has run only for its users since
-			return nil
-		}
-		if d.idle = want[daemon.Idle] == daemon.Closed; d.idle {
-			d.sessions = nil
-			return d.drain()
-		}
-		switch want[d.service] {
-		case daemon.Open:
-			return d.open()
-		case daemon.Closed:
-			return d.drain()
-		}
-		return d.remove()
+		return d.h.result("driver", d.set(want))
 	})
+}
+
+// result returns what the agent learns of a command that has done its work.
+func (h *host) result(command string, err error) error {
+	if h.has(noResult(command)) && h.w.rng.IntN(2) == 0 {
+		return errNoResult
+	}
+	return err
+}
+
+func (d *mailDaemon) set(want daemon.Set) error {
+	if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
+		return d.run()
+	}
+	if d.idle && d.wants == judge.Draining && want[daemon.Idle] != daemon.Closed && want[d.service] == daemon.Absent {
+		d.end(judge.Stops) // it crashed in its drain, and has run only for its users since
+		return nil
+	}
+	if d.idle = want[daemon.Idle] == daemon.Closed; d.idle {
+		d.sessions = nil
+		return d.drain()
+	}
+	switch want[d.service] {
+	case daemon.Open:
+		return d.open()
+	case daemon.Closed:
+		return d.drain()
+	}
+	return d.remove()
 }
 
 // reopensAfter is not zero, since the judge orders facts by their times.
@@ -91,7 +103,7 @@ func (d *mailDaemon) open() error {
 func (d *mailDaemon) run() error {
 	switch {
 	case d.running:
-	case d.h.has(exits(d.service)):
+	case d.suffers(exits):
 		d.told = true
 		return errExits
 	default:
@@ -118,7 +130,7 @@ func (d *mailDaemon) remove() error {
 		return nil
 	}
 	d.acts(judge.Remove)
-	if d.running && d.h.has(ignoresStop(d.service)) {
+	if d.running && d.suffers(ignoresStop) {
 		return errors.New("it ignores every signal")
 	}
 	if d.running {
@@ -164,7 +176,7 @@ func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
 			o.Queued = new(uint32(len(d.queue)))
 		}
 		if d.running {
-			o.PID, one.Mode = int64(4000+d.number), daemon.Open
+			o.PID, one.Mode = d.pid, daemon.Open
 		}
 		if d.closed || d.running && d.standby {
 			one.Mode = daemon.Closed

@@ -19,7 +19,9 @@ func (w *world) crash(s story.Step) {
 func (w *world) crashNow(s story.Step) {
 	w.disturb(0)
 	for _, id := range s.Targets {
-		w.host(id).daemon(s.Options["service"]).end(judge.Fails)
+		for _, d := range w.host(id).daemon(s.Options["service"]).siblings() {
+			d.end(judge.Fails)
+		}
 	}
 }
 

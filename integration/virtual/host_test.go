@@ -16,11 +16,12 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// host is a mail host with a real agent and simulated daemons. Each service has its own daemon.
+// host is a mail host with a real agent and simulated daemons.
 // The daemons continue when the agent ends, but not when the host fails.
 type host struct {
 	story.Host
@@ -67,13 +68,14 @@ const (
 	agentKilled fault = "agent killed"
 	// frozen accepts connections, and does nothing.
 	frozen     fault = "frozen"
-	cutOff     fault = "cut off"
 	storeLost  fault = "store lost"
 	storeHung  fault = "store hung"
 	wrongCheck fault = "wrong check"
 	deferring  fault = "receivers defer"
 )
 
+func cutOff(direction string) fault    { return fault("cut off: " + direction) }
+func noResult(command string) fault    { return fault("no result of its " + command) }
 func cutFrom(member string) fault      { return fault("cut from " + member) }
 func exits(service string) fault       { return fault(service + " exits at its start") }
 func mute(service string) fault        { return fault(service + " starts and never answers") }
@@ -124,7 +126,7 @@ func (h *host) refresh() {
 		} else if h.observes && h.joined && !d.running {
 			d.start() // its unit does that
 		}
-		d.mute = d.mute && h.has(mute(d.service))
+		d.mute = d.mute && d.suffers(mute)
 		d.refresh(judge.Fails)
 	}
 	close(h.changed)
@@ -189,7 +191,13 @@ func (h *host) config(life context.Context) agent.Config {
 	if h.Member != "" {
 		cfg.Host.Members = []string{w.member(h.Member).address}
 	}
+	if several := slice.Filter(h.daemons, (*mailDaemon).isCombined); len(several) > 0 {
+		combined(several).addTo(&cfg)
+	}
 	for _, d := range h.daemons {
+		if d.isCombined() {
+			continue
+		}
 		cfg.Drivers[d.service], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
 		if d.isDovecot() {
 			cfg.Drivers[d.service] = dovecot{driver{d}}

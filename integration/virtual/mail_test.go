@@ -46,7 +46,7 @@ func (d *mailDaemon) connect() {
 // work does what a daemon does in one tick.
 func (d *mailDaemon) work() {
 	w := d.h.w
-	if !d.up || d.h.has(frozen, hung(d.service)) {
+	if !d.up || d.stalls() {
 		return
 	}
 	d.queue = slices.DeleteFunc(d.queue, func(m queued) bool { return m.sent })

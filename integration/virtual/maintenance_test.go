@@ -183,6 +183,8 @@ func (w *world) endCommand(j *job, began story.Step, failure string) *v1.ReportM
 	switch {
 	case failure == "exit":
 		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
+	case failure == "disconnect":
+		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 	case failure == "power-off":
 		w.running.Go(func() { w.offAfter(j, 2*time.Minute) })
 	case works[began.How()] == maintenance.Reboot && !result.GetNoReboot():

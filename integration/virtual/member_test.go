@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
 	"roster/proto/pause"
@@ -28,8 +29,9 @@ type member struct {
 
 	// id is empty while it has no data folder.
 	id string
-	// killed, stopped and cut count the steps that keep it so.
-	killed, stopped, cut int
+	// killed, stopped and cut count the steps that keep it so. The key of cut is a direction.
+	killed, stopped int
+	cut             map[string]int
 	// clock is how far its wall clock is ahead.
 	clock     time.Duration
 	maxSchema uint32
@@ -39,7 +41,7 @@ type member struct {
 }
 
 func newMember(w *world, name string) *member {
-	m := &member{w: w, name: name, dir: filepath.Join(w.dir, name), wire: w.net.Host(name), maxSchema: w.story.Cluster.Schema}
+	m := &member{w: w, name: name, dir: filepath.Join(w.dir, name), wire: w.net.Host(name), maxSchema: w.story.Cluster.Schema, cut: map[string]int{}}
 	m.address, m.raft, m.dns = m.wire.Address(7000), m.wire.Address(7001), m.wire.Address(53)
 	return m
 }
@@ -49,7 +51,10 @@ func (m *member) hostHas(faults ...fault) bool {
 	return slices.ContainsFunc(m.w.hosts, func(h *host) bool { return h.Member == m.name && h.has(faults...) })
 }
 
-func (m *member) isolated() bool { return m.cut > 0 || m.hostHas(frozen) }
+// loses reports whether its packets from or to the other members are dropped.
+func (m *member) loses(direction string) bool {
+	return m.cut[direction] > 0 || m.cut[story.Both] > 0 || m.hostHas(frozen)
+}
 
 // createMembers creates the members and joins them to one cluster.
 func (w *world) createMembers() {

@@ -43,7 +43,10 @@ func (p postfix) Run(ctx context.Context, argv []string, input io.Reader, output
 		return p.d.smtpd(input, output)
 	}
 	var text string
-	err := p.do(func(d *mailDaemon) (err error) { text, err = d.tool(argv); return err })
+	err := p.do(func(d *mailDaemon) (err error) {
+		text, err = d.tool(argv)
+		return d.h.result("queue-tool", err)
+	})
 	if err == nil && text != "" {
 		_, err = io.WriteString(output, text)
 	}
@@ -113,7 +116,7 @@ func (d *mailDaemon) postsuper(option string, i int) {
 func (d *mailDaemon) process() (number int) {
 	d.h.waitWhile(d.h.w.ctx, func() bool { return d.up && d.h.has(frozen) })
 	defer d.h.w.mu.Unlock()
-	if d.up && !d.mute && !d.h.has(hung(d.service)) {
+	if d.up && !d.mute && !d.suffers(hung) {
 		return d.number
 	}
 	return 0

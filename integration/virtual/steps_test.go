@@ -10,13 +10,13 @@ import (
 // steps has what each verb does. A step returns when it is over, and has undone what it began.
 var steps = map[story.Verb]func(*world, story.Step){
 	story.KillMember:  onMembers(func(m *member, _ story.Step, n int) { m.killed += n }),
-	story.CutMember:   onMembers(func(m *member, _ story.Step, n int) { m.cut += n }),
+	story.CutMember:   onMembers(func(m *member, s story.Step, n int) { m.cut[s.How()] += n }),
 	story.JumpClock:   onMembers(func(m *member, s story.Step, n int) { m.clock += time.Duration(n) * s.Options.Duration("by") }),
 	story.PowerOff:    onHosts(poweredOff),
 	story.KillHost:    onHosts(killed),
 	story.KillAgent:   onHosts(agentKilled),
 	story.FreezeHost:  onHosts(frozen),
-	story.CutHost:     onHosts(cutOff),
+	story.CutHost:     func(w *world, s story.Step) { w.fault(s, cutOff(s.How())) },
 	story.LoseStore:   onHosts(storeLost),
 	story.HangStore:   onHosts(storeHung),
 	story.FailCheck:   onHosts(wrongCheck),
@@ -24,6 +24,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Hang:        func(w *world, s story.Step) { w.fault(s, hung(s.Options["service"])) },
 	story.IgnoreStop:  func(w *world, s story.Step) { w.hiddenFault(s, ignoresStop(s.Options["service"])) },
 	story.DeferMail:   func(w *world, s story.Step) { w.hiddenFault(s, deferring) },
+	story.LoseResult:  func(w *world, s story.Step) { w.fault(s, noResult(s.How())) },
 	story.Crash:       (*world).crash,
 	story.BreakStarts: (*world).breakStarts,
 	story.FlapStore:   (*world).flapStore,

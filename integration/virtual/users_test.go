@@ -88,9 +88,10 @@ var errFence = errors.New("the power switch does not answer")
 // Fence powers a host off. With the fault `late`, the host has booted again before the command ends.
 func (r dovecot) Fence(ctx context.Context, node string) error {
 	w, h := r.d.h.w, r.d.h.w.host(node)
-	var exits, hangs, late, hitsOld bool
+	var exits, hangs, late, killed, hitsOld bool
 	if err := r.do(func(*mailDaemon) error {
 		exits, hangs, late = h.has(fenceFault("exit")), h.has(fenceFault("hang")), h.has(fenceFault("late"))
+		killed = h.has(fenceFault("killed"))
 		h.fencedBy, hitsOld = append(h.fencedBy, r.d.h), h.old.disk == h.disks || time.Since(h.old.replaced) < replacementIsHeard
 		return nil
 	}); err != nil {
@@ -114,6 +115,9 @@ func (r dovecot) Fence(ctx context.Context, node string) error {
 	case <-off:
 	case <-ctx.Done():
 		return errFence
+	}
+	if killed {
+		return errNoResult
 	}
 	if late {
 		var life context.Context
@@ -142,7 +146,7 @@ func (w *world) confirmOff(s story.Step, h *host) {
 		time.Sleep(s.For())
 	}
 	if s.How() == "wrongly" {
-		w.during(state, func(n int) { w.disturb(0); h.faults[cutOff] += n })
+		w.during(state, func(n int) { w.disturb(0); h.faults[cutOff(story.Both)] += n })
 	} else {
 		w.cutPower(h, state)
 	}

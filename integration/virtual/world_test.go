@@ -7,12 +7,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"roster/agent/check"
 	"roster/client"
 	"roster/fsm/topology"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
+	"roster/internal/memraft"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
@@ -65,7 +68,8 @@ type world struct {
 const checkInterval = 2 * time.Second
 
 func newWorld(s story.Story, dir string) *world {
-	w := &world{story: s, dir: dir, net: wire.New(), raft: raftnode.NewMemory(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
+	w := &world{story: s, dir: dir, net: wire.New(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
+	w.raft = (*raftnode.Memory)(memraft.New(func(port *raft.InmemTransport) raft.Transport { return raftPort{port, w} }))
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
@@ -79,6 +83,7 @@ func newWorld(s story.Story, dir string) *world {
 	for _, h := range s.Hosts {
 		w.hosts = append(w.hosts, newHost(w, h))
 	}
+	w.delayLinks()
 	w.api, w.colleagueAPI, w.load = w.client(w.outside), w.client(w.colleague), usualLoad
 	return w
 }
@@ -145,6 +150,22 @@ func (w *world) change(do func()) {
 	}
 }
 
+// delayLinks gives the links of the members their latency. The hosts are at different distances, so
+// that news does not reach all of them at once.
+func (w *world) delayLinks() {
+	latency := w.story.Cluster.Latency
+	for _, m := range w.members {
+		for _, other := range w.members {
+			w.net.Delay(m.name, other.name, latency)
+		}
+		for i, h := range w.hosts {
+			w.net.Delay(m.name, h.ID, latency*time.Duration(1+i%3))
+		}
+		w.net.Delay(m.name, "outside", latency)
+		w.net.Delay(m.name, "colleague", latency)
+	}
+}
+
 func (w *world) updateLinks() {
 	for i, h := range w.hosts {
 		for _, other := range w.hosts[:i] {
@@ -153,12 +174,14 @@ func (w *world) updateLinks() {
 	}
 	for _, m := range w.members {
 		for _, other := range w.members {
-			cut := m != other && (m.isolated() || other.isolated())
-			w.net.Cut(m.name, other.name, cut)
-			w.raft.Cut(m.raft, other.raft, cut)
+			if other != m {
+				w.net.CutOneWay(m.name, other.name, m.loses(story.Out) || other.loses(story.In))
+			}
 		}
 		for _, h := range w.hosts {
-			w.net.Cut(h.ID, m.name, h.has(poweredOff, frozen, cutOff, cutFrom(m.name)))
+			both := h.has(poweredOff, frozen, cutOff(story.Both), cutFrom(m.name))
+			w.net.CutOneWay(h.ID, m.name, both || h.has(cutOff(story.Out)))
+			w.net.CutOneWay(m.name, h.ID, both || h.has(cutOff(story.In)))
 		}
 	}
 }

@@ -15,11 +15,9 @@ const window = 256 << 10
 
 // pipe is a connection with its two ends.
 type pipe struct {
-	net     *Net
-	between [2]string
+	net *Net
 
 	mu   sync.Mutex
-	cut  bool
 	ends [2]*end
 }
 
@@ -28,13 +26,19 @@ type end struct {
 	pipe  *pipe
 	other *end
 	local *net.TCPAddr
+	// way has the sender and the receiver of the data that it gets. delay is their latency.
+	way   [2]string
+	delay time.Duration
 
 	// The mutex of the pipe guards the fields below.
-	news   *sync.Cond
-	in     []byte // received and not read yet
-	closed bool
-	read   deadline
-	write  deadline
+	news *sync.Cond
+	in   []byte // sent to it and not read yet
+	// travelling counts the last bytes of in, which have not arrived. cut is true if nothing arrives.
+	travelling int
+	cut        bool
+	closed     bool
+	read       deadline
+	write      deadline
 }
 
 type deadline struct {
@@ -42,8 +46,8 @@ type deadline struct {
 	timer *time.Timer
 }
 
-func newPipe(n *Net, between [2]string, near, far *net.TCPAddr) (*end, *end) {
-	p := &pipe{net: n, between: between}
+func newPipe(n *Net, near, far *net.TCPAddr) (*end, *end) {
+	p := &pipe{net: n}
 	a, b := &end{pipe: p, local: near}, &end{pipe: p, local: far}
 	a.other, b.other = b, a
 	a.news, b.news = sync.NewCond(&p.mu), sync.NewCond(&p.mu)
@@ -51,12 +55,14 @@ func newPipe(n *Net, between [2]string, near, far *net.TCPAddr) (*end, *end) {
 	return a, b
 }
 
-func (p *pipe) setCut(cut bool) {
+func (p *pipe) setCut(way [2]string, cut bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cut = cut
 	for _, e := range p.ends {
-		e.news.Broadcast()
+		if e.way == way {
+			e.cut = cut
+			e.news.Broadcast()
+		}
 	}
 }
 
@@ -70,15 +76,15 @@ func (e *end) Read(b []byte) (int, error) {
 			return 0, net.ErrClosed
 		case e.read.passed():
 			return 0, os.ErrDeadlineExceeded
-		case e.pipe.cut:
-		case len(e.in) > 0:
-			n := copy(b, e.in)
+		case e.cut:
+		case len(e.in) > e.travelling:
+			n := copy(b, e.in[:len(e.in)-e.travelling])
 			if e.in = e.in[n:]; len(e.in) == 0 {
 				e.in = nil
 			}
 			e.other.news.Broadcast()
 			return n, nil
-		case e.other.closed:
+		case e.other.closed && e.travelling == 0:
 			return 0, io.EOF
 		}
 		e.news.Wait()
@@ -95,18 +101,33 @@ func (e *end) Write(b []byte) (n int, err error) {
 			return n, net.ErrClosed
 		case e.write.passed():
 			return n, os.ErrDeadlineExceeded
-		case !e.pipe.cut && e.other.closed:
+		case !e.cut && e.other.closed:
 			return n, syscall.EPIPE
 		case len(e.other.in) < window:
 			part := b[n:min(len(b), n+window-len(e.other.in))]
-			e.other.in = append(e.other.in, part...)
-			e.other.news.Broadcast()
+			e.other.receive(part)
 			if n += len(part); n == len(b) {
 				return n, nil
 			}
 		}
 		e.news.Wait()
 	}
+}
+
+// receive lets data arrive after the latency. The pipe is locked.
+func (e *end) receive(data []byte) {
+	e.in = append(e.in, data...)
+	if e.delay == 0 {
+		e.news.Broadcast()
+		return
+	}
+	e.travelling += len(data)
+	time.AfterFunc(e.delay, func() {
+		e.pipe.mu.Lock()
+		defer e.pipe.mu.Unlock()
+		e.travelling -= len(data)
+		e.news.Broadcast()
+	})
 }
 
 // Close implements net.Conn. The other end notices it when the path is not cut.

@@ -1,6 +1,6 @@
 // Package wire simulates a network in memory, for tests in virtual time. Real sockets
 // would stop the virtual clock. The package owns hosts, their listeners, the
-// connections, and cuts between hosts. A cut does not close connections: data that was
+// connections, and the latency and cuts between hosts. A cut does not close connections: data that was
 // sent arrives after the cut is fixed, as with a failed switch. The package must not
 // know what the hosts send.
 //
@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // Net is a network.
@@ -23,7 +24,9 @@ type Net struct {
 	hosts     map[string]net.IP      // by name
 	names     map[string]string      // by IP
 	listeners map[string][]*listener // several if they share an address
-	cuts      map[[2]string]bool
+	// cuts and delays have a sender and a receiver as their key.
+	cuts   map[[2]string]bool
+	delays map[[2]string]time.Duration
 	// pipes is not a map, since the order of pointers in a map would differ between two runs.
 	pipes []*pipe
 	// fixed is closed and replaced when a cut is fixed.
@@ -35,7 +38,7 @@ type Net struct {
 func New() *Net {
 	return &Net{
 		hosts: map[string]net.IP{}, names: map[string]string{}, listeners: map[string][]*listener{},
-		cuts: map[[2]string]bool{}, fixed: make(chan struct{}), port: 20000,
+		cuts: map[[2]string]bool{}, delays: map[[2]string]time.Duration{}, fixed: make(chan struct{}), port: 20000,
 	}
 }
 
@@ -69,25 +72,32 @@ func (n *Net) add(name string, ip net.IP) *Host {
 // Address returns the host's address with a port.
 func (h *Host) Address(port int) string { return fmt.Sprintf("%s:%d", h.ip, port) }
 
-func pair(a, b string) [2]string {
-	if a > b {
-		a, b = b, a
-	}
-	return [2]string{a, b}
+// Delay sets the time that data needs between two hosts, for new connections.
+func (n *Net) Delay(a, b string, latency time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delays[[2]string{a, b}] = latency
+	n.delays[[2]string{b, a}] = latency
 }
 
 // Cut cuts the path between two hosts, or fixes it.
 func (n *Net) Cut(a, b string, cut bool) {
+	n.CutOneWay(a, b, cut)
+	n.CutOneWay(b, a, cut)
+}
+
+// CutOneWay cuts or fixes one direction. Open connections still carry data in the other one, but
+// neither host can open a new connection.
+func (n *Net) CutOneWay(from, to string, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cuts[pair(a, b)] == cut {
+	way := [2]string{from, to}
+	if n.cuts[way] == cut {
 		return
 	}
-	n.cuts[pair(a, b)] = cut
+	n.cuts[way] = cut
 	for _, p := range n.pipes {
-		if p.between == pair(a, b) {
-			p.setCut(cut)
-		}
+		p.setCut(way, cut)
 	}
 	if !cut {
 		close(n.fixed)
@@ -95,12 +105,15 @@ func (n *Net) Cut(a, b string, cut bool) {
 	}
 }
 
-// IsCut reports whether the path between two hosts is cut.
-func (n *Net) IsCut(a, b string) bool {
+// Drops reports whether one direction between two hosts is cut.
+func (n *Net) Drops(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cuts[pair(a, b)]
+	return n.cuts[[2]string{from, to}]
 }
+
+// IsCut reports whether any direction between two hosts is cut.
+func (n *Net) IsCut(a, b string) bool { return n.Drops(a, b) || n.Drops(b, a) }
 
 // backlog is how many connections may wait to be accepted.
 const backlog = 64
@@ -212,8 +225,8 @@ func (h *Host) try(address string) (net.Conn, <-chan struct{}, error) {
 	if isLocal(tcp.IP) {
 		to, from = h.name, tcp.IP
 	}
-	between := pair(h.name, to)
-	if n.cuts[between] {
+	out, back := [2]string{h.name, to}, [2]string{to, h.name}
+	if n.cuts[out] || n.cuts[back] {
 		return nil, n.fixed, nil
 	}
 	listeners := n.listeners[h.key(tcp)]
@@ -222,7 +235,9 @@ func (h *Host) try(address string) (net.Conn, <-chan struct{}, error) {
 	}
 	n.port++
 	l := listeners[n.port%len(listeners)]
-	near, far := newPipe(n, between, &net.TCPAddr{IP: from, Port: n.port}, l.address)
+	near, far := newPipe(n, &net.TCPAddr{IP: from, Port: n.port}, l.address)
+	near.way, near.delay = back, n.delays[back]
+	far.way, far.delay = out, n.delays[out]
 	select {
 	case l.accepts <- far:
 	default:

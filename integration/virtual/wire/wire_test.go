@@ -107,3 +107,40 @@ func TestDialling(t *testing.T) {
 		must(t, conn.Close())
 	})
 }
+
+func TestAOneWayCutLetsDataPassInTheOtherDirection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, near, far := connected(t)
+		n.CutOneWay("a", "b", true)
+		for _, conn := range []net.Conn{near, far} {
+			must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+			_, err := conn.Write([]byte("x"))
+			must(t, err)
+		}
+		_, err := near.Read(make([]byte, 1))
+		must(t, err)
+		if _, err := far.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("the cut direction gives %v", err)
+		}
+	})
+}
+
+func TestDataArrivesAfterTheLatencyAndBeforeTheClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := New()
+		a, b := n.Host("a"), n.Host("b")
+		n.Delay("a", "b", time.Second)
+		l, err := b.Listen(b.Address(80))
+		must(t, err)
+		near, err := a.Dial(t.Context(), b.Address(80))
+		must(t, err)
+		far, err := l.Accept()
+		must(t, err)
+		began := time.Now()
+		_, err = near.Write([]byte("hello"))
+		must(t, errors.Join(err, near.Close()))
+		if got, err := io.ReadAll(far); err != nil || string(got) != "hello" || time.Since(began) != time.Second {
+			t.Errorf("%q, %v, after %s", got, err, time.Since(began))
+		}
+	})
+}

@@ -43,6 +43,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Users != "" && !slices.Contains(s.Cluster.Services, "imap") {
 		return errors.New("`users` needs imap; fix: add it to the line `cluster`")
 	}
+	if s.Cluster.Users != "" && s.Cluster.Combined {
+		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
+	}
 	for _, file := range s.Topologies {
 		t, err := topology.Parse(file.Name, file.Source)
 		if err == nil {
@@ -132,9 +135,9 @@ func (s *Story) check(o Options, keys ...string) error {
 
 // expected describes the values of an option, or returns "" if value is one of them.
 func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "users": {"fence", "manual"}}
+	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "users": {"fence", "manual"}}
 	switch key {
-	case "for", "after", "by", "bake", "deadline", "takes":
+	case "for", "after", "by", "bake", "deadline", "takes", "latency":
 		if _, err := time.ParseDuration(value); err != nil {
 			return "a duration such as 20s"
 		}

@@ -56,6 +56,8 @@ func (d *drawing) drawCluster(seed uint64) {
 		d.policy.repair, d.policy.rebalance = choice[0], choice[1]
 	}
 	d.drawUsers()
+	d.Cluster.Latency = pick(d, []time.Duration{0, 1, 5, 20, 40}) * time.Millisecond
+	d.Cluster.Combined = d.Cluster.Users == "" && d.oneIn(2)
 	d.drawHosts()
 	d.addTopology(false)
 }
@@ -135,6 +137,9 @@ func (d *drawing) addTopology(canary bool) string {
 			if name == Outbound && d.has(FailSender) && d.Cluster.Schema == 0 && !d.oneIn(5) {
 				s.Domains = []string{Domain}
 			}
+			if name == "imap" && d.shape != models && d.oneIn(3) {
+				s.Floors = []*v1.Floor{d.floorOfAPlace()}
+			}
 			t.Services = append(t.Services, s)
 		}
 	}
@@ -160,6 +165,16 @@ func (d *drawing) addTopology(canary bool) string {
 	}
 	d.Topologies = append(d.Topologies, Topology{t.GetName(), topology.Format(t)})
 	return t.GetName()
+}
+
+// floorOfAPlace returns a floor for the zone or the region of a host, or for each one.
+func (d *drawing) floorOfAPlace() *v1.Floor {
+	h := pick(d, d.Hosts)
+	label := pick(d, [][2]string{{"zone", h.Zone}, {"region", h.Region}})
+	if d.oneIn(3) {
+		return &v1.Floor{Min: 1, Per: label[0]}
+	}
+	return &v1.Floor{Min: 1, Where: map[string]*v1.LabelValues{label[0]: {Values: []string{label[1]}}}}
 }
 
 func (d *drawing) pools() []*v1.Pool {

@@ -88,7 +88,7 @@ func (d *drawing) prepare(verb Verb, at time.Duration) {
 		d.add(Vanish, at-d.seconds(14, 18))
 	case Pause, Rollback:
 		d.add(pick(d, []Verb{Apply, Canary}), at-d.seconds(1, 4))
-	case BreakStarts:
+	case BreakStarts, LoseResult:
 		d.add(pick(d, []Verb{Apply, Apply, Drain}), at+d.seconds(1, 5))
 	case Expire, FailSender:
 		d.add(pick(d, []Verb{Apply, Drain, PowerOff}), at+d.seconds(8, 25))

@@ -26,7 +26,7 @@ type Story struct {
 
 // Cluster has the settings that no step changes.
 type Cluster struct {
-	// Seed decides how long daemons take to start, and which node each client picks.
+	// Seed decides how long daemons take to start, which node each client picks, and the runtime's choices.
 	Seed uint64
 	// Services are those that every host can run.
 	Services []string
@@ -34,6 +34,10 @@ type Cluster struct {
 	Schema uint32
 	// RoundTrip sets the timing of Raft, in milliseconds.
 	RoundTrip uint32
+	// Latency is the time of a packet between two members. That of a host is up to three times as long.
+	Latency time.Duration
+	// Combined means that one process has all services with a store and a port.
+	Combined bool
 	// Writes adds a client that writes each second, and checks that no write is lost or doubled.
 	Writes bool
 	// Patient means that the operator ends no backoff after the last step.

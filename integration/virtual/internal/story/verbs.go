@@ -36,6 +36,7 @@ const (
 	FailSender    Verb = "fail-sender"
 	BreakGuard    Verb = "break-guard"
 	FailFence     Verb = "fail-fence"
+	LoseResult    Verb = "lose-result"
 )
 
 // Orders of the operator.
@@ -66,6 +67,13 @@ const (
 // Leader is the target for the member that leads when the step begins.
 const Leader = "leader"
 
+// The directions in which a cut drops the packets of its target.
+const (
+	Both = "both"
+	In   = "in"
+	Out  = "out"
+)
+
 type targetKind int
 
 const (
@@ -87,16 +95,17 @@ type kind struct {
 }
 
 var (
-	service = []string{"service"}
-	kinds   = map[Verb]kind{
+	service    = []string{"service"}
+	directions = []string{Both, In, Out}
+	kinds      = map[Verb]kind{
 		KillMember:  {targets: members},
-		CutMember:   {targets: members},
+		CutMember:   {targets: members, ways: directions},
 		JumpClock:   {targets: members, needs: []string{"by"}},
 		PowerOff:    {targets: hosts, most: 3},
 		KillHost:    {targets: hosts, most: 2},
 		KillAgent:   {targets: hosts, most: 2},
 		FreezeHost:  {targets: hosts},
-		CutHost:     {targets: hosts, most: 5},
+		CutHost:     {targets: hosts, most: 5, ways: directions},
 		CutLink:     {targets: hosts, needs: []string{"member"}},
 		Crash:       {targets: hosts, most: 2, needs: service},
 		BreakStarts: {targets: hosts, most: 6, needs: service, ways: []string{"exit", "mute", "crash-and-exit", "crash-and-mute"}},
@@ -114,7 +123,8 @@ var (
 		Expire:        {targets: hosts, most: 6},
 		FailSender:    {targets: hosts, most: 5, ways: []string{"ptr", "spf", "ptr-and-dns"}},
 		BreakGuard:    {targets: hosts, most: 2},
-		FailFence:     {targets: hosts, most: 2, ways: []string{"exit", "hang", "late"}},
+		FailFence:     {targets: hosts, most: 2, ways: []string{"exit", "hang", "late", "killed"}},
+		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
 		Drain:        {targets: hosts, most: 2},
@@ -133,7 +143,7 @@ var (
 		MaxSchema:    {needs: []string{"schema"}},
 		MoveQueue:    {targets: hosts, most: 2, needs: []string{"after"}, ways: []string{"finish", "cancel"}},
 		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart", "reboot-some", "allow-stop"}},
-		FailWork:     {ways: []string{"exit", "power-off"}},
+		FailWork:     {ways: []string{"exit", "power-off", "disconnect"}},
 		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},
 		Resume:       {ways: []string{"same-user", "other-user", "take-over"}},
 		Abort:        {},
