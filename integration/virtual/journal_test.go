@@ -13,9 +13,10 @@ import (
 
 // journal records what happens in a world. It is safe for concurrent use.
 type journal struct {
-	mu      sync.Mutex
-	history judge.History
-	lines   []line
+	mu        sync.Mutex
+	history   judge.History
+	lines     []line
+	sightings []sighting
 	// broken has the violations that need no judge.
 	broken []judge.Violation
 	// active counts the steps in effect. met has the pairs that were in effect together.
@@ -88,7 +89,7 @@ func (j *journal) result(zero time.Time) (r result) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	broken, tally := judge.Verdict(j.history)
-	r.Tally = tally
+	r.Tally, r.Seen = tally, j.seenSince(zero)
 	for _, v := range append(broken, j.broken...) {
 		r.Broken = append(r.Broken, violation{v.At.Sub(zero), v.Signature, v.Text})
 	}

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -136,6 +137,7 @@ var quietEvents = []string{"node.update", "node.register", "node.suspect", "memb
 
 func (w *world) learnEvents(events []*v1.Event) {
 	for _, e := range events {
+		w.log.happens("event", e.GetKind(), cmp.Or(e.GetNode(), "-"), e.GetService())
 		if slices.Contains(quietEvents, e.GetKind()) || w.host(e.GetNode()) == nil && e.GetNode() != "" {
 			continue
 		}

@@ -55,6 +55,7 @@ func (w *world) observe() {
 	w.attempts(look)
 	w.observeUsers(look)
 	w.learnt.look = look
+	w.log.shows("world", w.sightsOf(look))
 	w.log.note(judge.Fact{Kind: judge.Looked, Look: look})
 }
 
@@ -203,6 +204,7 @@ func (w *world) askStatus() {
 	defer cancel()
 	answer, err := v1.NewClusterServiceClient(w.api).GetStatus(ctx, &v1.GetStatusRequest{})
 	if err != nil {
+		w.log.shows("status", nil)
 		return
 	}
 	s := answer.GetStatus()
@@ -210,6 +212,7 @@ func (w *world) askStatus() {
 	said.Asked = asked
 	w.checkTexts(s.GetSentences()...)
 	w.checkFindings(s)
+	w.log.shows("status", sightsOfStatus(s))
 	w.locked(func() {
 		if s.GetState() != w.said.GetState() || s.GetPlannedWork() != w.said.GetPlannedWork() {
 			w.log.say("status", "%s%s", enum.Word(s.GetState()), map[bool]string{true: ", planned work"}[s.GetPlannedWork()])

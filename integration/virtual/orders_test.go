@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/client"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/proto/pause"
@@ -52,6 +53,7 @@ func order[Request, Response any](w *world, kind judge.Order, within time.Durati
 		w.log.breaks("crash/internal-error", "%s: %v", name, err)
 	}
 	if err != nil {
+		w.log.happens("refused", name, client.Reason(err))
 		w.log.say("refused", "%s", status.Convert(err).Message())
 	}
 	return response, err == nil

@@ -28,6 +28,7 @@ type result struct {
 	Tally    judge.Tally
 	Met      []story.Pair
 	Timeline []moment
+	Seen     []story.Sighting
 	// Digest is equal for two runs in which the same happened.
 	Digest string
 	// Simulated is the virtual time. Processor is the processor time that it took.
@@ -93,6 +94,7 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 		}
 		r = w.log.result(zero)
 		r.Simulated, r.Digest = time.Since(began), w.digest()
+		r.Broken = append(r.Broken, unmet(s, r)...)
 		w.stop()
 	})
 	return r
@@ -163,6 +165,7 @@ func TestOneStory(t *testing.T) {
 	}
 	r := mustPlay(t, s, scratch(t))
 	t.Log(path + "\n" + r.wholeTimeline())
+	t.Log("what a story can expect:\n" + r.sightings())
 	known := knownFaults(t)
 	for _, v := range r.Broken {
 		if slices.Contains(known, v.Signature) {

@@ -103,9 +103,7 @@ func (s *Story) checkTargets(step Step, kind targetKind) error {
 	var names []string
 	switch kind {
 	case hosts:
-		for _, h := range s.Hosts {
-			names = append(names, h.ID)
-		}
+		names = s.hostIDs()
 	case members:
 		names = append([]string{Leader}, Members...)
 	case topologies:
@@ -137,7 +135,7 @@ func (s *Story) check(o Options, keys ...string) error {
 func (s *Story) expected(key, value string) string {
 	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "users": {"fence", "manual"}}
 	switch key {
-	case "for", "after", "by", "bake", "deadline", "takes", "latency":
+	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":
 		if _, err := time.ParseDuration(value); err != nil {
 			return "a duration such as 20s"
 		}

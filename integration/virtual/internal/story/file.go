@@ -36,6 +36,9 @@ func (s Story) Format() []byte {
 	for _, step := range s.Steps {
 		fmt.Fprintln(&text, step.At, step)
 	}
+	for _, e := range s.Expectations {
+		fmt.Fprintln(&text, e)
+	}
 	archive := &txtar.Archive{Comment: []byte(text.String())}
 	for _, t := range s.Topologies {
 		archive.Files = append(archive.Files, txtar.File{Name: t.Name, Data: t.Source})
@@ -111,10 +114,12 @@ func (s *Story) parseLine(line string) error {
 	case line == "":
 		return nil
 	case len(words) < 2:
-		return errors.New("a line begins with `breaks`, `cluster`, `host` or a time, and has a second word; a topology begins with `-- NAME --`")
+		return errors.New("a line begins with `breaks`, `cluster`, `host`, `expect` or a time, and has a second word; a topology begins with `-- NAME --`")
 	case words[0] == "breaks":
 		s.Breaks = append(s.Breaks, words[1:]...)
 		return s.check(o)
+	case words[0] == "expect":
+		return s.parseExpectation(words[1:], o)
 	case words[0] == "cluster":
 		s.Cluster = Cluster{
 			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
@@ -146,7 +151,7 @@ func split(line string) (words []string, o Options) {
 func (s *Story) parseStep(words []string, o Options) error {
 	at, err := time.ParseDuration(words[0])
 	if err != nil || at < 0 {
-		return fmt.Errorf("%q is not `breaks`, `cluster`, `host`, or a time such as 20s", words[0])
+		return fmt.Errorf("%q is not `breaks`, `cluster`, `host`, `expect`, or a time such as 20s", words[0])
 	}
 	step := Step{At: at, Verb: Verb(words[1]), Targets: words[2:], Options: o}
 	kind, known := kinds[step.Verb]

@@ -21,7 +21,8 @@ type Story struct {
 	// Topologies has at least one. The first is in force before the steps begin.
 	Topologies []Topology
 	// Steps are sorted by time.
-	Steps []Step
+	Steps        []Step
+	Expectations []Expectation
 }
 
 // Cluster has the settings that no step changes.
@@ -102,6 +103,13 @@ func (s Story) Topology(name string) []byte {
 		return s.Topologies[i].Source
 	}
 	return nil
+}
+
+func (s Story) hostIDs() (ids []string) {
+	for _, h := range s.Hosts {
+		ids = append(ids, h.ID)
+	}
+	return ids
 }
 
 // Stores returns the stores that have users, sorted.

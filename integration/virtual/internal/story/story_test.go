@@ -44,6 +44,7 @@ func TestAMistakeInAFileIsRefusedWithItsLine(t *testing.T) {
 		"soon drain mail-1", "1s", "1s drian mail-1", "1s drain", "1s drain mail-9", "1s drain mail-1 for=long", "1s drain mail-1 fro=5s",
 		"1s crash mail-1", "1s crash mail-1 service=pop3", "1s remove mail-1 how=gently", "1s apply t2", "1s abort mail-1", "host mail-3 late=no",
 		"host mail-1", "cluster smtp", "1s drain mail-1 how=fast", "1s maintain mail-1 takes=5s",
+		"expect never", "expect luck", "expect never host mail-9", "expect never event node.dwon", "expect fence mail-1 imap", "expect status ok from=9s until=5s",
 	} {
 		_, err := Parse("f", []byte(strings.Replace(small, "1s drain mail-1 for=5s # a note", line, 1)))
 		if !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "f:4:") {
