@@ -26,6 +26,8 @@ type campaign struct {
 	progress io.Writer
 	// only has the words that each story must contain.
 	only []string
+	// failFast ends the run at the first fault that is not known.
+	failFast bool
 
 	mu sync.Mutex
 	// seed is the next seed. left is how many schedules may still begin.
@@ -77,22 +79,20 @@ func (c *campaign) add(seed uint64, r result) {
 	defer c.mu.Unlock()
 	c.played++
 	c.simulated, c.processor = c.simulated+r.Simulated, c.processor+r.Processor
-	if c.tally == nil {
-		c.tally = judge.Tally{}
-	}
-	for rule, count := range r.Tally {
-		c.tally[rule] += count
-	}
+	c.tally.Add(r.Tally)
 	for _, pair := range r.Met {
 		c.met[pair] = true
 	}
 	for _, v := range r.Broken {
 		f := cmp.Or(c.faults[v.Signature], &finding{signature: v.Signature, seed: seed, result: r})
-		if len(r.Broken) < len(f.result.Broken) {
-			f.seed, f.result = seed, r
-		}
 		if f.count++; f.count == 1 && !slices.Contains(c.known, v.Signature) {
-			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n%s\n", seed, v.Signature, v.Text, saveFailed(story.Draw(seed), seed, r, v))
+			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n", seed, v.Signature, v.Text)
+			if c.lasts > 0 {
+				fmt.Fprintln(c.progress, saveFound(story.Draw(seed), v.Signature))
+			}
+			if c.failFast {
+				c.left = 0
+			}
 		}
 		c.faults[v.Signature] = f
 	}
@@ -127,8 +127,8 @@ func (c *campaign) report(t *testing.T) {
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "RULE\tCASES JUDGED")
 	for _, rule := range judge.Rules {
-		fmt.Fprintf(table, "%s\t%d\n", rule, c.tally[rule])
-		if c.tally[rule] == 0 && c.played >= longRun {
+		fmt.Fprintf(table, "%s\t%d\n", rule, c.tally.Cases[rule])
+		if c.tally.Cases[rule] == 0 && c.played >= longRun {
 			t.Errorf("rule %s had no case to judge", rule)
 		}
 	}
@@ -138,10 +138,22 @@ func (c *campaign) report(t *testing.T) {
 		fmt.Fprintf(table, "%s\t%d\t%d\t%s\n", signature, f.count, f.seed, map[bool]string{true: "yes", false: "NO"}[slices.Contains(c.known, signature)])
 	}
 	must(table.Flush())
-	t.Log("\n" + text.String())
+	fmt.Fprintf(c.progress, "%s\n%s", &text, excuses(c.tally, slices.Sorted(maps.Keys(judge.Excuses))))
 	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && len(c.only) == 0 {
 		t.Errorf("these steps never overlapped: %v", never)
 	}
+}
+
+// excuses returns a table of the seconds in which some excuses were needed.
+func excuses(tally judge.Tally, shown []judge.Excuse) string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "EXCUSE\tSECONDS\tLIMIT\tCOUNTS")
+	for _, e := range shown {
+		fmt.Fprintf(table, "%s\t%d\t%s\t%s\n", e, tally.Excused[e], judge.Excuses[e].Limit, judge.Excuses[e].When)
+	}
+	must(table.Flush())
+	return text.String()
 }
 
 func nameOf(signature string) string { return strings.ReplaceAll(signature, "/", "-") }

@@ -18,8 +18,10 @@ const answerLasts = 10 * time.Second
 
 // clients returns one client for each service, store and path. The world is locked.
 func (w *world) clients() (all []judge.Client) {
-	t := w.state().Effective()
-	for _, service := range slices.Sorted(maps.Keys(floorsOf(t))) {
+	for _, service := range w.story.Cluster.Services {
+		if _, placed := w.learnt.demands.Floors[judge.Part{Service: service}]; !placed {
+			continue
+		}
 		stores := w.story.Stores()
 		if story.Queues(service) {
 			stores = []string{""}
@@ -31,7 +33,7 @@ func (w *world) clients() (all []judge.Client) {
 				all = append(all, judge.Client{Service: service, Store: store, Path: path})
 			}
 			for _, region := range append([]string{""}, w.story.Regions()...) {
-				if t.GetDns() != nil {
+				if w.learnt.written.GetDns() != nil {
 					all = append(all, judge.Client{Service: service, Store: store, Path: judge.DNS, Region: region})
 				}
 			}
@@ -45,10 +47,11 @@ func (w *world) attempts(look *judge.Observation) {
 	known := map[judge.Client]bool{}
 	for _, c := range w.clients() {
 		a := judge.Attempt{Client: c}
-		weights := w.weights(&a)
-		a.Targets = slices.Sorted(maps.Keys(weights))
-		a.Picked = w.pick(a.Targets, weights)
-		if known[c] = w.paths.known[c] || look.Failing(a) == 0; !known[c] {
+		a.Weights = w.weights(&a)
+		a.Targets = slices.Sorted(maps.Keys(a.Weights))
+		a.Picked = w.pick(a.Targets, a.Weights)
+		known[c] = w.paths.known[c] || w.hasNodeFor(c)
+		if !known[c] {
 			continue
 		}
 		look.Attempts = append(look.Attempts, a)
@@ -58,6 +61,15 @@ func (w *world) attempts(look *judge.Observation) {
 	}
 	w.paths.known = known
 	w.showFailures(look)
+}
+
+// hasNodeFor reports whether a node of a client's store and region works.
+func (w *world) hasNodeFor(c judge.Client) bool {
+	return slices.ContainsFunc(w.hosts, func(h *host) bool {
+		d := h.daemon(c.Service)
+		fits := d.store() == c.Store && cmp.Or(c.Region, h.Region) == h.Region
+		return fits && d.wants == judge.Serving && d.answers && w.inPool(h, c.Service)
+	})
 }
 
 func (w *world) pick(nodes []string, weights map[string]int) (picked string) {

@@ -53,6 +53,8 @@ type mailDaemon struct {
 	answered, failedAt, started time.Time
 	// noticeWithin is how long its agent could take to notice the fault that began at failedAt.
 	noticeWithin time.Duration
+	// failing is when it last should serve and did not. givenUp is when Roster then took it away.
+	failing, givenUp time.Time
 	// assigned is when it was last asked to serve.
 	assigned time.Time
 	wants    judge.Want
@@ -133,6 +135,9 @@ func (d *mailDaemon) assign(want judge.Want) {
 	if want == judge.Serving && d.wants != want {
 		d.assigned = time.Now()
 	}
+	if d.wants == judge.Serving && want != judge.Serving && time.Since(d.failing) <= recovers {
+		d.givenUp = time.Now()
+	}
 	d.wants, d.worked = want, d.worked && want != judge.Nothing || d.greets()
 }
 
@@ -144,11 +149,11 @@ const (
 )
 
 // refresh notes whether the service has begun or ceased to answer. how is the kind of fact for the
-// second case. As the manual says, a check that has never passed does not count, and one that flaps
-// counts as failed for a time.
+// second case. No move may rely on a service whose check has begun to fail or flaps, even if it works.
 func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
-	answers := d.greets() && !d.unfit() && !(d.passed && d.checkFails()) && !d.flaps.holds()
+	doubted := d.passed && d.checkFails() || d.flaps.holds()
+	answers := d.greets() && !d.unfit() && !d.lacksStore() && !doubted
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
 	hidden := d.hidesAFault()
 	d.greeted = d.greets()
@@ -194,7 +199,7 @@ func (d *mailDaemon) unnoticed() time.Duration {
 func (d *mailDaemon) agentStarts() {
 	d.unchecked, d.told = "agent-restart", false
 	if d.failed && !d.checkFailed && d.h.has(storeHung) {
-		d.h.w.log.note(judge.Fact{Kind: judge.Disturbed, Unnoticed: check.Timeout})
+		d.h.disturb(check.Timeout)
 	}
 }
 
@@ -260,19 +265,12 @@ func (d *mailDaemon) probe(ctx context.Context) (err error) {
 	case d.suffers(hung):
 		err = probe.ErrTimeout
 	}
-	d.noteUnchecked()
 	d.told = err != nil && d.wants == judge.Serving
 	if d.h.has(frozen) { // the agent reads the result when its host runs again
 		w.mu.Unlock()
 		d.h.enter()
 	}
 	return err
-}
-
-func (d *mailDaemon) noteUnchecked() {
-	if d.greets() && d.passed && d.checkFails() && d.unchecked != "" {
-		d.h.w.log.note(judge.Fact{Kind: judge.Unchecked, Node: d.h.ID, Service: d.service, What: d.unchecked})
-	}
 }
 
 func (d *mailDaemon) check(ctx context.Context) error {
@@ -288,7 +286,7 @@ func (d *mailDaemon) check(ctx context.Context) error {
 		return errNoResult
 	}
 	if d.unchecked == "start" && ctx.Err() != nil && d.answered.After(d.assigned) {
-		w.disturb(0) // it came back with a hung store, and only this check shows that it is sick
+		d.h.disturb(0) // it came back with a hung store, and only this check shows that it is sick
 	}
 	for _, s := range d.siblings() {
 		s.checked(ctx.Err() != nil)

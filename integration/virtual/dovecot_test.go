@@ -149,26 +149,27 @@ func (d *mailDaemon) opens(user string) (judge.Opening, bool) {
 }
 
 // login follows the routes from a host, and opens the mailbox where they end.
-func (d *mailDaemon) login(user string) judge.Login {
+func (d *mailDaemon) login(user string) (_ judge.Login, route []string) {
 	for hop := range d.h.w.hosts {
+		route = append(route, d.h.ID)
 		routes := &d.files.routes
 		group := usergroup.Of(routes.By, user)
 		switch how, opens := d.opens(user); {
 		case !d.greetsPeers(), hop > 0 && d.grouping == 0: // the ports for peers come with the guard
-			return judge.LoginFails
+			return judge.LoginFails, route
 		case d.grouping == 0 && !d.lacksStore(): // the agent writes the guard only after the first files
 			d.processes[user] = &mailProcess{Opening: how}
-			return judge.LoginWorks
+			return judge.LoginWorks, route
 		case routes.To[group] != "":
 			d = d.h.w.dovecotAt(routes.To[group])
 		case opens && !d.lacksStore():
 			d.processes[user] = &mailProcess{Opening: how}
-			return judge.LoginWorks
+			return judge.LoginWorks, route
 		case routes.Wait.Has(group):
-			return judge.LoginWaits
+			return judge.LoginWaits, route
 		default:
-			return judge.LoginFails
+			return judge.LoginFails, route
 		}
 	}
-	return judge.LoginLoops
+	return judge.LoginLoops, route
 }

@@ -60,7 +60,7 @@ func (d *mailDaemon) set(want daemon.Set) error {
 		return nil
 	}
 	if d.idle = want[daemon.Idle] == daemon.Closed; d.idle {
-		d.sessions = nil
+		d.cutSessions(len(d.sessions))
 		return d.drain()
 	}
 	switch want[d.service] {
@@ -135,6 +135,7 @@ func (d *mailDaemon) remove() error {
 	}
 	if d.running {
 		d.strand("daemon-stopped")
+		d.cutSessions(len(d.sessions))
 	}
 	d.end(judge.Stops)
 	d.crashed, d.told, d.checkFailed = false, false, false
@@ -148,12 +149,19 @@ func (r driver) EndSessions(_ context.Context, _ string, most int) error {
 		return nil // only simulated timers run on a frozen host, so a real agent could not have decided this
 	}
 	return r.do(func(d *mailDaemon) error {
-		if len(d.sessions) > 0 && d.wants == judge.Serving && d.greets() && !d.checkFails() {
-			d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service})
-		}
-		d.sessions = d.sessions[min(most, len(d.sessions)):]
+		d.cutSessions(most)
 		return nil
 	})
+}
+
+// cutSessions ends sessions for the agent. It tells the judge if their users could still work.
+func (d *mailDaemon) cutSessions(most int) {
+	count := min(most, len(d.sessions))
+	if count > 0 && d.greetsPeers() && !d.lacksStore() {
+		d.h.w.log.happens("cut", d.h.ID, d.service)
+		d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service, Closed: d.closed, WrongCheck: d.checkFails()})
+	}
+	d.sessions = d.sessions[count:]
 }
 
 // Refuse implements gate.Refuser.

@@ -17,7 +17,7 @@ func (w *world) crash(s story.Step) {
 }
 
 func (w *world) crashNow(s story.Step) {
-	w.disturb(0)
+	w.disturb(s.Targets, 0)
 	for _, id := range s.Targets {
 		for _, d := range w.host(id).daemon(s.Options["service"]).siblings() {
 			d.end(judge.Fails)
@@ -34,7 +34,7 @@ func (w *world) breakStarts(s story.Step) {
 		if w.addFault(s.Targets, f, n); n > 0 && strings.HasPrefix(s.How(), "crash") {
 			w.crashNow(s)
 		} else if n < 0 {
-			w.disturb(0)
+			w.disturb(s.Targets, 0)
 		}
 	})
 }
@@ -45,7 +45,7 @@ func (w *world) flapStore(s story.Step) {
 	defer w.log.inEffect(s.Verb)()
 	for end := time.Now().Add(s.For()); time.Now().Before(end); time.Sleep(half) {
 		w.during(func() { time.Sleep(half) }, func(n int) {
-			w.disturb(0)
+			w.disturb(s.Targets, 0)
 			w.addFault(s.Targets, storeLost, n)
 		})
 	}
@@ -69,7 +69,12 @@ func (w *world) raiseLoad(s story.Step) {
 func (w *world) claim(s story.Step) {
 	set := func(claim string) {
 		for _, id := range s.Targets {
-			w.restartAgent(w.host(id), func(h *host) { h.claim = claim })
+			w.restartAgent(w.host(id), func(h *host) {
+				if h.claim == "proxy" || claim == "proxy" {
+					h.disturb(0) // some paths lose or gain the node
+				}
+				h.claim = claim
+			})
 		}
 	}
 	set(s.How())

@@ -41,6 +41,9 @@ type host struct {
 	// claim is the odd claim in the agent's config. observes is its mode.
 	claim    string
 	observes bool
+	ordered  ledger
+	// agentStarted is when its agent last started, and lostLink when it last lost the link to a member.
+	agentStarted, lostLink time.Time
 	// moveBegan is when the last move of its queue was ordered.
 	moveBegan time.Time
 	// retried is when the operator last ended its backoffs. Only settle uses it.
@@ -109,6 +112,11 @@ func (h *host) healthy() bool {
 	return true
 }
 
+// disturb tells the judge that a fault of the host begins or ends.
+func (h *host) disturb(unnoticed time.Duration) {
+	h.w.log.note(judge.Fact{Kind: judge.Disturbed, Node: h.ID, Unnoticed: unnoticed})
+}
+
 func (h *host) daemon(service string) *mailDaemon {
 	return h.daemons[slices.Index(h.w.story.Cluster.Services, service)]
 }
@@ -155,6 +163,7 @@ func (h *host) start() {
 	done := make(chan struct{})
 	h.w.locked(func() {
 		h.agent, h.life, h.stop = a, ctx, func() { cancel(); <-done }
+		h.agentStarted = time.Now()
 		for _, d := range h.daemons {
 			d.agentStarts()
 		}

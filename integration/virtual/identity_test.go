@@ -28,7 +28,7 @@ const readsWithin = 4 * time.Second
 // expire lets the certificate of imap end, and later renews it.
 func (w *world) expire(s story.Step) {
 	w.during(func() { w.lasts(s) }, func(n int) {
-		w.disturb(readsWithin)
+		w.disturb(s.Targets, readsWithin)
 		w.addFault(s.Targets, expired, n)
 		for _, id := range s.Targets {
 			w.host(id).writeCertificate()
@@ -122,13 +122,8 @@ func (driver) LookupMX(context.Context, string) ([]*net.MX, error) { return nil,
 
 // mayNotSend reports whether the topology has domains, and DNS has last told the agent that a record is missing.
 func (d *mailDaemon) mayNotSend() bool {
-	if record.SenderDomains(d.h.w.state().Effective()) == nil {
+	if record.SenderDomains(d.h.w.learnt.written) == nil {
 		clear(d.lacked) // the agent forgets its results
 	}
 	return d.lacked[noPTR] || d.lacked[noSPF]
-}
-
-// refusedCertificate reports whether its certificate has expired, and the cluster can store that.
-func (d *mailDaemon) refusedCertificate() bool {
-	return d.service == "imap" && d.h.has(expired) && d.h.w.state().Cluster().GetSchema() >= 3
 }

@@ -20,6 +20,9 @@ type learnt struct {
 	state  *fsm.State
 	sets   map[string]judge.Version
 	leader *member
+	// written is the operator's file for the topology in force, and demands is what it asks.
+	written *v1.Topology
+	demands judge.Topology
 	// restores has the epoch of each restore so far. A wrong clock can make a later one lower.
 	restores []uint64
 	// writes counts the states of the moment at.
@@ -64,11 +67,12 @@ func (w *world) learn(state *fsm.State) {
 	w.learnt.state = state
 	w.guardTime()
 	if epoch != was || state.Topology().GetRevision() != before.Topology().GetRevision() {
-		usersOff := slices.ContainsFunc(state.Effective().GetPools(), func(p *v1.Pool) bool { return p.GetUsers() == v1.Grouping_GROUPING_OFF })
-		w.log.note(judge.Fact{Kind: judge.Applied, Floors: floorsOf(state.Effective()), UsersOff: usersOff})
+		w.learnt.written = w.written(state.Effective().GetName())
+		w.learnt.demands = demands(w.learnt.written, w.story.Hosts)
+		w.log.note(judge.Fact{Kind: judge.Applied, Topology: w.learnt.demands})
 	}
 	if state.Cluster().GetSchema() != before.Cluster().GetSchema() {
-		w.disturb(0)
+		w.disturbMembers()
 	}
 	var events []*v1.Event
 	if epoch == was {
@@ -103,7 +107,11 @@ func (w *world) learnSet(state *fsm.State, n *v1.Node) {
 	}
 	w.learnt.sets[n.GetId()] = v
 	wants := map[string]judge.Want{}
+	var standIns []string
 	for _, a := range n.GetAssignments() {
+		if a.GetStandIn() {
+			standIns = append(standIns, a.GetService())
+		}
 		wants[a.GetService()] = judge.Serving
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
 			wants[a.GetService()] = judge.Draining
@@ -118,7 +126,7 @@ func (w *world) learnSet(state *fsm.State, n *v1.Node) {
 	inSafeMode := state.SafeMode() != nil && state.SafeMode().GetStartTime().AsTime().Before(state.Later(time.Now()))
 	w.log.note(judge.Fact{
 		Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n), Outage: mayCauseOutage(n),
-		Observes: h != nil && h.observes,
+		Observes: h != nil && h.observes, StandIns: standIns,
 	})
 }
 
@@ -127,7 +135,7 @@ func (w *world) learnDrains(before, state *fsm.State, events []*v1.Event) {
 	for _, n := range state.Nodes() {
 		drains := func(e *v1.Event) bool { return e.GetKind() == fsm.EventNodeDrain && e.GetNode() == n.GetId() }
 		if drainer(n) != drainer(before.Node(n.GetId())) || slices.ContainsFunc(events, drains) {
-			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId()})
+			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId(), Drain: drainer(n)})
 		}
 	}
 }
@@ -167,20 +175,4 @@ func drainer(n *v1.Node) judge.Drainer {
 		return judge.ByMaintenance
 	}
 	return judge.ByOperator
-}
-
-// floorsOf returns the floors of a topology.
-func floorsOf(t *v1.Topology) map[string]int {
-	floors := map[string]int{}
-	for _, p := range t.GetPools() {
-		for _, s := range p.GetServices() {
-			floors[s] = 1
-		}
-	}
-	for _, s := range t.GetServices() {
-		if _, served := floors[s.GetName()]; served && s.Floor != nil {
-			floors[s.GetName()] = int(s.GetFloor())
-		}
-	}
-	return floors
 }

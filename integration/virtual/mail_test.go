@@ -69,7 +69,7 @@ func (d *mailDaemon) work() {
 func (d *mailDaemon) interruptDeliveries(how judge.Kind) {
 	for i, m := range d.queue {
 		if d.queue[i].sent = false; m.sent && how == judge.Fails {
-			d.h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
+			d.h.w.log.note(judge.Fact{Kind: judge.Excused, Excuse: judge.SecondCopy, Message: m.number})
 		}
 	}
 }
@@ -90,7 +90,7 @@ func (h *host) wipe(forced bool) {
 	for _, d := range h.daemons {
 		for _, m := range d.queue {
 			if forced {
-				h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
+				h.w.log.note(judge.Fact{Kind: judge.Excused, Excuse: judge.Forced, Message: m.number})
 			}
 		}
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false

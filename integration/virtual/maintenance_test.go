@@ -24,6 +24,8 @@ type crew struct {
 	owner *client.Client
 	began story.Step
 	jobs  []*job
+	// asked is when a script last asked for nodes.
+	asked time.Time
 	// failure is how the next command fails, or empty.
 	failure string
 }
@@ -110,6 +112,13 @@ func (w *world) maintain(s story.Step) {
 		Work: works[s.How()], MaxNodes: uint32(s.Options.Number("max")), BakeDuration: durationpb.New(s.Options.Duration("bake")),
 		DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second), AllowStop: s.How() == "allow-stop",
 	}
+	w.locked(func() {
+		for _, id := range s.Targets {
+			ordered := &w.host(id).ordered
+			ordered.maintenance, ordered.allowStop = true, ordered.allowStop || settings.GetAllowStop()
+			ordered.limit(s.Options.Duration("deadline"))
+		}
+	})
 	started, ok := order(w, judge.Other, patience, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: settings})
 	if !ok {
 		return
@@ -131,6 +140,7 @@ func (w *world) runScript(api *client.Client, run uint64) {
 		defer hangUp()
 		var commands []chan struct{}
 		for begun := map[string]bool{}; ; pause.For(ctx, statusEvery) {
+			w.locked(func() { w.crew.asked = time.Now() })
 			next, err := call(ctx, insist, v1.NewMaintenanceServiceClient(api).NextMaintenanceNodes, &v1.NextMaintenanceNodesRequest{Run: run})
 			if err != nil || next.GetMaintenance().GetState() != maintenance.Running {
 				break

@@ -35,6 +35,8 @@ type member struct {
 	// clock is how far its wall clock is ahead.
 	clock     time.Duration
 	maxSchema uint32
+	// seen is what the last observation found.
+	seen judge.Member
 
 	run  *server.Member // nil: it does not run
 	stop func()
@@ -160,7 +162,7 @@ func (m *member) start() {
 
 // dropMaxSchema does what the error of a member advises whose flag is below the cluster's schema.
 func (m *member) dropMaxSchema() {
-	m.w.change(func() { m.w.disturb(0); m.stopped++ })
+	m.w.change(func() { m.w.disturbMembers(); m.stopped++ })
 	time.Sleep(time.Second)
 	m.w.change(func() { m.stopped--; m.maxSchema = 0 })
 }
@@ -182,22 +184,27 @@ func (m *member) dial(ctx context.Context, address string) (net.Conn, error) {
 	return m.wire.Dial(ctx, address)
 }
 
+// inMajority reports whether a member runs and reaches a majority. The world is locked.
+func (m *member) inMajority() bool {
+	reached, voters := 0, 0
+	for _, other := range m.w.members {
+		if other.id != "" {
+			voters++
+		}
+		if other.run != nil && !m.w.net.IsCut(m.name, other.name) {
+			reached++
+		}
+	}
+	return m.run != nil && reached > voters/2
+}
+
 // leading returns the member that leads a majority, or nil. The world is locked.
 func (w *world) leading() *member {
 	for _, m := range w.members {
-		if m.run == nil {
+		if !m.inMajority() {
 			continue
 		}
-		reached, voters := 0, 0
-		for _, other := range w.members {
-			if other.id != "" {
-				voters++
-			}
-			if other.run != nil && !w.net.IsCut(m.name, other.name) {
-				reached++
-			}
-		}
-		if id, ok := m.run.Leader(); ok && id == m.id && reached > voters/2 {
+		if id, ok := m.run.Leader(); ok && id == m.id {
 			return m
 		}
 	}
@@ -219,7 +226,5 @@ func (w *world) agree() {
 	}
 }
 
-// disturb tells the judge of a change that the cluster must notice first.
-func (w *world) disturb(unnoticed time.Duration) {
-	w.log.note(judge.Fact{Kind: judge.Disturbed, Unnoticed: unnoticed})
-}
+// disturbMembers tells the judge that a fault of a member begins or ends.
+func (w *world) disturbMembers() { w.log.note(judge.Fact{Kind: judge.Disturbed}) }

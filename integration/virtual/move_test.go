@@ -56,7 +56,7 @@ func (h *host) acceptBurst() {
 // somebody has done that.
 func (w *world) whileDrained(h *host, do func()) {
 	var drained bool
-	if w.locked(func() { drained = drainer(w.state().Node(h.ID)) != "" }); !drained && w.drainNode(h) {
+	if w.locked(func() { drained = drainer(w.state().Node(h.ID)) != "" }); !drained && w.drainNode(h, 0) {
 		defer w.undrain(h)
 	}
 	w.await(w.ctx, patience, func() bool { return h.fullest().wants != judge.Serving })

@@ -3,6 +3,8 @@ package virtual
 import (
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
 	v1 "roster/proto/roster/v1"
@@ -13,20 +15,31 @@ const drainsWithin = time.Minute
 
 func (w *world) nodes() v1.NodeServiceClient { return v1.NewNodeServiceClient(w.api) }
 
-func (w *world) drainNode(h *host) bool {
-	return give(w, patience, w.nodes().DrainNode, &v1.DrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Reason: "kernel"})
+// drainNode drains a node. A deadline of 0 means none.
+func (w *world) drainNode(h *host, deadline time.Duration) bool {
+	request := &v1.DrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Reason: "kernel"}
+	if deadline > 0 {
+		request.Timeout = durationpb.New(deadline)
+	}
+	w.locked(func() {
+		h.ordered.drain.give()
+		h.ordered.limit(deadline)
+	})
+	return give(w, patience, w.nodes().DrainNode, request)
 }
 
 // undrain undrains a node, unless a command runs there.
 func (w *world) undrain(h *host) {
 	var works bool
-	if w.locked(func() { works, _ = w.crew.worksOn(h.ID) }); !works {
-		give(w, patience, w.nodes().UndrainNode, &v1.UndrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	w.locked(func() { works, _ = w.crew.worksOn(h.ID) })
+	sent := time.Now()
+	if !works && give(w, patience, w.nodes().UndrainNode, &v1.UndrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID}) {
+		w.locked(func() { h.ordered.drain.ended = sent })
 	}
 }
 
 func (w *world) drain(s story.Step, h *host) {
-	if w.drainNode(h) {
+	if w.drainNode(h, s.Options.Duration("deadline")) {
 		w.lasts(s)
 		w.undrain(h)
 	}
@@ -34,7 +47,7 @@ func (w *world) drain(s story.Step, h *host) {
 
 // empty drains a node, and reports whether Roster then says that its host may stop.
 func (w *world) empty(h *host) bool {
-	return w.drainNode(h) && w.await(w.ctx, drainsWithin, func() bool {
+	return w.drainNode(h, 0) && w.await(w.ctx, drainsWithin, func() bool {
 		n := w.state().Node(h.ID)
 		if n == nil || !record.Drained(n) || n.GetState() != v1.NodeState_NODE_STATE_UP {
 			return false
@@ -52,13 +65,11 @@ func (h *host) giveAway(how string) {
 	}
 }
 
-// powerOff switches a host off while do runs. That is not a fault, unless a member runs there.
+// powerOff switches a host off while do runs. That is not a fault.
 func (w *world) powerOff(h *host, do func()) {
 	w.during(do, func(n int) {
 		w.log.say("host", "%s is %s", h.ID, map[int]string{1: "powered off", -1: "powered on"}[n])
-		if h.faults[poweredOff] += n; h.Member != "" {
-			w.disturb(0)
-		}
+		h.faults[poweredOff] += n
 	})
 }
 
@@ -71,9 +82,17 @@ func (w *world) switchOff(s story.Step, h *host) {
 }
 
 func (w *world) cordon(s story.Step, h *host) {
+	w.locked(h.ordered.cordon.give)
 	if give(w, patience, w.nodes().CordonNode, &v1.CordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Reason: "disk"}) {
 		w.lasts(s)
-		give(w, patience, w.nodes().UncordonNode, &v1.UncordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+		w.uncordon(h)
+	}
+}
+
+func (w *world) uncordon(h *host) {
+	sent := time.Now()
+	if give(w, patience, w.nodes().UncordonNode, &v1.UncordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID}) {
+		w.locked(func() { h.ordered.cordon.ended = sent })
 	}
 }
 
@@ -89,7 +108,7 @@ func (w *world) remove(s story.Step, h *host) {
 	w.locked(h.giveUp)
 	w.powerOff(h, func() {
 		if force {
-			w.disturb(0)
+			h.disturb(0)
 		} else {
 			w.await(w.ctx, 2*story.DownAfter, func() bool { return w.state().Node(h.ID).GetState() == v1.NodeState_NODE_STATE_DOWN })
 		}
@@ -107,6 +126,7 @@ func (w *world) remove(s story.Step, h *host) {
 }
 
 func (w *world) removeNode(h *host, force bool) bool {
+	w.locked(func() { h.ordered.removal = true })
 	return give(w, insist, w.nodes().RemoveNode, &v1.RemoveNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Force: force})
 }
 
@@ -129,7 +149,7 @@ func (w *world) join(s story.Step, h *host) {
 		return
 	}
 	w.change(func() {
-		w.disturb(0)
+		h.disturb(0)
 		h.faults[killed]++
 		h.joined = false
 	})

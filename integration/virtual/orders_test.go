@@ -143,11 +143,26 @@ func (w *world) approvePlans(s *v1.Status) (any bool) {
 }
 
 func (w *world) freeze(s story.Step) {
-	scope := map[string]string{"all": "all", "node": "node:" + s.Targets[0], "service": "service:" + s.Options["service"]}[s.How()]
-	if give(w, patience, v1.NewFreezeServiceClient(w.api).CreateFreeze, &v1.CreateFreezeRequest{
-		RequestId: w.api.RequestID(), Scope: scope, Duration: durationpb.New(max(s.For(), aftermath)), Reason: "migration",
-	}) {
+	scope, lasts := "all", max(s.For(), aftermath)
+	var f judge.Freeze
+	switch s.How() {
+	case "node":
+		f.Node = s.Targets[0]
+		scope = "node:" + f.Node
+	case "service":
+		f.Service = s.Options["service"]
+		scope = "service:" + f.Service
+	}
+	sent := time.Now()
+	done := give(w, patience, v1.NewFreezeServiceClient(w.api).CreateFreeze, &v1.CreateFreezeRequest{
+		RequestId: w.api.RequestID(), Scope: scope, Duration: durationpb.New(lasts), Reason: "migration",
+	})
+	f.Latest = time.Now().Add(lasts)
+	if done {
+		f.From, f.Until = time.Now(), sent.Add(lasts)
+	}
+	w.log.note(judge.Fact{Kind: judge.Frozen, Freeze: f})
+	if done {
 		w.lasts(s)
-		w.disturb(0) // what the freeze has held needs time to begin
 	}
 }

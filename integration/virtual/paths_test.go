@@ -25,7 +25,7 @@ type paths struct {
 	endpoints map[string][]*v1.Endpoint
 	files     map[judge.Path]*file
 	zone      zone
-	// known has the clients that have once found a node. Before that, nobody uses their path.
+	// known has the clients for which a node has once worked. Before that, nobody uses their service.
 	known map[judge.Client]bool
 	// shown is what the timeline has said last of each service and store.
 	shown map[judge.Client]string

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -166,6 +167,7 @@ func TestOneStory(t *testing.T) {
 	r := mustPlay(t, s, scratch(t))
 	t.Log(path + "\n" + r.wholeTimeline())
 	t.Log("what a story can expect:\n" + r.sightings())
+	t.Log("\n" + excuses(r.Tally, slices.Sorted(maps.Keys(r.Tally.Excused))))
 	known := knownFaults(t)
 	for _, v := range r.Broken {
 		if slices.Contains(known, v.Signature) {

@@ -160,7 +160,7 @@ func (d *mailDaemon) take(process, number int) {
 	}
 	w.locked(func() { d.enqueue(number); d.taken[number] = time.Now() })
 	if time.Sleep(storeTakes); d.process() != process {
-		w.log.note(judge.Fact{Kind: judge.Excused, Message: number})
+		w.log.note(judge.Fact{Kind: judge.Excused, Excuse: judge.SecondCopy, Message: number})
 	}
 }
 

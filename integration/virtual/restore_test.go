@@ -36,7 +36,7 @@ func (w *world) restore(s story.Step) {
 		}
 		w.retransfer(w.members[0])
 		time.Sleep(aftermath)
-	}, func(int) { w.disturb(0) })
+	}, func(int) { w.disturbMembers() })
 }
 
 func (w *world) save(ctx context.Context, r *v1.SaveSnapshotRequest, _ ...grpc.CallOption) (snapshot []byte, _ error) {
@@ -55,6 +55,7 @@ func (w *world) save(ctx context.Context, r *v1.SaveSnapshotRequest, _ ...grpc.C
 // restoreFirst ends all members and all work on hosts, and restores the first member.
 func (w *world) restoreFirst(snapshot []byte) {
 	w.change(func() {
+		w.log.note(judge.Fact{Kind: judge.Restored})
 		w.crew.leave()
 		for _, m := range w.members {
 			m.killed++
@@ -82,7 +83,7 @@ func (w *world) limitSchema(s story.Step) {
 	defer w.exclusive(s.Verb)()
 	defer w.log.inEffect(s.Verb)()
 	for _, m := range w.members {
-		w.change(func() { w.disturb(0); m.stopped++ })
+		w.change(func() { w.disturbMembers(); m.stopped++ })
 		time.Sleep(time.Second)
 		w.change(func() { m.stopped--; m.maxSchema = uint32(s.Options.Number("schema")) })
 		time.Sleep(aftermath)

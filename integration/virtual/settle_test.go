@@ -43,15 +43,18 @@ func (w *world) settle() {
 	}
 	w.locked(func() {
 		w.strandHeld()
-		w.log.note(judge.Fact{Kind: judge.Ended, Look: w.learnt.look, Status: w.learnt.said})
+		w.log.note(judge.Fact{Kind: judge.Ended})
 		w.agree()
 	})
 }
 
 func (w *world) settled(since time.Time) (is bool) {
 	w.locked(func() {
-		cause, _ := judge.Unsettled(w.learnt.look, w.learnt.said)
-		is = cause == "" && w.faults == 0 && !w.hasMail() && w.learnt.said.Asked.After(since.Add(aftermath))
+		inForce := map[judge.Part]int{}
+		for name, s := range w.said.GetServices() {
+			inForce[judge.Part{Service: name}] = int(s.GetFloorInForce())
+		}
+		is = judge.Settled(w.learnt.demands, inForce, w.learnt.look, w.learnt.said) && w.faults == 0 && !w.hasMail() && w.learnt.said.Asked.After(since.Add(aftermath))
 	})
 	return is
 }
@@ -92,7 +95,7 @@ func (w *world) followNode(h *host, row *v1.NodeStatus, mayUndrain bool) {
 		w.undrain(h)
 	}
 	if row.GetCordoned() {
-		give(w, patience, w.nodes().UncordonNode, &v1.UncordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+		w.uncordon(h)
 	}
 	if n.GetAhead() != nil {
 		approveAll(w, w.nodes().AdoptNode, &v1.AdoptNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})

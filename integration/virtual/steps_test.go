@@ -119,7 +119,7 @@ func onMembers(add func(m *member, s story.Step, n int)) func(*world, story.Step
 			}
 		})
 		w.during(func() { w.lasts(s) }, func(n int) {
-			w.disturb(0)
+			w.disturbMembers()
 			for _, m := range chosen {
 				add(m, s, n)
 			}
@@ -144,7 +144,7 @@ func onHosts(f fault) func(*world, story.Step) {
 // fault gives the hosts of a step a fault for its time.
 func (w *world) fault(s story.Step, f fault) {
 	w.during(func() { w.lasts(s) }, func(n int) {
-		w.disturb(0)
+		w.disturb(s.Targets, 0)
 		w.addFault(s.Targets, f, n)
 	})
 }
@@ -152,6 +152,12 @@ func (w *world) fault(s story.Step, f fault) {
 // hiddenFault is like fault, for one that shows only when Roster acts.
 func (w *world) hiddenFault(s story.Step, f fault) {
 	w.during(func() { w.lasts(s) }, func(n int) { w.addFault(s.Targets, f, n) })
+}
+
+func (w *world) disturb(ids []string, unnoticed time.Duration) {
+	for _, id := range ids {
+		w.host(id).disturb(unnoticed)
+	}
 }
 
 func (w *world) addFault(ids []string, f fault, n int) {

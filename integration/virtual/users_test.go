@@ -32,14 +32,15 @@ func (w *world) observeUsers(look *judge.Observation) {
 	if w.story.Cluster.Users == "" {
 		return
 	}
-	look.Frozen = slices.ContainsFunc(w.state().Freezes(), func(f *v1.Freeze) bool { return f.GetScope() == "all" || f.GetScope() == "service:imap" })
 	for _, store := range w.story.Stores() {
 		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })
 		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
 		for _, name := range mailUsers {
 			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0}
 			for _, h := range doors {
-				u.Login = max(u.Login, h.daemon("imap").login(name))
+				if login, route := h.daemon("imap").login(name); login > u.Login {
+					u.Login, u.Route = login, route
+				}
 			}
 			for _, h := range hosts {
 				if how, opens := h.daemon("imap").opens(name); opens {
@@ -129,7 +130,7 @@ func (r dovecot) Fence(ctx context.Context, node string) error {
 
 // cutPower keeps a host off while do runs.
 func (w *world) cutPower(h *host, do func()) {
-	w.powerOff(h, func() { w.disturb(0); do(); w.disturb(0) })
+	w.powerOff(h, func() { h.disturb(0); do(); h.disturb(0) })
 }
 
 // failFence also freezes the hosts, so that they need the fence.
@@ -146,7 +147,7 @@ func (w *world) confirmOff(s story.Step, h *host) {
 		time.Sleep(s.For())
 	}
 	if s.How() == "wrongly" {
-		w.during(state, func(n int) { w.disturb(0); h.faults[cutOff(story.Both)] += n })
+		w.during(state, func(n int) { h.disturb(0); h.faults[cutOff(story.Both)] += n })
 	} else {
 		w.cutPower(h, state)
 	}

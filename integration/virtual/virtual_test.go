@@ -2,12 +2,13 @@
 // are real. The network, the hosts, their clients and the operator are simulated.
 //
 // Package story says what happens and when. A world plays that, and package judge then checks what
-// hosts and clients have seen. The order of goroutines is still random, so a story that failed may
-// need several runs to fail again. Begin reading at run. docs/develop/simulation.md is the manual.
+// hosts and clients have seen. With scripts/simulate.sh, a story gives the same run each time.
+// Begin reading at run. docs/develop/simulation.md is the manual.
 package virtual
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,14 +21,11 @@ import (
 	"time"
 
 	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
 )
 
-const (
-	// fixedSchedules is how many schedules run without ROSTER_SIMULATION_TIME.
-	fixedSchedules = 50
-	// tries is how often a story is played until it counts as passing.
-	tries = 8
-)
+// fixedSchedules is how many schedules run without ROSTER_SIMULATION_TIME.
+const fixedSchedules = 50
 
 func skipIfShort(t *testing.T) {
 	if testing.Short() {
@@ -64,40 +62,34 @@ func mustPlay(t *testing.T, s story.Story, dir string) result {
 	return r
 }
 
-// The stories in testdata/stories break no rule at all.
+// Each story meets its expectations, and breaks exactly the rules that it names.
 func TestStories(t *testing.T) {
 	skipIfShort(t)
 	dir := scratch(t)
-	for path, s := range stories(t, "stories") {
+	for path, s := range stories(t, "*") {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
-			if r := mustPlay(t, s, dir); len(r.Broken) > 0 {
-				t.Errorf("%s:\n%s", path, r.timeline(r.Broken[len(r.Broken)-1].At, shownLines))
+			r := mustPlay(t, s, dir)
+			for _, v := range r.Broken {
+				if !slices.Contains(s.Breaks, v.Signature) {
+					t.Errorf("%s:\n%s", path, r.timeline(v.At, shownLines))
+				}
+			}
+			for _, signature := range s.Breaks {
+				if _, shown := r.find(signature); !shown {
+					t.Errorf("%s no longer breaks %s; fix: remove that line, and move a story without `breaks` to testdata/stories", path, signature)
+				}
 			}
 		})
 	}
 }
 
-// Each story in testdata/known shows the faults that it names, and no unknown one.
-func TestKnownStoriesFail(t *testing.T) {
-	skipIfShort(t)
-	dir, known := scratch(t), knownFaults(t)
-	for path, s := range stories(t, "known") {
-		t.Run(filepath.Base(path), func(t *testing.T) {
-			t.Parallel()
-			missing := slices.Clone(s.Breaks)
-			for try := 0; try < tries && len(missing) > 0; try++ {
-				r := mustPlay(t, s, dir)
-				for _, v := range r.Broken {
-					if missing = slices.DeleteFunc(missing, func(m string) bool { return m == v.Signature }); !slices.Contains(known, v.Signature) {
-						t.Fatalf("%s has an unknown fault:\n%s", path, r.timeline(v.At, shownLines))
-					}
-				}
-			}
-			if len(missing) > 0 || len(s.Breaks) == 0 {
-				t.Errorf("%s no longer breaks %v; fix: remove those lines, and move a story without `breaks` to testdata/stories", path, missing)
-			}
-		})
+func TestOnlyKnownStoriesNameFaults(t *testing.T) {
+	for path, s := range stories(t, "*") {
+		known := filepath.Base(filepath.Dir(path)) == "known"
+		if known != (len(s.Breaks) > 0) {
+			t.Errorf("%s is in the wrong folder; fix: keep exactly the stories with `breaks` in testdata/known", path)
+		}
 	}
 }
 
@@ -125,7 +117,8 @@ func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 }
 
 func newCampaign(t *testing.T) *campaign {
-	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout}
+	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
+	c.failFast = flag.Lookup("test.failfast").Value.String() == "true"
 	c.only = strings.Fields(os.Getenv("ROSTER_ONLY"))
 	first, count := uint64(1), uint64(fixedSchedules)
 	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
@@ -155,16 +148,20 @@ const (
 	// shownLines is how many lines of a timeline are shown, beside the steps.
 	shownLines = 30
 	// mostShrunk is how many faults of one run are shrunk.
-	mostShrunk = 5
-	// failedFolder gets the stories that fail. Git ignores it.
-	failedFolder = "testdata/failed"
+	mostShrunk  = 5
+	foundFolder = "testdata/found"
 )
 
-// reportUnknown fails the test for each fault that is not known. It shrinks and saves their stories.
+// reportUnknown fails the test for each fault that is not known. A search also shrinks and saves their stories.
 func reportUnknown(t *testing.T, c *campaign, dir string) {
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var shrinking sync.WaitGroup
 	for i, f := range c.unknown() {
+		if c.lasts == 0 {
+			v, _ := f.result.find(f.signature)
+			t.Errorf("seed %d breaks %s:\n%sTo play it:\n  ROSTER_SEED=%[1]d ROSTER_SCHEDULES=1 scripts/simulate.sh -v -run Random", f.seed, f.signature, f.result.timeline(v.At, shownLines))
+			continue
+		}
 		shrinking.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
@@ -182,22 +179,19 @@ func reportUnknown(t *testing.T, c *campaign, dir string) {
 				})
 			}
 			v, _ := r.find(f.signature)
-			t.Errorf("seed %d breaks %s:\n%s%s", f.seed, f.signature, r.timeline(v.At, shownLines), saveFailed(s, f.seed, r, v))
+			t.Errorf("seed %d breaks %s:\n%s%s", f.seed, f.signature, r.timeline(v.At, shownLines), saveFound(s, f.signature))
 		})
 	}
 	shrinking.Wait()
 }
 
-// saveFailed writes a story file, and returns how to play it. It writes the timeline too, since a rare
-// order of goroutines may not come again.
-func saveFailed(s story.Story, seed uint64, r result, v violation) string {
-	s.Comment, s.Breaks = fmt.Sprintf("From seed %d.", seed), []string{v.Signature}
-	path := filepath.Join(failedFolder, fmt.Sprintf("%s.story", nameOf(v.Signature)))
-	if err := os.MkdirAll(failedFolder, 0o755); err != nil {
+// saveFound writes the story of a fault that a search has found, and returns how to play it.
+// TestStories fails from then on, until the fault is fixed or known.
+func saveFound(s story.Story, signature string) string {
+	s.Comment = fmt.Sprintf("A search has found %s.", signature)
+	path := filepath.Join(foundFolder, fmt.Sprintf("%s-%d.story", nameOf(signature), s.Cluster.Seed))
+	if err := errors.Join(os.MkdirAll(foundFolder, 0o755), os.WriteFile(path, s.Format(), 0o644)); err != nil {
 		return err.Error()
 	}
-	if err := errors.Join(os.WriteFile(path, s.Format(), 0o644), os.WriteFile(path+".log", []byte(r.wholeTimeline()), 0o644)); err != nil {
-		return err.Error()
-	}
-	return fmt.Sprintf("saved as integration/virtual/%s. To play it:\n  ROSTER_STORY=%[1]s go test -count=1 -v -run OneStory ./integration/virtual", path)
+	return fmt.Sprintf("saved as integration/virtual/%s. To play it:\n  ROSTER_STORY=%[1]s scripts/simulate.sh -v -run OneStory", path)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"roster/agent/check"
 	"roster/client"
 	"roster/fsm/topology"
 	"roster/integration/virtual/internal/story"
@@ -73,10 +72,7 @@ func newWorld(s story.Story, dir string) *world {
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
-	w.log = newJournal(judge.History{
-		Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, CheckWithin: checkInterval + check.Timeout, Stores: s.Stores(), OldSchema: s.Cluster.Schema != 0,
-		LocalDisks: s.Cluster.Local, DrainDelay: topology.Effective(w.topology(s.Topologies[0].Name)).GetPolicy().GetDrainDelay().AsDuration(),
-	})
+	w.log = newJournal(judge.History{Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, Stores: s.Stores(), LocalDisks: s.Cluster.Local})
 	for _, name := range story.Members {
 		w.members = append(w.members, newMember(w, name))
 	}
@@ -180,6 +176,9 @@ func (w *world) updateLinks() {
 		}
 		for _, h := range w.hosts {
 			both := h.has(poweredOff, frozen, cutOff(story.Both), cutFrom(m.name))
+			if both && !w.net.IsCut(h.ID, m.name) {
+				h.lostLink = time.Now()
+			}
 			w.net.CutOneWay(h.ID, m.name, both || h.has(cutOff(story.Out)))
 			w.net.CutOneWay(m.name, h.ID, both || h.has(cutOff(story.In)))
 		}

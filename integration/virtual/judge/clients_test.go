@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 )
@@ -12,14 +13,27 @@ func nodes(states []State, targets ...string) func(*Observation) {
 	return func(l *Observation) {
 		l.Hosts = map[string]Host{}
 		for i, state := range states {
-			l.Hosts[fmt.Sprint("n", i+1)] = Host{Store: "a", Heard: true, Services: map[string]Instance{"imap": {State: state, Wants: Serving, Told: state != Works}}}
+			l.Hosts[fmt.Sprint("n", i+1)] = serving(state)
 		}
 		l.Attempts = []Attempt{{Client: Client{Service: "imap", Store: "a", Path: DNS}, Targets: targets}}
 	}
 }
 
-func both(first, second func(*Observation)) func(*Observation) {
-	return func(l *Observation) { first(l); second(l) }
+func both(first func(*Observation), others ...func(*Observation)) func(*Observation) {
+	return func(l *Observation) {
+		first(l)
+		for _, change := range others {
+			change(l)
+		}
+	}
+}
+
+func imap(id string, edit func(*Instance)) func(*Observation) {
+	return host(id, func(h *Host) {
+		i := h.Services["imap"]
+		edit(&i)
+		h.Services["imap"] = i
+	})
 }
 
 func host(id string, edit func(*Host)) func(*Observation) {
@@ -41,6 +55,8 @@ func TestOnlyAFaultMayRaiseTheShareOfClientsThatFail(t *testing.T) {
 	}
 	rises().breaks(t, "clients/closed/dns")
 	rises().at(29, Fact{Kind: Disturbed}).breaks(t)
+	rises().at(29, Fact{Kind: Disturbed, Node: "n2"}).breaks(t)
+	rises().at(29, Fact{Kind: Disturbed, Node: "n1"}).breaks(t, "clients/closed/dns")
 	newBuilder().looks(1, 30, 0, nodes([]State{Works, Works}, "n1", "n2")).look(31, 0, nodes([]State{Works, Closed}, "n1")).breaks(t)
 	newBuilder().looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works})).breaks(t, "clients/left-out/dns")
 }
@@ -49,7 +65,7 @@ func TestWithoutADrainDelayClientsMayFailAsADrainBegins(t *testing.T) {
 	// n2 works, but counts for no floor.
 	drains := func(delay time.Duration, second float64) *builder {
 		b := newBuilder().set(0, "n2", 1, map[string]Want{"imap": Serving}).set(second, "n2", 2, map[string]Want{"imap": Draining})
-		b.h.DrainDelay = delay
+		b.at(0, applied(1, func(t *Topology) { t.DrainDelay = delay })).serve("n1")
 		return b.looks(1, 30, 0, nodes([]State{Works, Works}, "n1", "n2")).look(31, 0, nodes([]State{Works, Closed}, "n1", "n2"))
 	}
 	drains(0, 30.5).breaks(t)
@@ -58,7 +74,7 @@ func TestWithoutADrainDelayClientsMayFailAsADrainBegins(t *testing.T) {
 }
 
 func TestOnlyTheDrainOfARemovedServiceMayLeaveNoNode(t *testing.T) {
-	with, without := Fact{Kind: Applied, Floors: map[string]int{"imap": 1}}, Fact{Kind: Applied, Floors: map[string]int{}}
+	with, without := applied(2), applied(0, func(t *Topology) { clear(t.Floors) })
 	drains := func() *builder {
 		return newBuilder().at(0, with).serve("n1").set(30.5, "n1", 2, map[string]Want{"imap": Draining}).
 			looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works}))
@@ -92,11 +108,13 @@ func TestOnlyDoubtFailsOpen(t *testing.T) {
 	}{
 		"most are sick":        {nodes([]State{Works, Sick, Sick}, all...), nil},
 		"one is sick":          {nodes([]State{Works, Works, Sick}, all...), []string{"clients/sick/dns"}},
-		"in safe mode":         {both(nodes([]State{Works, Works, Sick}, all...), func(l *Observation) { l.SafeMode = true }), []string{"clients/sick/in-safe-mode", "safe-mode/begins/no-cause"}},
+		"in safe mode":         {both(nodes([]State{Works, Works, Sick}, all...), func(l *Observation) { l.SafeMode = true }), []string{"clients/sick/dns", "safe-mode/begins/too-few"}},
 		"one is dead":          {nodes([]State{Works, Works, Dead}, all...), []string{"clients/dead/dns"}},
-		"most are dead":        {nodes([]State{Works, Dead, Dead}, all...), []string{"clients/dead/fails-open/dns"}},
+		"most are dead":        {nodes([]State{Works, Dead, Dead}, all...), []string{"clients/dead/dns"}},
 		"all are dead":         {nodes([]State{Dead, Dead, Dead}, all...), nil},
-		"its agent is cut off": {both(nodes([]State{Works, Works, Dead}, all...), host("n3", func(h *Host) { h.Heard = false })), nil},
+		"its agent is cut off": {both(nodes([]State{Works, Works, Dead}, all...), host("n3", func(h *Host) { h.Heard = false })), []string{"clients/dead/dns"}},
+		"it has no power":      {both(nodes([]State{Works, Works, Silent}, all...), host("n3", func(h *Host) { h.Heard = false })), []string{"clients/silent/dns"}},
+		"it never passed":      {both(nodes([]State{Works, Works, Sick}, all...), imap("n3", func(i *Instance) { i.NeverPassed = true })), []string{"clients/never-passed"}},
 		"it has another store": {both(nodes([]State{Works, Works, Works}, all...), host("n3", func(h *Host) { h.Store = "b" })), []string{"clients/other-store"}},
 	} {
 		t.Run(name, func(t *testing.T) { newBuilder().looks(1, 20, 0, c.look).breaks(t, c.want...) })
@@ -104,17 +122,39 @@ func TestOnlyDoubtFailsOpen(t *testing.T) {
 }
 
 func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
-	failing := func() *builder { return newBuilder().looks(1, 40, 0, nodes([]State{Closed})) }
-	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).look(41, 0, nodes([]State{Closed})).breaks(t)
-	failing().says(40, Status{Fine: "planned-work"}).look(41, 0, nodes([]State{Closed})).breaks(t, "status/no-node/floor-not-reached")
-	failing().says(40, Status{Fine: "ok"}).look(41, 0, nodes([]State{Works}, "n1")).breaks(t)
-	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
-	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).look(41, 0, overloaded).breaks(t, "status/overload")
-	unheard := func() *builder {
-		return newBuilder().looks(1, 40, 0, both(overloaded, host("n1", func(h *Host) { h.Heard = false })))
+	fine := func(seconds int, look func(*Observation)) *builder {
+		b := newBuilder().looks(1, 60, 0, look).says(seconds+1, Status{})
+		for second := range seconds {
+			b.says(second, Status{Fine: "planned-work"})
+		}
+		return b
 	}
-	unheard().looks(41, 55, 0, overloaded).says(55, Status{Fine: "ok"}).look(56, 0, overloaded).breaks(t)
-	unheard().looks(41, 75, 0, overloaded).says(75, Status{Fine: "ok"}).look(76, 0, overloaded).breaks(t, "status/overload")
+	fine(8, nodes([]State{Closed})).breaks(t)
+	fine(15, nodes([]State{Closed})).breaks(t, "status/no-node")
+	hangs := both(nodes([]State{Sick}, "n1"), imap("n1", func(i *Instance) { i.StoreHangs = true }))
+	fine(30, hangs).breaks(t)
+	fine(40, hangs).breaks(t, "status/sick/dns")
+	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
+	fine(25, overloaded).breaks(t)
+	fine(40, overloaded).breaks(t, "status/overload")
+	fine(40, both(overloaded, host("n1", func(h *Host) { h.Heard = false }))).breaks(t)
+}
+
+func TestAnExcuseCountsItsSecondsUntilItsLimit(t *testing.T) {
+	_, tally := Verdict(newBuilder().looks(1, 60, 0, nodes([]State{Works, Dead, Dead}, "n1", "n2", "n3")).h)
+	if want := map[Excuse]int{Notice: 11}; !maps.Equal(tally.Excused, want) {
+		t.Errorf("excused %v, want %v", tally.Excused, want)
+	}
+}
+
+func TestASickNodeWithoutMembersHasTheLowestWeight(t *testing.T) {
+	with := func(weight int) *builder {
+		return newBuilder().looks(1, 30, 0, both(nodes([]State{Works, Sick}, "n1", "n2"), host("n2", func(h *Host) { h.Heard = false }), func(l *Observation) {
+			l.Attempts[0].Path, l.Attempts[0].Weights = Agent, map[string]int{"n1": 100, "n2": weight}
+		}))
+	}
+	with(1).breaks(t)
+	with(100).breaks(t, "clients/unheard-and-sick/full-weight")
 }
 
 func TestNoMessageIsLostOrDoubled(t *testing.T) {
@@ -123,11 +163,13 @@ func TestNoMessageIsLostOrDoubled(t *testing.T) {
 		for i, kind := range kinds {
 			b.at(float64(2+i), Fact{Kind: kind, Message: 1, What: "host-granted"})
 		}
-		return b.at(99, Fact{Kind: Ended, Look: &Observation{Leader: true}, Status: &Status{Settled: true}})
+		return b.ends(nil, Status{Settled: true})
 	}
 	mail(Delivered).breaks(t)
 	mail().breaks(t, "mail/lost")
-	mail(Excused).breaks(t)
+	mail(Excused).breaks(t, "mail/lost")
+	mail().at(2, Fact{Kind: Excused, Excuse: Forced, Message: 1}).breaks(t)
+	mail(Delivered, Excused, Delivered, Delivered).breaks(t, "mail/doubled")
 	mail(Delivered, Delivered).breaks(t, "mail/doubled")
 	mail(Delivered, Excused, Delivered).breaks(t)
 	mail(Stranded, Delivered).breaks(t, "mail/left-behind/host-granted")
@@ -136,24 +178,24 @@ func TestNoMessageIsLostOrDoubled(t *testing.T) {
 func TestANodeGetsNoClientsWhileACommandRunsThere(t *testing.T) {
 	works := host("n1", func(h *Host) { h.Work = true })
 	newBuilder().look(1, 0, both(nodes([]State{Closed, Works}, "n2"), works)).breaks(t)
-	newBuilder().look(1, 0, both(nodes([]State{Works, Works}, "n2"), works)).breaks(t, "consent/clients-during-work")
+	newBuilder().look(1, 0, both(nodes([]State{Works, Works}, "n2"), works)).breaks(t, "work/clients-during-work")
 }
 
 func TestAStartThatWaitsNeedsItsApproval(t *testing.T) {
 	serving := map[string]Want{"imap": Serving}
 	waits := func() *builder {
-		return newBuilder().set(0, "n2", 1, serving).look(1, 0, nil).says(10, Status{RolloutDone: true, Waiting: []Start{{"n1", "imap"}}}).set(20, "n1", 2, serving)
+		return newBuilder().set(0, "n2", 1, serving).look(1, 3, nil).says(10, Status{RolloutDone: true, Waiting: []Start{{"n1", "imap"}}}).set(20, "n1", 2, serving)
 	}
-	waits().breaks(t, "consent/start-without-approval/it-waited")
+	waits().breaks(t, "consent/start-without-approval")
 	waits().at(19, Fact{Kind: Ordered, Order: Change}).breaks(t)
 	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n2"}).breaks(t)
-	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n3"}).breaks(t, "consent/start-without-approval/order-for-another-node")
+	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n3"}).breaks(t, "consent/start-without-approval")
 
 	approval := func(node string) Fact { return Fact{Kind: Ordered, Order: Other, Starts: []Start{{node, "imap"}}} }
 	waits().at(2, approval("n1")).breaks(t)
-	waits().at(2, approval("n3")).breaks(t, "consent/start-without-approval/it-waited")
-	waits().at(2, approval("n1")).at(3, approval("n3")).breaks(t, "consent/start-without-approval/it-waited")
-	waits().at(2, approval("n1")).set(21, "n1", 3, nil).set(22, "n1", 4, serving).breaks(t, "consent/start-without-approval/it-waited")
+	waits().at(2, approval("n3")).breaks(t, "consent/start-without-approval")
+	waits().at(2, approval("n1")).at(3, approval("n3")).breaks(t, "consent/start-without-approval")
+	waits().at(2, approval("n1")).set(21, "n1", 3, nil).set(22, "n1", 4, serving).breaks(t, "consent/drain-without-approval", "consent/start-without-approval")
 }
 
 func TestMovesDoNotRepeatInALoop(t *testing.T) {
@@ -167,6 +209,7 @@ func TestMovesDoNotRepeatInALoop(t *testing.T) {
 	}
 	returns(maxReturns, 2).breaks(t)
 	returns(maxReturns, 2).set(20, "n1", 20, nil).at(21, Fact{Kind: Set, Node: "n1", Version: Version{2, 1}, Wants: map[string]Want{"imap": Serving}}).breaks(t)
+	returns(maxReturns+1, 2).at(0, applied(1)).at(3, applied(1)).breaks(t)
 	returns(maxReturns+1, 20).breaks(t)
 	returns(maxReturns+1, 2).breaks(t, "progress/moves-in-a-loop")
 }
@@ -180,25 +223,25 @@ func TestAMaintenanceFailsOnlyAfterAFault(t *testing.T) {
 	failed(false).breaks(t, "progress/maintenance-fails/BAKE_FAILED")
 }
 
+func (b *builder) ends(look func(*Observation), s Status) *builder {
+	return b.look(99, 0, look).says(99, s).at(99, Fact{Kind: Ended})
+}
+
 func TestInTheEndTheClusterIsAsItsTopologySays(t *testing.T) {
-	ends := func(size int, s Status) *builder {
-		look := &Observation{Leader: true, Sure: map[string]int{"imap": 1}, Pools: []Pool{{Services: []string{"imap"}, Size: size}}}
-		nodes([]State{Works}, "n1")(look)
-		return newBuilder().at(1, Fact{Kind: Ended, Look: look, Status: &s})
+	ends := func(floor, size int, states []State, short ...string) *builder {
+		pool := func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Size: size}} }
+		return newBuilder().at(0, applied(floor)).ends(both(nodes(states, "n1"), pool), Status{Settled: true, Short: short})
 	}
-	ends(1, Status{Settled: true}).breaks(t)
-	ends(1, Status{}).breaks(t, "progress/never-settles/status")
-	ends(1, Status{Settled: true, Floors: map[string]int{"imap": 2}}).breaks(t, "progress/never-settles/floor")
-	ends(2, Status{Settled: true}).breaks(t, "progress/never-settles/pool")
-	ends(2, Status{Settled: true, Short: []string{""}}).breaks(t)
-	twoForOne := func(floor int, short ...string) *builder {
-		look := &Observation{Leader: true, Sure: map[string]int{"imap": 2}, Pools: []Pool{{Services: []string{"imap"}, Size: 1}}}
-		nodes([]State{Works, Works}, "n1")(look)
-		return newBuilder().at(1, Fact{Kind: Ended, Look: look, Status: &Status{Settled: true, Floors: map[string]int{"imap": floor}, Short: short}})
-	}
-	twoForOne(2, "").breaks(t)
-	twoForOne(2).breaks(t, "progress/never-settles/pool")
-	twoForOne(1, "").breaks(t, "progress/never-settles/pool")
+	one, two := []State{Works}, []State{Works, Works}
+	newBuilder().ends(nil, Status{}).breaks(t, "progress/never-settles/status")
+	ends(1, 1, one).breaks(t)
+	ends(2, 1, one).breaks(t, "progress/never-settles/floor")
+	ends(1, 2, one).breaks(t, "progress/never-settles/pool")
+	ends(1, 2, one, "").breaks(t)
+	ends(2, 1, two, "").breaks(t)
+	ends(2, 1, two).breaks(t, "progress/never-settles/pool")
+	ends(1, 1, two, "").breaks(t, "progress/never-settles/pool")
+	ends(1, 1, []State{Closed}, "another-pool").breaks(t, "progress/never-settles/clients-fail")
 }
 
 func TestAPoolFollowsItsRealLoad(t *testing.T) {
@@ -207,9 +250,6 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 			return func(l *Observation) {
 				nodes([]State{Works, Works, Works, Works}, "n1")(l)
 				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 5, Needed: needed}}
-				for node := range l.Hosts {
-					host(node, func(h *Host) { h.Registered = true })(l)
-				}
 				for _, change := range changes {
 					change(l)
 				}
@@ -224,10 +264,10 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 	wrong := func(h *Host) { h.Claim = "figure" }
 	sizes(2, 2, 5, host("n1", wrong)).breaks(t, "load/grows-to-max")
 	sizes(2, 2, 5, host("n1", wrong), host("n2", wrong)).breaks(t)
-	removed := host("n4", func(h *Host) { h.Registered = false })
+	removed := host("n4", func(h *Host) { h.Removed = true })
 	sizes(4, 4, 3, removed).breaks(t)
 	sizes(4, 4, 2, removed).breaks(t, "load/busy-pool-shrinks")
-	spare := func(l *Observation) { l.Hosts["spare"] = Host{Registered: true} }
+	spare := func(l *Observation) { l.Hosts["spare"] = Host{Joined: true} }
 	sizes(4, 4, 3, spare, removed).breaks(t)
 	sizes(4, 4, 3, spare).breaks(t, "load/busy-pool-shrinks")
 }
@@ -249,7 +289,7 @@ func TestARestoredPoolGrowsOnlyForNodesThatAreNotDrained(t *testing.T) {
 	grows := func(drain Drainer) *builder {
 		look := func(size int, unconfirmed bool) func(*Observation) {
 			return both(nodes([]State{Works, Works, Works}, "n1"), func(l *Observation) {
-				host("n3", func(h *Host) { h.Registered, h.Heard, h.Unconfirmed, h.Drain = true, false, unconfirmed, drain })(l)
+				host("n3", func(h *Host) { h.Joined, h.Heard, h.Unconfirmed, h.Drain = true, false, unconfirmed, drain })(l)
 				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 3, Needed: 1}}
 			})
 		}
@@ -287,40 +327,21 @@ func TestTheLastValidCertificateKeepsItsClientsWhileItsAgentRestarts(t *testing.
 	valid().look(31, 0, look(true, Draining, "n2")).breaks(t, lost)
 }
 
-func TestASickNodeWithClientsMayJoinDNSWhenItsHeaderIsTurnedOff(t *testing.T) {
-	states := []State{Works, Sick, Sick}
-	joins := func(claim string, listed ...string) *builder {
-		before := both(nodes(states, "n1", "n3"), func(l *Observation) {
-			host("n2", func(h *Host) { h.Claim = claim })(l)
-			l.Attempts = append(l.Attempts, Attempt{Client: Client{Service: "imap", Store: "a", Path: List}, Targets: listed})
-		})
-		return newBuilder().look(1, 0, before).look(2, 0, nodes(states, "n1", "n2", "n3"))
+func TestAHeaderExcusesAnEmptyPathOnlyIfNoOtherNodeWorks(t *testing.T) {
+	beside := func(n2 State) *builder {
+		return newBuilder().looks(1, 30, 0, both(nodes([]State{Works, n2}), host("n1", func(h *Host) { h.Claim = "proxy" })))
 	}
-	joins("proxy", "n1", "n2", "n3").breaks(t)
-	joins("proxy", "n1", "n3").breaks(t, "clients/sick/half-is-tipped")
-	joins("", "n1", "n2", "n3").breaks(t, "clients/sick/half-is-tipped")
-}
-
-func TestAPathIsBrieflyLateWhenItsOnlyNodeGetsAHeader(t *testing.T) {
-	const leftOut = "clients/left-out-for-one-claim/dns"
-	header := func(targets ...string) func(*Observation) {
-		return both(nodes([]State{Works, Works, Closed}, targets...), host("n1", func(h *Host) { h.Claim = "proxy" }))
-	}
-	beside := func(n2 State) *builder { return newBuilder().looks(1, 30, 0, nodes([]State{Works, n2}, "n1")) }
-	beside(Closed).look(31, 0, header()).breaks(t)
-	beside(Closed).look(31, 0, header("n1")).look(32, 0, header("n2", "n3")).breaks(t)
-	beside(Works).look(31, 0, header()).breaks(t, leftOut)
-	beside(Closed).looks(31, 45, 0, header()).breaks(t, leftOut)
-	beside(Closed).looks(31, 35, 0, header("n2")).look(36, 0, header()).breaks(t, leftOut)
+	beside(Closed).breaks(t)
+	beside(Works).breaks(t, "clients/left-out/dns")
 }
 
 func TestAnAcceptedOutageMayReachAPathAfterItsAbort(t *testing.T) {
 	aborted := func(second float64, accepted bool) *builder {
 		drain := Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: map[string]Want{"imap": Draining}, Outage: accepted}
-		return newBuilder().serve("n1").at(second, drain).set(second+0.4, "n1", 3, map[string]Want{"imap": Serving}).
+		return newBuilder().at(0, applied(2)).serve("n1").at(second, drain).set(second+0.4, "n1", 3, map[string]Want{"imap": Serving}).
 			looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works}))
 	}
 	aborted(30.1, true).breaks(t)
 	aborted(30.1, false).breaks(t, "clients/left-out/dns")
-	aborted(26, true).breaks(t, "clients/left-out/dns")
+	aborted(25, true).breaks(t, "clients/left-out/dns")
 }

@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// No action of Roster takes the nodes that really answer below min(floor in force, their number
-// before it), or leaves a store without a node.
+// No action of Roster takes the nodes that really work below a floor, also one of a zone or region,
+// or leaves a store without a node.
 
 // settles is how long floors must be reached, according to the observations, until the
 // cluster must have noticed it.
 const settles = 5 * time.Second
 
-// setArrives is how long a committed set may take to reach an agent through a follower.
-const setArrives = 100 * time.Millisecond
-
 type floorState struct {
-	instances        map[Start]*serviceState
-	wants            map[string]map[string]Want // by node, from its newest set
-	inForce, desired map[string]int
+	instances map[Start]*serviceState
+	wants     map[string]map[string]Want // by node, from its newest set
+	// inForce has the floors that were reached.
+	inForce map[Part]int
 	// taken is when each service was last taken from a node.
 	taken map[string]time.Time
 	// added is when a topology last added each service. A set of that moment may be for the topology before.
 	added map[string]time.Time
+	// removed is when the last port closes of a service that the operator has taken out of the topology.
+	removed map[string]time.Time
 }
 
 // serviceState is the known state of one service on one node.
@@ -39,8 +39,8 @@ type serviceState struct {
 	takenAt time.Time
 	// resumedAt is when a set last cancelled its drain.
 	resumedAt time.Time
-	// unchecked is its last fact of that kind.
-	unchecked Fact
+	// drainBegan is when its last drain began, and sessionsUntil when the drain_timeout of that ends.
+	drainBegan, sessionsUntil time.Time
 }
 
 // counts reports whether the cluster may take the instance for ready.
@@ -60,38 +60,37 @@ func (c *checker) instance(node, service string) *serviceState {
 }
 
 func (c *checker) applied(f Fact) {
-	for s, floor := range c.inForce {
-		c.inForce[s] = min(floor, f.Floors[s])
+	for part, floor := range c.inForce {
+		c.inForce[part] = min(floor, f.Topology.Floors[part])
 	}
-	for s := range f.Floors {
-		if c.unplaced(s) {
-			c.added[s] = f.At
+	for part := range f.Topology.Floors {
+		if c.unplaced(part.Service) {
+			c.added[part.Service] = f.At
 		}
 	}
-	c.desired, c.approvedAt = f.Floors, later(c.approvedAt, f.At)
+	c.topology, c.changedAt = f.Topology, later(c.changedAt, f.At)
+	c.changes = append(c.changes, f.At)
 }
 
-// unplaced reports whether the topology lacks a service.
+// unplaced reports whether there is a topology, and it lacks a service.
 func (c *checker) unplaced(service string) bool {
-	_, placed := c.desired[service]
-	return !placed && c.desired != nil
+	return c.topology.Floors != nil && !c.topology.places(service)
 }
 
 func (c *checker) instanceChanged(f Fact) {
 	s, known := c.instance(f.Node, f.Service), f.At.Add(f.Unnoticed+2*c.h.Heartbeat)
 	switch {
-	case f.Kind == Unchecked:
-		s.unchecked = f
 	case f.Kind == Answers:
 		s.store, s.answers, s.known = f.Store, true, f.At.Add(f.Unnoticed)
 	case !s.answers:
 	case f.Kind == Fails:
 		s.answers, s.known = false, known
 		c.disturbed(f)
-	case c.now.Sub(s.resumedAt) <= setArrives && c.taken[f.Service].Before(s.resumedAt):
+	case c.taken[f.Service].Before(s.resumedAt) && c.excused(ground{InFlight, s.resumedAt}):
 		// The agent may not have the cancellation yet. Its drain was judged, and no set has relied on its end.
 		s.answers, s.known = false, time.Time{}
 	default:
+		c.agentKeepsFreeze(Start{f.Node, f.Service})
 		c.take(f.Service, []Fact{f}, "agent")
 		s.answers, s.known = false, time.Time{}
 	}
@@ -124,7 +123,7 @@ func (c *checker) committed(sets []Fact) {
 		c.take(service, taken[service], cmp.Or(string(taken[service][0].Drain), "move"))
 	}
 	for _, f := range sets {
-		c.approved(f)
+		c.consent(f)
 		for service := range c.wants[f.Node] {
 			c.instance(f.Node, service).stopping = true
 		}
@@ -146,10 +145,12 @@ func (c *checker) noteDrains(set Fact) {
 		}
 		if was == Serving {
 			c.taken[service] = c.now
+			s := c.instance(set.Node, service)
+			s.drainBegan, s.sessionsUntil = c.now, c.now.Add(c.topology.DrainDelay+c.topology.DrainTimeouts[service])
 		}
 		// drain_delay counts from the set that follows the secondaries' confirmation.
 		if c.unplaced(service) || c.added[service].Equal(c.now) {
-			c.removed[service] = c.now
+			c.removed[service] = c.now.Add(c.topology.DrainDelay)
 		}
 	}
 }
@@ -157,95 +158,96 @@ func (c *checker) noteDrains(set Fact) {
 // take judges an action that takes a service from the nodes of some facts.
 func (c *checker) take(service string, from []Fact, cause string) {
 	c.taken[service] = c.now
-	var nodes, stores []string
-	left, leftByStore := 0, map[string]int{}
+	var taken, left []Start
 	for i, s := range c.instances {
-		taken := slices.ContainsFunc(from, func(f Fact) bool { return f.Node == i.Node })
-		switch {
-		case i.Service != service || !s.counts(c.now):
-		case !taken:
-			left++
-			leftByStore[s.store]++
-		case s.certain(c.now): // an action that stops a failed instance takes nothing away
-			nodes, stores = append(nodes, i.Node), append(stores, s.store)
+		if i.Service != service || !s.counts(c.now) {
+			continue
+		}
+		if !slices.ContainsFunc(from, func(f Fact) bool { return f.Node == i.Node }) {
+			left = append(left, i)
+		} else if s.answers { // an action that stops a failed instance takes nothing away
+			taken = append(taken, i)
 		}
 	}
-	if len(nodes) == 0 || c.inForce[service] == 0 {
-		return
-	}
-	c.tally[RuleFloor]++
-	slices.Sort(nodes)
-	if c.anyUnchecked(service) {
-		cause = "unchecked-node"
-	}
-	if left < c.inForce[service] {
-		c.breaks(RuleFloor, "broken/"+cause, "%s is taken from %v; %d nodes are left, and its floor in force is %d", service, nodes, left, c.inForce[service])
-		return
-	}
-	if slices.ContainsFunc(from, func(f Fact) bool { return f.Outage }) || c.outage(service, stores) {
-		return
-	}
-	if i := slices.IndexFunc(stores, func(s string) bool { return leftByStore[s] == 0 && slices.Contains(c.h.Stores, s) }); i >= 0 {
-		c.breaks(RuleFloor, "last-of-store/"+cause, "%s is taken from %v; store %s has no other node", service, nodes, stores[i])
-	}
-}
-
-// outage reports whether the operator has accepted an outage for one of the stores.
-func (c *checker) outage(service string, stores []string) bool {
-	return c.anyHost(Client{}, func(node string, h Host) bool { return slices.Contains(stores, h.Store) && c.mayBeAway(node, service) })
-}
-
-// mayBeAway reports whether the operator has accepted an outage for the users of a node. That lasts
-// while its agent holds such a drain and is not heard, so that it has no cancellation. The leader must
-// not take another node of the store meanwhile.
-func (c *checker) mayBeAway(node, service string) bool {
-	h, held := c.look.Hosts[node], c.held[node]
-	if h.Outage || h.Heard || len(held) == 0 {
-		return h.Outage
-	}
-	return slices.ContainsFunc(c.sets[node], func(set Fact) bool {
-		return set.Version == held[len(held)-1].Version && set.Outage && !c.takenSince(set, service)
-	})
-}
-
-// takenSince reports whether a later set has taken a service from another node of the same store.
-func (c *checker) takenSince(set Fact, service string) bool {
-	store := c.instance(set.Node, service).store // empty for SMTP
-	for i, s := range c.instances {
-		if i.Node != set.Node && i.Service == service && s.store == store && s.takenAt.After(set.At) {
-			return true
+	slices.SortFunc(taken, func(a, b Start) int { return cmp.Compare(a.Node, b.Node) })
+	accepted := slices.ContainsFunc(from, func(f Fact) bool { return f.Outage })
+	for _, one := range taken {
+		c.tally.Cases[RuleFloor]++
+		if c.keepsFloors(one, left, cause) {
+			c.keepsStore(one, left, cause, accepted)
 		}
 	}
-	return false
 }
 
-// uncheckedSince says what started on a node that passed a probe before its check could fail. It
-// is empty if there was no such start lately.
-func (c *checker) uncheckedSince(node, service string) string {
-	if f := c.instance(node, service).unchecked; c.now.Before(f.At.Add(c.h.CheckWithin + arrives)) {
-		return f.What
-	}
-	return ""
+func (c *checker) covers(p Part, s Start) bool {
+	return p.Service == s.Service && p.has(c.look.Hosts[s.Node])
 }
 
-func (c *checker) anyUnchecked(service string) bool {
-	for i, s := range c.instances {
-		if i.Service == service && !s.answers && !s.stopping && c.uncheckedSince(i.Node, service) != "" {
-			return true
+// remaining counts the instances for which a condition holds: those that work, and those that the
+// members may still take for working.
+func (c *checker) remaining(left []Start, holds func(Start) bool) (working, believed int) {
+	for _, s := range left {
+		if !holds(s) {
+			continue
+		}
+		believed++
+		if c.instances[s].answers {
+			working++
 		}
 	}
-	return false
+	return working, believed
 }
 
-// floors records when a desired floor is reached.
+func (c *checker) keepsFloors(taken Start, left []Start, cause string) bool {
+	for _, part := range sortedParts(c.topology.Floors) {
+		working, believed := c.remaining(left, func(s Start) bool { return c.covers(part, s) })
+		if !c.covers(part, taken) || working >= c.topology.Floors[part] {
+			continue
+		}
+		if c.excused(
+			c.given(NewFloor, working >= c.inForce[part]),
+			c.given(Notice, believed >= c.inForce[part] || !c.instances[taken].certain(c.now)),
+			c.given(LeftPlace, part.Per && believed == 0),
+		) {
+			continue
+		}
+		if part.isPlace() {
+			cause = "of-a-place/" + cause
+		}
+		c.breaks(RuleFloor, "broken/"+cause, "%s loses %s; %d nodes are left, and its floor is %d", part, taken.Node, working, c.inForce[part])
+		return false
+	}
+	return true
+}
+
+func (c *checker) keepsStore(taken Start, left []Start, cause string, accepted bool) {
+	store := c.instances[taken].store
+	working, believed := c.remaining(left, func(s Start) bool { return c.instances[s].store == store })
+	if working > 0 || !slices.Contains(c.h.Stores, store) {
+		return
+	}
+	givenUp := c.topology.Floors[Part{Service: taken.Service}] == 0 && len(left) == 0
+	removed := !c.topology.places(taken.Service) || c.added[taken.Service].Equal(c.now)
+	if !c.excused(
+		c.given(AcceptedOutage, accepted || givenUp || removed || c.outage(taken.Service, []string{store})),
+		c.given(Notice, believed > 0 || !c.instances[taken].certain(c.now)),
+	) {
+		c.breaks(RuleFloor, "last-of-store/"+cause, "%s is taken from %s; store %s has no other node", taken.Service, taken.Node, store)
+	}
+}
+
+// floors records when a floor is reached, and when a service has left the place of one with `per`.
 func (c *checker) floors() {
 	type reached struct {
-		service string
-		floor   int
+		Part
+		floor int
 	}
-	for s, floor := range c.desired {
-		if c.look.Leader && c.look.Sure[s] >= floor && c.lasted(reached{s, floor}) >= settles {
-			c.inForce[s] = floor
+	for part, floor := range c.topology.Floors {
+		if c.look.readyIn(part) >= floor && c.lasted(reached{part, floor}) >= settles {
+			c.inForce[part] = floor
+		}
+		if part.Per && c.look.readyIn(part) == 0 {
+			delete(c.inForce, part)
 		}
 	}
 }

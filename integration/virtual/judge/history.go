@@ -1,20 +1,18 @@
-// Package judge decides whether a history keeps the promises of Roster. It knows what the
-// hosts really did, what clients saw, which sets were committed, and what status said, all with
-// times. It must not know how the cluster decided, and imports nothing of Roster. All functions
-// are pure. Begin reading at Verdict.
+// Package judge decides whether a history keeps the promises of Roster. It knows the world's facts
+// and the operator's orders. What Roster does and says is judged, and is never taken for a fact.
+//
+// Each rule first looks for a harm, such as a client on a dead node. That harm is a violation unless
+// an entry of Excuses covers it. The package must not know how the cluster decided, and imports
+// nothing of Roster. All functions are pure. Begin reading at Verdict.
 package judge
 
 import "time"
 
 // History has everything that happened, in any order.
 type History struct {
-	Heartbeat, DownAfter, DrainDelay time.Duration
-	// OldSchema is true if the cluster begins with a schema before 3.
-	OldSchema bool
+	Heartbeat, DownAfter time.Duration
 	// LocalDisks is true if the users of each host have no other one.
 	LocalDisks bool
-	// CheckWithin is the interval of a check plus its time limit.
-	CheckWithin time.Duration
 	// Stores are the stores that have users.
 	Stores []string
 	Facts  []Fact
@@ -26,10 +24,14 @@ type History struct {
 type Kind int
 
 const (
-	// Applied means that a topology with these Floors is in force.
+	// Applied means that the operator's order for a Topology has taken effect.
 	Applied Kind = iota
-	// Disturbed means that a fault began or ended. The cluster must notice that first.
+	// Disturbed means that a fault of a Node began or ended. Without a node, it is one of the members.
 	Disturbed
+	// Frozen means that the operator has ordered a Freeze.
+	Frozen
+	// Restored means that the operator replaces all members by a snapshot.
+	Restored
 	// Ordered means that the operator gave an Order, for a Node or for all.
 	Ordered
 	// Wiped means that a new host has taken the id of a node.
@@ -38,9 +40,6 @@ const (
 	Answers
 	// Fails means that a service stops working, and no command caused it.
 	Fails
-	// Unchecked means that a service greets on a node whose check would fail, and has not ended
-	// since the start of its service or its agent. What says which of them started.
-	Unchecked
 	// Set means that a node's set with this Version was committed. Wants has its
 	// contents.
 	Set
@@ -51,13 +50,13 @@ const (
 	// Stops means that a service stops answering because its agent drained or stopped
 	// it.
 	Stops
-	// Cut means that an agent ended a session of a service that works and does not drain.
+	// Cut means that an agent ended a session of a service that works.
 	Cut
 	// Accepted means that a node has put a Message into its queue.
 	Accepted
 	// Delivered means that the receiver has got a Message.
 	Delivered
-	// Excused means that a fault or `--force` may lose or double a Message.
+	// Excused means that an Excuse applies to a Message.
 	Excused
 	// Stranded means that Roster stopped a daemon, or gave its host away, with a Message in the
 	// queue. What says which.
@@ -67,7 +66,6 @@ const (
 	// Said means that a member answered with Status.
 	Said
 	// Ended means that all faults are repaired, and that the cluster has had the time to settle.
-	// Look and Status are the last ones.
 	Ended
 )
 
@@ -79,10 +77,12 @@ type Fact struct {
 	Version              Version
 	Wants                map[string]Want
 	Verb                 Verb
-	Floors               map[string]int
+	Topology             Topology
+	Freeze               Freeze
+	Excuse               Excuse
 	Order                Order
 	Message              int
-	// Starts are those of a plan that the operator has approved.
+	// Starts are the starts and drains of a plan that the operator has approved.
 	Starts []Start
 	Look   *Observation
 	Status *Status
@@ -97,8 +97,10 @@ type Fact struct {
 	Outage bool
 	// Observes is true if the agent of a set only observes, so that the set starts nothing.
 	Observes bool
-	// UsersOff is true if a pool of the topology has `users: off`.
-	UsersOff bool
+	// StandIns has the services for which a set makes its node a stand-in.
+	StandIns []string
+	// Closed and WrongCheck describe a service whose sessions are cut.
+	Closed, WrongCheck bool
 }
 
 // Order is a kind of order, by the moves that it approves.

@@ -10,12 +10,12 @@ func (c *checker) certificates() {
 	for node, h := range c.look.Hosts {
 		for service, i := range h.Services {
 			if i.Expired && h.Heard {
-				c.noteFailure(expired{node, service}, "expired-certificate", "the certificate of "+node+" has expired")
+				c.mustShow(failure{expired{node, service}, "expired-certificate", "the certificate of " + node + " has expired", service, []string{node}}, c.oldSchema)
 			}
 		}
 	}
 	for _, a := range c.look.Attempts {
-		if c.calm() && (a.Path == Agent || a.Path == List) { // the other paths must agree with the list
+		if a.Path == Agent || a.Path == List { // the other paths must agree with the list
 			c.expiredTargets(a)
 		}
 	}
@@ -33,14 +33,18 @@ func (c *checker) expiredTargets(a Attempt) {
 		if !i.Expired || !i.otherwiseReady() || !h.Heard || h.Observes || !h.serves(a.Client) {
 			continue
 		}
-		c.tally[RuleClients]++
-		switch {
-		case c.lostValid(a) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage(a.Service, []string{a.Store}):
+		c.tally.Cases[RuleClients]++
+		grounds := []ground{c.recentFault(c.look.peers(a.Client)...), c.members(), c.oldSchema}
+		lostLast := c.lostValid(a) && c.before.Hosts[node].Services[a.Service].otherwiseReady()
+		if lostLast && !c.excused(append(grounds, c.given(AcceptedOutage, c.outage(a.Service, []string{a.Store})))...) {
 			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
-		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
-		case gets:
+		}
+		if gets != valid || c.excused(append(grounds, ground{Notice, c.since(wrong{a.Client, node, gets})})...) {
+			continue
+		}
+		if gets {
 			c.breaks(RuleClients, "expired-certificate", "%s gets %s, although another node has a valid certificate", a.Client, node)
-		case !c.look.getsValid(a, func(h Host) bool { return h.MissesMember }): // the other members may hear that agent
+		} else {
 			c.breaks(RuleClients, "all-expired-close", "%s: %s is closed, although no node has a valid certificate", a.Client, node)
 		}
 	}
@@ -60,7 +64,7 @@ func (i Instance) otherwiseReady() bool {
 // hasValid reports whether a node of a pool is ready with a valid certificate.
 func (o *Observation) hasValid(c Client) bool {
 	for node, h := range o.Hosts {
-		if i := h.Services[c.Service]; o.ready(c, node) && !i.Expired && (!h.Observes || i.Pool != "") {
+		if o.ready(c, node) && !h.Services[c.Service].Expired {
 			return true
 		}
 	}

@@ -12,27 +12,28 @@ import (
 // Rule is a promise. docs/develop/simulation.md has the words of each.
 type Rule string
 
-// The eight promises that clients and operators see.
+// The promises that clients and operators see.
 const (
-	RuleFloor    Rule = "floor"
-	RuleRepair   Rule = "repair"
-	RuleMail     Rule = "mail"
 	RuleClients  Rule = "clients"
-	RuleStatus   Rule = "status"
-	RuleConsent  Rule = "consent"
-	RuleProgress Rule = "progress"
+	RuleFloor    Rule = "floor"
+	RuleMail     Rule = "mail"
 	RuleUsers    Rule = "users"
+	RuleStatus   Rule = "status"
+	RuleWork     Rule = "work"
+	RuleConsent  Rule = "consent"
+	RuleSafeMode Rule = "safe-mode"
+	RuleRepair   Rule = "repair"
+	RuleProgress Rule = "progress"
 )
 
 // The promises of single features.
 const (
-	RuleSafeMode Rule = "safe-mode"
-	RuleLoad     Rule = "load"
-	RuleSets     Rule = "sets"
+	RuleLoad Rule = "load"
+	RuleSets Rule = "sets"
 )
 
 // Rules has all rules.
-var Rules = []Rule{RuleFloor, RuleRepair, RuleMail, RuleClients, RuleStatus, RuleConsent, RuleProgress, RuleUsers, RuleSafeMode, RuleLoad, RuleSets}
+var Rules = []Rule{RuleClients, RuleFloor, RuleMail, RuleUsers, RuleStatus, RuleWork, RuleConsent, RuleSafeMode, RuleRepair, RuleProgress, RuleLoad, RuleSets}
 
 // Violation is one violation of a rule.
 type Violation struct {
@@ -43,9 +44,26 @@ type Violation struct {
 	Text      string
 }
 
-// Tally counts the cases that were judged, by rule. A history without cases breaks no rule and
-// proves nothing.
-type Tally map[Rule]int
+// Tally says how much a history proves.
+type Tally struct {
+	// Cases counts what each rule has judged. A history without cases breaks no rule.
+	Cases map[Rule]int
+	// Excused counts the seconds in which each excuse was needed.
+	Excused map[Excuse]int
+}
+
+// NewTally returns an empty tally.
+func NewTally() Tally { return Tally{map[Rule]int{}, map[Excuse]int{}} }
+
+// Add adds the counts of another history.
+func (t Tally) Add(other Tally) {
+	for rule, count := range other.Cases {
+		t.Cases[rule] += count
+	}
+	for excuse, seconds := range other.Excused {
+		t.Excused[excuse] += seconds
+	}
+}
 
 // rank orders the facts of one moment. A service can fail and answer again in it, so those keep their order.
 func rank(k Kind) Kind {
@@ -93,31 +111,44 @@ type checker struct {
 	// look is the newest observation, and before is the one before it. said is the newest status.
 	look, before *Observation
 	said         *Status
-	// changed is when the cluster knew of the last fault or order. noticed is the same for faults.
-	changed, noticed time.Time
+	// topology is the one in force.
+	topology Topology
+	// restored is true after a restore. emptied has the stores whose nodes were all removed.
+	restored bool
+	emptied  map[string]bool
+	// troubledAt is when each node last was not heard, or had a failed check.
+	troubledAt map[string]time.Time
 	// periods has the beginning of each condition that held at the last observation.
 	periods, nextPeriods map[any]time.Time
 
+	excuseState
+	faultState
 	floorState
 	setState
 	mailState
-	clientState
-	statusState
+	workState
 	consentState
 	progressState
-	guardState
+	loadState
 	userState
 }
 
 func newChecker(h History) *checker {
+	times := func() map[string]time.Time { return map[string]time.Time{} }
 	return &checker{
-		h: h, tally: Tally{}, look: &Observation{}, before: &Observation{},
-		floorState:   floorState{instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[string]int{}, taken: map[string]time.Time{}, added: map[string]time.Time{}},
+		h: h, tally: NewTally(), look: &Observation{}, before: &Observation{}, emptied: map[string]bool{}, troubledAt: times(),
+		excuseState: excuseState{lastHeld: map[situation]time.Time{}, lastUsed: map[Excuse]time.Time{}},
+		faultState:  faultState{faultAt: times(), showsAt: times(), heardAt: times()},
+		floorState: floorState{
+			instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[Part]int{},
+			taken: times(), added: times(), removed: times(),
+		},
 		setState:     setState{sets: map[string][]Fact{}, held: map[string][]Fact{}},
 		mailState:    mailState{messages: map[int]*message{}},
-		clientState:  clientState{last: map[Client]Attempt{}, removed: map[string]time.Time{}, header: map[string]time.Time{}, lostToHeader: map[Client]time.Time{}},
-		consentState: consentState{ordered: map[string]time.Time{}, ended: map[uint64]bool{}},
-		guardState:   guardState{troubled: map[string]time.Time{}, lastClaims: map[claimed]time.Time{}, restored: map[string]*restoredPool{}},
+		workState:    workState{ended: map[uint64]bool{}, drainedAt: times()},
+		consentState: consentState{ordered: map[string]bool{}},
+		loadState:    loadState{lastClaims: map[claimed]time.Time{}, restoredPools: map[string]*restoredPool{}},
+		userState:    userState{owners: map[account]string{}},
 	}
 }
 
@@ -133,20 +164,24 @@ func (c *checker) applyFact(f Fact) {
 	switch f.Kind {
 	case Applied:
 		c.applied(f)
-		c.turnedOff = c.turnedOff || f.UsersOff
+		c.turnedOff = c.turnedOff || f.Topology.UsersOff
 	case Disturbed:
 		c.disturbed(f)
+	case Frozen:
+		c.freezes = append(c.freezes, f.Freeze)
+	case Restored:
+		c.restored = true
+		c.forgetFreezes()
 	case Ordered:
-		c.changed = later(c.changed, f.At)
 		c.order(f)
-	case Answers, Fails, Unchecked, Stops:
+	case Answers, Fails, Stops:
 		c.instanceChanged(f)
 	case Acts:
 		c.acts(f)
 	case Held:
 		c.holds(f)
 	case Cut:
-		c.breaks(RuleClients, "healthy-session-cut", "%s ends sessions of %s, although it works", f.Node, f.Service)
+		c.cut(f)
 	case Accepted, Delivered, Excused, Stranded:
 		c.mail(f)
 	case Wiped:
@@ -157,26 +192,22 @@ func (c *checker) applyFact(f Fact) {
 		if c.said = f.Status; c.said.RolloutDone {
 			c.done = c.said.Asked
 		}
-		c.status()
 	case Ended:
 		c.undelivered()
-		c.settled(f)
+		c.settled()
 	}
-}
-
-func (c *checker) disturbed(f Fact) {
-	c.noticed = later(c.noticed, f.At.Add(f.Unnoticed))
-	c.changed = later(c.changed, c.noticed)
 }
 
 func (c *checker) looked(look *Observation) {
 	c.before, c.look, c.nextPeriods = c.look, look, map[any]time.Time{}
+	c.noteFaults()
+	c.noteEmptiedStores()
 	c.floors()
 	c.repair()
 	c.clients()
 	c.paths()
 	c.work()
-	c.oneOutage()
+	c.elects()
 	c.maintenance()
 	c.moves()
 	c.down()
@@ -186,30 +217,23 @@ func (c *checker) looked(look *Observation) {
 	c.certificates()
 	c.senders()
 	c.users()
-	c.confirmHidden()
+	c.status()
 	c.periods = c.nextPeriods
 }
 
-// lasted notes that a condition holds at this observation. It returns for how long the condition
-// has held at every observation. The type of key names the condition.
-func (c *checker) lasted(key any) time.Duration {
+// since notes that a condition holds at this observation. It returns from when the condition has
+// held at every observation. The type of key names the condition.
+func (c *checker) since(key any) time.Time {
 	since, held := c.periods[key]
 	if !held {
 		since = c.now
 	}
 	c.nextPeriods[key] = since
-	return c.now.Sub(since)
+	return since
 }
 
-// arrives is how long news from an agent may take to reach every client: heartbeats, an election,
-// the renderer's pause and the TTL.
-const arrives = 10 * time.Second
-
-// calm reports whether all clients have seen the effects of all faults so far. So Roster's own
-// actions are the only cause of what changes now.
-func (c *checker) calm() bool {
-	return c.look.Leader && c.now.After(c.noticed.Add(c.h.DownAfter+arrives/2))
-}
+// lasted is like since, and returns the time that has passed.
+func (c *checker) lasted(key any) time.Duration { return c.now.Sub(c.since(key)) }
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -10,7 +11,7 @@ import (
 type builder struct{ h History }
 
 func newBuilder() *builder {
-	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second, DrainDelay: 5 * time.Second, CheckWithin: 27 * time.Second, Stores: []string{"a", "b"}}}
+	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second, Stores: []string{"a", "b"}}}
 }
 
 func (b *builder) at(second float64, f Fact) *builder {
@@ -33,18 +34,36 @@ func (b *builder) serve(nodes ...string) *builder {
 
 // floor sets a floor that is in force by the tenth second.
 func (b *builder) floor(floor, answering int) *builder {
-	floors := map[string]int{"imap": floor}
-	b.at(0, Fact{Kind: Applied, Floors: floors})
+	b.at(0, applied(floor))
 	for s := 2; s <= 10; s++ {
 		b.look(float64(s), answering, nil)
 	}
 	return b
 }
 
-// look adds an observation: a leader exists, and nothing prevents repair. change may
-// modify it.
+// applied returns a topology with a floor for imap.
+func applied(floor int, changes ...func(*Topology)) Fact {
+	t := Topology{
+		Floors: map[Part]int{{Service: "imap"}: floor}, DrainTimeouts: map[string]time.Duration{"imap": 100 * time.Second},
+		DrainDelay: 5 * time.Second, ReplaceAfter: time.Minute, SafeModeAbove: 30,
+	}
+	for _, change := range changes {
+		change(&t)
+	}
+	return Fact{Kind: Applied, Topology: t}
+}
+
+// serving returns a host that should serve imap.
+func serving(state State) Host {
+	return Host{Store: "a", Joined: true, AgentRuns: true, Heard: true, Services: map[string]Instance{"imap": {State: state, Wants: Serving, Told: state != Works}}}
+}
+
+// look adds an observation with a leader, in which the first nodes work. change may modify it.
 func (b *builder) look(second float64, answering int, change func(*Observation)) *builder {
-	l := Observation{Leader: true, RepairAllowed: true, Sure: map[string]int{"imap": answering}, Eligible: map[string][]string{"imap": {"n9"}}, Starting: map[string]bool{}, Failed: map[string]string{}}
+	l := Observation{Leader: true, Hosts: map[string]Host{}}
+	for i := range answering {
+		l.Hosts[fmt.Sprint("n", i+1)] = serving(Works)
+	}
 	if change != nil {
 		change(&l)
 	}
@@ -132,10 +151,9 @@ func TestAFloorThatWasNeverReachedIsNotInForce(t *testing.T) {
 }
 
 func TestALoweredFloorIsInForceAtOnceAndARaisedOneOnceItIsReached(t *testing.T) {
-	lower := map[string]int{"imap": 1}
-	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Applied, Floors: lower}).set(20, "n1", 2, nothing).breaks(t)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, applied(1)).set(20, "n1", 2, nothing).breaks(t)
 	raised := func() *builder {
-		return newBuilder().serve("n1", "n2").floor(1, 2).at(20, Fact{Kind: Applied, Floors: map[string]int{"imap": 2}})
+		return newBuilder().serve("n1", "n2").floor(1, 2).at(20, applied(2))
 	}
 	raised().set(21, "n1", 2, nothing).breaks(t)
 	raised().looks(21, 30, 2, nil).set(31, "n1", 2, nothing).breaks(t, brokenFloor)
@@ -151,28 +169,43 @@ func TestAnAgentMayCloseAPortUntilTheCancellationOfItsDrainArrives(t *testing.T)
 		return b.set(30, "n1", 3, map[string]Want{"imap": Serving})
 	}
 	cancelled().at(21, fails("n2")).at(30.09, stops("n1")).breaks(t)
-	cancelled().at(21, fails("n2")).at(30.11, stops("n1")).breaks(t, "floor/broken/agent")
+	cancelled().at(21, fails("n2")).at(30.51, stops("n1")).breaks(t, "floor/broken/agent")
 	cancelled().set(30, "n2", 2, nothing).at(30.09, stops("n1")).breaks(t, "floor/broken/agent")
 }
 
 func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
-	broken := func() *builder { return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")) }
-	broken().looks(20, 32, 0, nil).breaks(t)
-	broken().looks(20, 34, 0, nil).breaks(t, "repair/no-start")
-	for what, excuse := range map[string]func(*Observation){
-		"nobody could":         func(l *Observation) { l.Eligible = nil },
-		"a start is under way": func(l *Observation) { l.Starting["imap"] = true },
-		"a start failed":       func(l *Observation) { l.Failed["imap"] = "no such store" },
-		"nobody leads":         func(l *Observation) { l.Leader = false },
-		"frozen, or held":      func(l *Observation) { l.RepairAllowed = false },
-	} {
-		t.Run(what, func(t *testing.T) { broken().looks(20, 60, 0, excuse).breaks(t) })
+	broken := func(until int, changes ...func(*Observation)) *builder {
+		spare := both(nodes([]State{Dead, Closed}), imap("n2", func(i *Instance) { i.Wants = Nothing }))
+		return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).looks(20, until, 0, both(spare, changes...))
 	}
-	// After another fault, the cluster gets the full time again.
-	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 42, 0, nil).breaks(t)
-	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 43, 0, nil).breaks(t, "repair/no-start")
-	// After a moment without a leader, it also gets the full time again.
-	broken().looks(20, 30, 0, nil).look(31, 0, func(l *Observation) { l.Leader = false }).looks(32, 44, 0, nil).breaks(t)
+	const noStart = "repair/no-start"
+	broken(35).breaks(t)
+	broken(36).breaks(t, noStart)
+	starts := imap("n1", func(i *Instance) { i.Starts = time.Unix(20, 0) })
+	for what, excuse := range map[string]func(*Observation){
+		"the spare has a fault":  host("n2", func(h *Host) { h.Faulty = true }),
+		"the spare is cordoned":  host("n2", func(h *Host) { h.Cordoned = true }),
+		"it failed on the spare": imap("n2", func(i *Instance) { i.GivenUp = time.Unix(5, 0) }),
+		"a start is under way":   starts,
+		"no member leads":        func(l *Observation) { l.Leader = false },
+	} {
+		t.Run(what, func(t *testing.T) { broken(60, excuse).breaks(t) })
+	}
+	broken(90, starts).breaks(t, noStart)
+	broken(60).at(15, Fact{Kind: Frozen, Freeze: Freeze{Latest: time.Unix(55, 0)}}).breaks(t)
+	broken(60).at(15, Fact{Kind: Frozen, Freeze: Freeze{Node: "n9", Latest: time.Unix(55, 0)}}).breaks(t, noStart)
+	broken(45).at(30, Fact{Kind: Disturbed, Node: "n1"}).breaks(t)
+	broken(45).at(30, Fact{Kind: Disturbed, Node: "n9"}).breaks(t, noStart)
+}
+
+func TestAFloorOfAZoneCountsOnlyItsNodes(t *testing.T) {
+	takes := func(node string, per bool) *builder {
+		floor := applied(1, func(t *Topology) { t.Floors[Part{Service: "imap", Zone: "z", Per: per}] = 1 })
+		return newBuilder().serve("n1", "n2").at(0, floor).looks(2, 10, 2, host("n1", func(h *Host) { h.Zone = "z" })).set(20, node, 2, nothing)
+	}
+	takes("n2", false).breaks(t)
+	takes("n1", false).breaks(t, "floor/broken/of-a-place/move")
+	takes("n1", true).breaks(t)
 }
 
 func TestNothingIsTakenAwayInSafeMode(t *testing.T) {
@@ -185,16 +218,16 @@ func TestNothingIsTakenAwayInSafeMode(t *testing.T) {
 }
 
 func TestASilentMemberExplainsSafeModeOnlyWhileAgentsReconnect(t *testing.T) {
-	misses := func(safeMode bool) func(*Observation) {
+	misses := func(reconnects, safeMode bool) func(*Observation) {
 		return func(l *Observation) {
 			l.SafeMode, l.Hosts = safeMode, map[string]Host{}
 			for _, id := range []string{"n1", "n2", "n3"} {
-				l.Hosts[id] = Host{Heard: true, MissesMember: true}
+				l.Hosts[id] = Host{Joined: true, Heard: true, Reconnects: reconnects}
 			}
 		}
 	}
-	newBuilder().looks(1, 5, 0, misses(false)).look(6, 0, misses(true)).breaks(t)
-	newBuilder().looks(1, 30, 0, misses(false)).look(31, 0, misses(true)).breaks(t, "safe-mode/begins/no-cause")
+	newBuilder().looks(1, 5, 0, misses(true, false)).look(6, 0, misses(true, true)).breaks(t)
+	newBuilder().looks(1, 10, 0, misses(true, false)).looks(11, 30, 0, misses(false, false)).look(31, 0, misses(false, true)).breaks(t, "safe-mode/begins/too-few")
 }
 
 func TestNoAgentGoesBack(t *testing.T) {
@@ -286,8 +319,8 @@ func TestNoWorkIsGrantedWhileAFinishedNodeFails(t *testing.T) {
 
 func TestAHealthyNodeDoesNotStayClosedBelowAFloor(t *testing.T) {
 	closed := func(h Host) *builder {
-		h.Healthy, h.Heard, h.Services = true, true, map[string]Instance{"imap": {State: Closed}}
-		return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).looks(20, 40, 0, func(l *Observation) { l.Eligible, l.Hosts = nil, map[string]Host{"n2": h} })
+		h.Heard, h.Services = true, map[string]Instance{"imap": {State: Closed}}
+		return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).looks(20, 40, 0, func(l *Observation) { l.Hosts = map[string]Host{"n1": serving(Dead), "n2": h} })
 	}
 	closed(Host{Drain: ByMaintenance}).breaks(t, "repair/healthy-node-closed/maintenance")
 	closed(Host{Drain: ByMaintenance, Granted: true}).breaks(t)

@@ -10,21 +10,29 @@ import (
 type mailState struct{ messages map[int]*message }
 
 type message struct {
-	node    string
-	copies  int
-	excused bool
+	node   string
+	copies int
+	// interrupted counts the faults that ended a daemon before it was confirmed.
+	interrupted int
+	// forced is true if the operator has given up a queue that had it.
+	forced bool
 }
 
 func (c *checker) mail(f Fact) {
 	m := c.messages[f.Message]
 	switch f.Kind {
 	case Accepted:
-		c.tally[RuleMail]++
+		c.tally.Cases[RuleMail]++
 		c.messages[f.Message] = &message{node: f.Node}
 	case Excused:
-		m.excused = true
+		if f.Excuse == Forced {
+			m.forced = true
+		} else {
+			m.interrupted++
+		}
 	case Delivered:
-		if m.copies++; m.copies > 1 && !m.excused {
+		m.copies++
+		if m.copies > 1 && !c.excused(c.given(SecondCopy, m.copies <= 1+m.interrupted), c.given(Forced, m.forced)) {
 			c.breaks(RuleMail, "doubled", "message %d of %s is delivered twice", f.Message, m.node)
 		}
 	case Stranded:
@@ -35,7 +43,7 @@ func (c *checker) mail(f Fact) {
 // undelivered judges the messages at the end.
 func (c *checker) undelivered() {
 	for _, number := range slices.Sorted(maps.Keys(c.messages)) {
-		if m := c.messages[number]; m.copies == 0 && !m.excused {
+		if m := c.messages[number]; m.copies == 0 && !c.excused(c.given(Forced, m.forced)) {
 			c.breaks(RuleMail, "lost", "message %d of %s was never delivered", number, m.node)
 		}
 	}

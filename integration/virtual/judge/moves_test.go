@@ -39,9 +39,7 @@ func TestAMoveFailsOnlyIfSomethingGetsInItsWay(t *testing.T) {
 
 func TestAMoveEnds(t *testing.T) {
 	ends := func(m Move) *builder {
-		look := &Observation{Leader: true}
-		moving(m, nil)(look)
-		return newBuilder().at(20, Fact{Kind: Ended, Look: look, Status: &Status{Settled: true}})
+		return newBuilder().ends(moving(m, nil), Status{Settled: true})
 	}
 	ends(Move{ID: 1}).breaks(t)
 	ends(Move{ID: 1, Running: true}).breaks(t, "progress/never-settles/queue-move")
@@ -65,6 +63,6 @@ func TestAMaintenanceTakesOneHostWithLocalDisksAtATime(t *testing.T) {
 		return b
 	}
 	away(true, "n1").breaks(t)
-	away(true, "n1", "n2").breaks(t, "consent/two-outages")
+	away(true, "n1", "n2").breaks(t, "work/two-outages")
 	away(false, "n1", "n2").breaks(t)
 }

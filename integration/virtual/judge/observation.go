@@ -4,74 +4,97 @@ import "time"
 
 // Observation is an observation of the cluster at one moment.
 type Observation struct {
-	// Leader is true if a member leads and reaches a majority.
-	Leader bool
-	// Leads is the name of that member.
-	Leads string
-	// RepairAllowed is true if repair is automatic, nothing is frozen, and the cluster is not in
-	// safe mode.
-	RepairAllowed bool
-	SafeMode      bool
-	// NeedsApproval is true if the policy asks for the approval of all moves.
-	NeedsApproval bool
+	Users    []User
+	Hosts    map[string]Host
+	Attempts []Attempt
+	Members  []Member
+	// Faults is true while a step keeps a fault going. WrongClock is true while that is a member's clock.
+	Faults, WrongClock bool
+	// OldSchema is true while --max-schema keeps the cluster below schema 3.
+	OldSchema bool
 	// Epoch changes with each restore.
 	Epoch uint64
+
+	// The fields below are decisions of Roster. The rules judge them.
+
+	// Leader is true if a member leads and reaches a majority. Leads is its name.
+	Leader   bool
+	Leads    string
+	SafeMode bool
 	// Canary is true while a rollout is in its canary phase.
-	Canary bool
-	// Faults is true while a step keeps a fault going.
-	Faults bool
-	// Sure counts, by service, the nodes that answer and have a good connection, so
-	// that the cluster must know of them.
-	Sure map[string]int
-	// Eligible has the nodes that could take a service, by service.
-	Eligible map[string][]string
-	// Starting is true for each service of which a start is in progress.
-	Starting map[string]bool
-	// Failed has the stated reason of a start that failed, by service.
-	Failed map[string]string
-
-	// Frozen is true if a freeze covers all of imap.
-	Frozen bool
-
-	Users       []User
-	Hosts       map[string]Host
-	Attempts    []Attempt
+	Canary      bool
 	Pools       []Pool
 	Maintenance Maintenance
 }
 
+// Member is a member of the Raft group.
+type Member struct {
+	// Host is the mail host on which it runs, or empty.
+	Host string
+	// Works is true if it runs and reaches a majority.
+	Works      bool
+	LastWorked time.Time
+}
+
 // Host is what a mail host does.
 type Host struct {
-	Store string
-	// Registered is true if the cluster has a record of it.
-	Registered bool
-	// Heard is true if its agent runs and reaches the members.
-	Heard bool
-	// MissesMember is true if packets to some member are dropped. Its agent may still wait for that one.
-	MissesMember bool
-	// Down is true if the cluster has marked it down.
-	Down bool
-	// Unconfirmed is true if the cluster does not know yet what it serves, as after a restore.
-	Unconfirmed bool
-	// Healthy is true if the host has no fault.
-	Healthy  bool
-	Observes bool
-	Cordoned bool
+	Store, Region, Zone string
+	// Joined is true if it has an agent. AgentRuns is true if that one works now.
+	Joined, AgentRuns bool
+	AgentStarted      time.Time
+	// Heard is true if its agent reaches a majority with a leader, and has had the time to leave a
+	// member that it no longer reaches. Silent is true if no packet of the agent reaches any member.
+	Heard, Silent bool
+	// Reconnects is true for down_after from the loss of its link to any member.
+	Reconnects bool
+	// Faulty is true while it has a fault. LosesResults is true if its commands end without a result.
+	Faulty, LosesResults bool
 	// Claim names its odd claim, if it has one.
 	Claim string
-	Drain Drainer
-	// Outage is true while it is away, if the operator has accepted that its users have no other node.
-	Outage bool
-	// Granted is true from the grant of a maintenance until the node is undrained.
-	Granted bool
 	// Work is true while an operator's command runs on it. TakenOver is true if another user has
 	// resumed the maintenance meanwhile.
 	Work, TakenOver bool
 	// Off is true while it has no power since the end of such a command.
 	Off      bool
-	Move     Move
 	Dovecot  Dovecot
 	Services map[string]Instance
+
+	// The fields below are orders of the operator that are in effect.
+
+	Observes, Cordoned, Removed bool
+	Drain                       Drainer
+	// Deadline is the shortest time that the operator has given one of its drains, or 0.
+	Deadline time.Duration
+	// Outage is true while it is away, if the operator has accepted that its users have no other node.
+	Outage bool
+	// Granted is true from the grant of a maintenance until the node is undrained.
+	Granted bool
+
+	// The fields below are decisions of Roster.
+
+	// Down is true if the cluster has marked it down.
+	Down bool
+	// Unconfirmed is true if it has had no set since a restore.
+	Unconfirmed bool
+	// Busy is true if its set has a drain, a stand-in, or a pool with `stand_in: false`.
+	Busy bool
+	Move Move
+}
+
+// placed reports whether a host belongs to a service's nodes. One that only observes needs a pool.
+func (h Host) placed(service string) bool { return !h.Observes || h.Services[service].Pool != "" }
+
+func (h Host) assigned() bool {
+	return h.anyService(func(i Instance) bool { return i.Wants != Nothing })
+}
+
+func (h Host) anyService(holds func(Instance) bool) bool {
+	for _, i := range h.Services {
+		if holds(i) {
+			return true
+		}
+	}
+	return false
 }
 
 // Move is the current move of a host's queue, or the last one.
@@ -86,6 +109,9 @@ type Move struct {
 // Instance is one service on one host.
 type Instance struct {
 	State State
+	// Store is empty for a service that needs none.
+	Store string
+	// Wants and Pool are from its newest set.
 	Wants Want
 	Pool  string
 	// Told is true if the last probe or check has told the agent of a failure.
@@ -96,8 +122,8 @@ type Instance struct {
 	NeverPassed bool
 	// WrongCheck is true if its check fails although its users can work.
 	WrongCheck bool
-	// Hangs is true if it accepts connections and does not greet.
-	Hangs bool
+	// Hangs is true if it accepts connections and does not greet. StoreHangs is true if its check hangs.
+	Hangs, StoreHangs bool
 	// Flaps is true while it must stay sick because its check has failed again and again.
 	Flaps bool
 	// Standby is true for a task that could work, and is switched off.
@@ -106,7 +132,16 @@ type Instance struct {
 	Expired bool
 	// MayNotSend is true if its agent was told that PTR or SPF is missing.
 	MayNotSend bool
+	// AwaitsUsers is true if a silent host may have the users open that this Dovecot would get.
+	AwaitsUsers bool
+	// Starts is when its start began, and CheckFails when its check could first fail. Both are zero
+	// while it works, or need not serve.
+	Starts, CheckFails time.Time
+	// GivenUp is when it was taken from the node while it failed, unless it has worked since.
+	GivenUp time.Time
 }
+
+func (i Instance) sick() bool { return i.State == Sick || i.State == Refused }
 
 // State is what a new client of a service finds on a host.
 type State string
@@ -145,6 +180,9 @@ const (
 	List Path = "list"
 )
 
+// followsMembers reports whether a path knows only what the members say, and has no check of its own.
+func (p Path) followsMembers() bool { return p == DNS || p == List }
+
 // Client is one kind of client.
 type Client struct {
 	// Store is empty for a service that needs none.
@@ -160,6 +198,7 @@ type Attempt struct {
 	// Targets are the nodes among which the path chooses. Picked is its choice, or empty.
 	Targets []string
 	Picked  string
+	Weights map[string]int
 	// NoName is true if the zone or the file lacks the name that the client uses.
 	NoName bool
 }
@@ -197,74 +236,15 @@ type Status struct {
 	Fine string
 	// Settled and RolloutDone are as in status.
 	Settled, RolloutDone bool
-	// Waiting has the starts that wait for an approval.
+	// Waiting has the starts and drains that wait for an approval.
 	Waiting []Start
 	// Short has the pools and services that lack nodes.
 	Short []string
 	// StandIns has the services that have a stand-in.
 	StandIns []string
-	// Floors has the floors in force.
-	Floors map[string]int
 	// Text has the sentences, for people.
 	Text string
 }
 
-// Start is the start of a service on a node.
+// Start is a service on a node, or a move of it.
 type Start struct{ Node, Service string }
-
-// works reports whether a node works for a client.
-func (o *Observation) works(c Client, node string) bool {
-	h := o.Hosts[node]
-	return h.Services[c.Service].State == Works && h.serves(c)
-}
-
-// serves reports whether a host has the mailboxes of a client.
-func (h Host) serves(c Client) bool { return c.Store == "" || h.Store == c.Store }
-
-// Works reports whether the client got a node that works.
-func (o *Observation) Works(a Attempt) bool { return o.works(a.Client, a.Picked) }
-
-// Failing returns the share of such clients that fail, if all targets had the same weight.
-func (o *Observation) Failing(a Attempt) float64 {
-	good := 0
-	for _, node := range a.Targets {
-		if o.works(a.Client, node) {
-			good++
-		}
-	}
-	return 1 - float64(good)/float64(max(1, len(a.Targets)))
-}
-
-// ready reports whether a node works for a client, and the cluster must know that.
-func (o *Observation) ready(c Client, node string) bool {
-	h := o.Hosts[node]
-	i := h.Services[c.Service]
-	return o.works(c, node) && h.Heard && i.Wants == Serving && !i.Told && !i.WrongCheck
-}
-
-// count returns how many nodes are ready for a client, and how many others should be. A start that
-// never worked counts for neither, and nor does an observer that no pool has taken.
-func (o *Observation) count(c Client) (ready, others int) {
-	for node, h := range o.Hosts {
-		switch i := h.Services[c.Service]; {
-		case h.Observes && i.Pool == "":
-		case o.ready(c, node):
-			ready++
-		case h.serves(c) && i.Wants == Serving && i.State != NeverWorked:
-			others++
-		}
-	}
-	return ready, others
-}
-
-// working returns how many nodes of a pool work.
-func (o *Observation) working(p Pool) int { return len(o.workers(p)) }
-
-func (o *Observation) workers(p Pool) (nodes []string) {
-	for node, h := range o.Hosts {
-		if i := h.Services[p.Services[0]]; i.State == Works && i.Pool == p.Name {
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
-}

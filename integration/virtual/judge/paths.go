@@ -2,31 +2,37 @@ package judge
 
 import "slices"
 
-// All paths name the same nodes, once the news has arrived. The list of endpoints is the reference.
+// All paths name the same nodes that work, once the news has arrived. The list of endpoints is the reference.
 
-// paths judges whether a path differs from the list for longer than news may take.
 func (c *checker) paths() {
-	type differs struct {
-		Client
-		node   string
-		listed bool
-	}
 	for _, a := range c.look.Attempts {
-		list, tried := c.last[Client{a.Service, a.Store, List, ""}]
-		direct := func(node string) bool { return c.look.Hosts[node].Claim != "proxy" }
-		if !tried || a.Region != "" || a.NoName && c.h.OldSchema || !c.calm() || a.Path == DNS && !slices.ContainsFunc(list.Targets, direct) { // a name is never empty
+		list, tried := c.look.attempt(Client{Service: a.Service, Store: a.Store, Path: List})
+		if !tried || a.Region != "" {
 			continue
 		}
-		for node, h := range c.look.Hosts {
-			listed := slices.Contains(list.Targets, node)
-			if listed == slices.Contains(a.Targets, node) || mayDiffer(h, a.Client) || a.Path == Nginx && c.claims("proxy") > 1 { // nginx follows the majority
-				continue
-			}
-			if c.lasted(differs{a.Client, node, listed}) > arrives {
-				c.breaks(RuleClients, "paths-differ/"+string(a.Path), "%s gets %s, and the list has %s",
-					a.Client, c.look.Describe(a), c.look.Describe(list))
+		for _, node := range c.look.peers(a.Client) {
+			if c.look.offers(a.Client, node) && slices.Contains(list.Targets, node) != slices.Contains(a.Targets, node) {
+				c.pathDiffers(a, list, node)
 			}
 		}
+	}
+}
+
+func (c *checker) pathDiffers(a, list Attempt, node string) {
+	type differs clientOn
+	key, h := differs{a.Client, node}, c.look.Hosts[node]
+	if !c.excused(
+		ground{Notice, c.since(key)},
+		c.unheard(node),
+		c.members(),
+		c.recentFault(node),
+		c.while(ProxyHeader, key, h.Claim == "proxy" || a.Path == Nginx && c.claims("proxy") > 1),
+		c.lacksHeader(a.Client),
+		c.while(Doubt, key, a.Path == DNS && len(list.Targets) == 0), // a name is never empty
+		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),
+		c.oldSchema.only(a.NoName),
+	) {
+		c.breaks(RuleClients, "paths-differ/"+string(a.Path), "%s gets %s, and the list has %s", a.Client, c.look.Describe(a), c.look.Describe(list))
 	}
 }
 
@@ -38,17 +44,4 @@ func (c *checker) claims(claim string) (count int) {
 		}
 	}
 	return count
-}
-
-// mayDiffer reports whether the manual lets a path treat a host differently than the list does.
-func mayDiffer(h Host, c Client) bool {
-	i := h.Services[c.Service]
-	ownCheck := c.Path == Gate || c.Path == HAProxy || c.Path == Nginx
-	switch {
-	case !h.Heard, !h.serves(c), h.Claim == "proxy":
-		return true
-	case c.Path == Gate && (h.Observes || i.Wants != Serving): // it closes only after drain_delay
-		return true
-	}
-	return ownCheck && (i.State == Silent || i.Hangs) // a hung daemon fails the balancer's own check
 }

@@ -1,19 +1,32 @@
 package judge
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
 
-// Every wait ends, or status says who must act. After the last fault is repaired, the cluster
-// settles as the topology says.
+// Every wait ends, or status says who must act.
 
 type progressState struct {
 	// faultless is true if there was no fault since the current maintenance began. canary is true
 	// if there was a canary.
 	faultless, canary bool
+	// changes has the times at which the operator's topologies took effect.
+	changes []time.Time
+}
+
+// elects judges a majority without a leader.
+func (c *checker) elects() {
+	type leaderless struct{}
+	majority := slices.ContainsFunc(c.look.Members, func(m Member) bool { return m.Works })
+	if majority && !c.look.Leader && !c.excused(ground{NoLeader, c.since(leaderless{})}) {
+		c.breaks(RuleProgress, "no-leader", "a majority of the members works, and none leads")
+	}
+}
+
+// quiet reports whether neither the members nor some nodes have lately had a fault.
+func (c *checker) quiet(nodes ...string) bool {
+	return !c.holdsNow(c.members()) && !c.holdsNow(c.recentFault(nodes...))
 }
 
 // maintenance judges a maintenance that fails.
@@ -22,16 +35,16 @@ func (c *checker) maintenance() {
 	if m.ID != c.before.Maintenance.ID {
 		c.faultless, c.canary = true, false
 	}
-	c.faultless, c.canary = c.faultless && !c.look.Faults && c.calm(), c.canary || c.look.Canary
+	c.faultless, c.canary = c.faultless && !c.look.Faults && c.quiet(sortedKeys(c.look.Hosts)...), c.canary || c.look.Canary
 	c.returned()
 	c.spreads()
-	if m.Failure == "" || !c.faultless {
+	if m.Failure == "" || c.excused(c.given(FaultyHost, !c.faultless)) {
 		return
 	}
 	const text = "a maintenance fails with %s, although nothing has failed"
 	if c.canary {
 		c.breaks(RuleProgress, "maintenance-fails/during-canary", text, m.Failure)
-	} else if !m.TooSlow {
+	} else if !c.excused(c.given(Deadline, m.TooSlow)) {
 		c.breaks(RuleProgress, "maintenance-fails/"+m.Failure, text, m.Failure)
 	}
 }
@@ -54,7 +67,7 @@ func (c *checker) spreads() {
 	granted := slices.ContainsFunc(m.Away, func(node string) bool { return !slices.Contains(c.before.Maintenance.Away, node) })
 	for _, node := range m.Done {
 		h := c.look.Hosts[node]
-		if !h.Heard || h.MissesMember || h.Drain != "" || h.Cordoned {
+		if !h.Heard || h.Reconnects || h.Drain != "" || h.Cordoned {
 			continue
 		}
 		for _, service := range sortedKeys(h.Services) {
@@ -78,7 +91,7 @@ func (c *checker) moves() {
 		m, key := h.Move, undisturbedMove{node, h.Move.ID}
 		_, undisturbed := c.periods[key]
 		source, target := h.Services[m.Service], c.look.Hosts[m.To].Services[m.Service]
-		free := c.calm() && source.Wants == Draining && target.Wants == Serving && target.State == Works
+		free := c.quiet(node, m.To) && !h.LosesResults && source.Wants == Draining && target.Wants == Serving && target.State == Works
 		switch {
 		case !free || m.ID == was.ID && !undisturbed:
 		case m.Running:
@@ -89,7 +102,7 @@ func (c *checker) moves() {
 	}
 }
 
-// maxReturns is how often the orders and faults of a story may give a service back to a node in a minute.
+// maxReturns is how often the drains and faults of a story may give a service back to a node in a minute.
 const maxReturns = 4
 
 // loops judges how often a node has been told to serve again, up to its newest set. A restore
@@ -103,71 +116,18 @@ func (c *checker) loops(newest Fact) {
 				returns++
 			}
 		}
-		if returns > maxReturns {
+		if returns > maxReturns && !c.excused(c.given(OpenOrder, returns <= maxReturns+c.recentChanges())) {
 			c.breaks(RuleProgress, "moves-in-a-loop", "%s returns to %s %d times in a minute", service, newest.Node, returns)
 		}
 	}
 }
 
-func (c *checker) settled(f Fact) {
-	c.tally[RuleProgress]++
-	if cause, text := Unsettled(f.Look, f.Status); cause != "" {
-		c.breaks(RuleProgress, "never-settles/"+cause, "%s", text)
-	}
-}
-
-// Unsettled returns why a cluster without faults is not as its topology says. cause is empty if it is.
-func Unsettled(look *Observation, said *Status) (cause, text string) {
-	switch {
-	case said == nil || !look.Leader:
-		return "no-leader", "no member leads"
-	case look.SafeMode:
-		return "safe-mode", said.Text
-	case look.Maintenance.Active:
-		return "maintenance", said.Text
-	case !said.Settled:
-		return "status", said.Text
-	case slices.ContainsFunc(look.Users, func(u User) bool { return u.Login != LoginWorks }):
-		return "users", said.Text
-	}
-	for _, node := range sortedKeys(look.Hosts) {
-		if look.Hosts[node].Move.Running {
-			return "queue-move", "the queue of " + node + " still moves; " + said.Text
-		}
-		if look.Hosts[node].Drain != "" {
-			return "drained-node", node + " stays drained; " + said.Text
+// recentChanges counts the topologies of the last minute, without the first one. Each may order a return.
+func (c *checker) recentChanges() (count int) {
+	for i, at := range c.changes {
+		if i > 0 && c.now.Sub(at) < time.Minute {
+			count++
 		}
 	}
-	for _, a := range look.Attempts {
-		if look.Failing(a) > 0 && len(said.Short) == 0 {
-			return "clients-fail", fmt.Sprintf("%s gets %s; %s", a.Client, look.Describe(a), said.Text)
-		}
-	}
-	return unfilled(look, said)
-}
-
-// fits reports whether a pool has its size, or a stated shortage. With a shortage, it may also have
-// more stand-ins than slots, as long as a floor needs each of them.
-func fits(look *Observation, said *Status, p Pool) bool {
-	working, service := look.working(p), p.Services[0]
-	return working == p.Size || slices.Contains(said.Short, p.Name) && (working < p.Size || look.Sure[service] <= said.Floors[service])
-}
-
-// unfilled returns the floor or pool that lacks nodes, or has stand-ins, without a stated shortage.
-func unfilled(look *Observation, said *Status) (cause, text string) {
-	for _, service := range sortedKeys(said.Floors) {
-		if look.Sure[service] < said.Floors[service] {
-			return "floor", fmt.Sprintf("%s: %d answer, and its floor in force is %d; %s", service, look.Sure[service], said.Floors[service], said.Text)
-		}
-		inShortPool := func(p Pool) bool { return slices.Contains(p.Services, service) && slices.Contains(said.Short, p.Name) }
-		if slices.Contains(said.StandIns, service) && !slices.Contains(said.Short, service) && !slices.ContainsFunc(look.Pools, inShortPool) {
-			return "stand-in", service + " keeps a stand-in; " + said.Text
-		}
-	}
-	for _, p := range look.Pools {
-		if working := look.working(p); p.Size > 0 && !fits(look, said, p) {
-			cause, text = "pool", cmp.Or(text, fmt.Sprintf("pool %s has %d nodes that work, and its size is %d; %s", p.Name, working, p.Size, said.Text))
-		}
-	}
-	return cause, text
+	return count
 }

@@ -1,60 +1,106 @@
 package judge
 
-import "time"
+import (
+	"fmt"
+	"slices"
+)
 
-// With a leader, automatic repair and no freeze, a broken floor has a start in flight or a stated
-// reason. No healthy node stays closed below a floor.
-
-// slack is how much longer than down_after a repair may take to begin.
-const slack = 2 * time.Second
+// A broken floor has a repair in flight or a stated reason. No healthy node stays closed below a floor.
 
 func (c *checker) repair() {
-	if !c.look.Leader || !c.look.RepairAllowed {
-		return
-	}
-	for _, service := range sortedKeys(c.inForce) {
+	for _, part := range sortedParts(c.inForce) {
 		answering := 0
 		for i, s := range c.instances {
-			if i.Service == service && s.answers {
+			if c.covers(part, i) && s.answers {
 				answering++
 			}
 		}
-		if answering < c.inForce[service] {
-			c.belowFloor(service, answering)
+		if answering < c.inForce[part] {
+			c.belowFloor(part, fmt.Sprintf("%s has %d nodes, and the floor %d", part, answering, c.inForce[part]))
 		}
 	}
 }
 
-func (c *checker) belowFloor(service string, answering int) {
-	type below string
-	type closed Start
-	type possible string
-	c.tally[RuleRepair]++
-	since := min(c.lasted(below(service)), c.now.Sub(c.changed))
+func (c *checker) belowFloor(part Part, text string) {
+	c.tally.Cases[RuleRepair]++
+	assigned := c.look.peers(Client{Service: part.Service})
+	c.mustShow(failure{part, "broken-floor", text, part.Service, assigned})
+	waits := c.repairWaits(part, assigned)
 	for _, node := range sortedKeys(c.look.Hosts) {
-		why := closedWithoutNeed(c.look.Hosts[node], service)
-		if why != "" && min(since, c.lasted(closed{node, service})) > c.h.DownAfter+slack && !c.look.Starting[service] {
-			c.breaks(RuleRepair, "healthy-node-closed/"+why, "%s: %d answer, its floor in force is %d, and the healthy %s stays closed", service, answering, c.inForce[service], node)
+		h := c.look.Hosts[node]
+		if !part.has(h) || h.Faulty || !h.Heard || !c.lostInStore(h, part.Service) {
+			continue
 		}
-	}
-	couldStart := len(c.look.Eligible[service]) > 0 && c.lasted(possible(service)) >= slack // a new Dovecot first needs its routes
-	if couldStart && since > c.h.DownAfter+slack && !c.look.Starting[service] && c.look.Failed[service] == "" {
-		c.breaks(RuleRepair, "no-start", "%s: %d answer, its floor in force is %d, for %s, and no start is in flight; %v could take it",
-			service, answering, c.inForce[service], since, c.look.Eligible[service])
+		if cause := unused(h, part.Service); cause != "" && !c.excused(slices.Concat(c.keptFrom(node, part), waits)...) {
+			c.breaks(RuleRepair, cause, "%s; %s is healthy, and does not serve", text, node)
+		}
 	}
 }
 
-// closedWithoutNeed says what keeps clients from a healthy node. It is empty if nothing does, if the
-// operator may be at work there, or if its check flaps.
-func closedWithoutNeed(h Host, service string) string {
-	switch i := h.Services[service]; {
-	case !h.Healthy || !h.Heard || h.Granted || h.Drain == ByOperator || i.Flaps:
+// unused names the way in which a healthy host does not serve. It is empty if it serves or starts.
+func unused(h Host, service string) string {
+	i := h.Services[service]
+	switch {
 	case i.State == Refused:
-		return "gate"
-	case i.State == Closed && h.Drain == ByMaintenance:
-		return "maintenance"
-	case i.State == Closed && i.Wants == Draining:
-		return "move"
+		return "healthy-node-closed/gate"
+	case i.State != Closed || i.Wants == Serving:
+		return ""
+	case h.Drain == ByMaintenance:
+		return "healthy-node-closed/maintenance"
+	case i.Wants == Draining:
+		return "healthy-node-closed/move"
 	}
-	return ""
+	return "no-start"
+}
+
+// repairWaits returns the grounds for which no further node needs to start yet.
+func (c *checker) repairWaits(part Part, assigned []string) []ground {
+	grounds := []ground{
+		c.while(OperatorHolds, part, c.topology.Repair != Auto),
+		c.recentFault(assigned...),
+		{Notice, c.orderedAt},
+		c.members(),
+	}
+	for _, node := range assigned {
+		h := c.look.Hosts[node]
+		i := h.Services[part.Service]
+		grounds = append(grounds,
+			ground{Starting, i.Starts},
+			ground{FailedCheck, i.CheckFails},
+			c.while(FailedStart, part, i.State == NeverWorked),
+			c.while(NoResult, part, h.LosesResults),
+			c.mayBeFrozen(Start{node, part.Service}),
+		)
+	}
+	return grounds
+}
+
+// keptFrom returns the grounds for which one node cannot help a floor.
+func (c *checker) keptFrom(node string, part Part) []ground {
+	type idle struct {
+		node string
+		Part
+	}
+	key, h := idle{node, part}, c.look.Hosts[node]
+	i := h.Services[part.Service]
+	spare := unused(h, part.Service) == "no-start"
+	return []ground{
+		c.while(OperatorHolds, key, h.Drain == ByOperator || h.Granted || h.Observes || spare && h.Cordoned),
+		c.mayBeFrozen(Start{node, part.Service}),
+		{Notice, c.since(key)},
+		c.while(UnfitSpare, key, spare && (i.MayNotSend || i.AwaitsUsers || h.Busy)),
+		c.while(Doubt, key, i.Flaps),
+		c.while(InSafeMode, key, c.look.SafeMode && !spare),
+		{Backoff, i.GivenUp},
+		c.wrongClock.only(c.restored),
+	}
+}
+
+// lostInStore reports whether a host has the mailboxes of a node that fails. With one store, that is
+// always so: a floor may also be broken because a node was removed.
+func (c *checker) lostInStore(h Host, service string) bool {
+	lost := func(node string, peer Host) bool {
+		return peer.Services[service].Wants == Serving && !c.instance(node, service).answers
+	}
+	return len(c.h.Stores) == 1 || c.anyHost(Client{Store: h.Services[service].Store}, lost)
 }

@@ -19,7 +19,7 @@ func (c *checker) holds(f Fact) {
 // acts judges an action of an agent. It must be asked for by the set that the agent had
 // before this moment, or by a newer one.
 func (c *checker) acts(f Fact) {
-	c.tally[RuleSets]++
+	c.tally.Cases[RuleSets]++
 	var least Version
 	for _, h := range c.held[f.Node] {
 		if h.At.Before(f.At) {

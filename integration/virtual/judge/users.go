@@ -15,6 +15,8 @@ type User struct {
 	Open []Opening
 	// Login is the worst result among the hosts that take clients.
 	Login Login
+	// Route has the hosts that this login has passed.
+	Route []string
 	// NoHost is true if no host takes clients, so that no login was tried.
 	NoHost bool
 }
@@ -51,67 +53,74 @@ type userState struct {
 	turnedOff bool
 	// replaced has the nodes that are on another machine than at the last observation.
 	replaced []string
+	// owners has the host that last had each user open.
+	owners map[account]string
 }
+
+type account struct{ store, name string }
 
 // loginsWait is how long Dovecot lets a login wait.
 const loginsWait = 25 * time.Second
 
 func (c *checker) users() {
-	type (
-		waits [2]string
-		fails [2]string
-	)
 	for _, u := range c.look.Users {
-		c.tally[RuleUsers]++
+		c.tally.Cases[RuleUsers]++
 		if len(u.Open) > 1 && slices.ContainsFunc(u.Open, func(o Opening) bool { return o.Alone }) {
 			c.breaks(RuleUsers, "two-hosts", "%s is open on %v", u.Name, u.Open)
 		}
-		key := [2]string{u.Store, u.Name}
-		wasOffline := c.noteOffline(u)
-		switch {
-		case u.Login == LoginLoops:
+		if u.Login == LoginLoops {
 			c.breaks(RuleUsers, "loop", "the routes of %s form a loop", u.Name)
-		case u.Login == LoginFails, u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait:
-			if !c.goesOn(u, wasOffline, c.periods[waits(key)]) && c.periods[fails(key)].IsZero() && c.plannedOnly(u.Store) {
-				c.breaks(RuleUsers, "planned-failure", "a login of %s fails, although nothing has failed", u.Name)
-			}
-			c.noteFailure(fails(key), "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store))
 		}
+		c.login(u)
 	}
 	c.dovecots()
 	c.replaced = nil
 }
 
-// noteOffline reports whether a login of a user has failed before, and none has worked since.
-func (c *checker) noteOffline(u User) bool {
-	type offline [2]string
-	key := offline{u.Store, u.Name}
-	_, was := c.periods[key]
-	if u.Login == LoginFails || was && u.Login == LoginWaits {
-		c.lasted(key)
+// login judges a login that fails. An outage is judged when it begins, and ends with a login that works.
+func (c *checker) login(u User) {
+	type (
+		waits   account
+		offline account
+	)
+	key := account{u.Store, u.Name}
+	if u.Login == LoginWorks && len(u.Open) == 1 {
+		c.owners[key] = u.Open[0].Node
 	}
-	return was
-}
-
-// goesOn reports whether a login fails in an outage that has not ended, or has waited since a fault.
-func (c *checker) goesOn(u User, wasOffline bool, waitsSince time.Time) bool {
-	if u.Login == LoginFails {
-		return wasOffline
+	_, wasOffline := c.periods[offline(key)]
+	timesOut := u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait
+	fails := u.Login == LoginFails || timesOut
+	if fails || u.NoHost || wasOffline && u.Login == LoginWaits {
+		c.since(offline(key))
 	}
-	return waitsSince.Before(c.noticed)
-}
-
-// plannedOnly reports whether all users could log in a moment ago, and no fault explains a change.
-func (c *checker) plannedOnly(store string) bool {
-	return c.calm() && !c.look.Faults && !slices.ContainsFunc(c.before.Users, func(u User) bool { return u.Login == LoginFails || u.NoHost && u.Store == store })
+	if !fails {
+		return
+	}
+	needed := append([]string{c.owners[key]}, u.Route...)
+	c.mustShow(failure{key, "users-offline", fmt.Sprintf("%s of store %s cannot log in", u.Name, u.Store), "imap", needed})
+	if timesOut { // a move waits for the routes of all hosts
+		needed = append(needed, c.look.peers(Client{Service: "imap", Store: u.Store})...)
+	}
+	grounds := []ground{c.recentFault(needed...), c.members(), c.given(AcceptedOutage, c.outage("imap", []string{u.Store}))}
+	// After a restore on a wrong clock, hosts change nothing until the operator adopts them.
+	grounds = append(grounds, c.wrongClock.only(c.restored))
+	for _, node := range needed {
+		grounds = append(grounds, c.faulty(node))
+	}
+	// A wait that began after the last fault is Roster's own, even within an outage.
+	isNew := !wasOffline || timesOut && c.since(waits(key)).After(later(c.recentFault(needed...).from, c.members().from))
+	if isNew && !c.excused(grounds...) {
+		c.breaks(RuleUsers, "planned-failure", "a login of %s through %v fails, although those hosts have no fault", u.Name, u.Route)
+	}
 }
 
 func (c *checker) dovecots() {
 	type (
 		unguarded string
-		forbidden string
+		answers   string
 	)
 	var fenced []string
+	safeMode := c.safeModeSince()
 	for _, node := range sortedKeys(c.look.Hosts) {
 		is, was := c.look.Hosts[node].Dovecot, c.before.Hosts[node].Dovecot
 		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff && !slices.Contains(c.replaced, node) {
@@ -120,12 +129,18 @@ func (c *checker) dovecots() {
 		if is.Unguarded && c.lasted(unguarded(node)) > 2*c.h.Heartbeat {
 			c.breaks(RuleUsers, "unguarded", "%s takes clients without its guard or its routes", node)
 		}
+		forbidden := []time.Time{safeMode, c.frozenSince(Start{node, "imap"})}
+		if is.Answers {
+			forbidden = append(forbidden, c.since(answers(node)))
+		}
 		if !is.Fenced {
 			continue
 		}
 		fenced = append(fenced, node)
-		if (c.look.SafeMode || c.look.Frozen || is.Answers) && c.lasted(forbidden(node)) > arrives+2*c.h.Heartbeat {
-			c.breaks(RuleUsers, "fence-goes-on", "%s is fenced in safe mode, under a freeze, or although it answers", node)
+		for _, since := range forbidden {
+			if !since.IsZero() && !c.excused(ground{RecentFault, since}, c.wrongClock) {
+				c.breaks(RuleUsers, "fence-goes-on", "%s is fenced in safe mode, under a freeze, or although it answers", node)
+			}
 		}
 	}
 	if len(fenced) > 1 {

@@ -48,6 +48,9 @@ func (s *Story) checkWhole() error {
 	}
 	for _, file := range s.Topologies {
 		t, err := topology.Parse(file.Name, file.Source)
+		if err == nil && t.GetName() != file.Name {
+			err = fmt.Errorf("the topology has another name; fix: write `name: %s`", file.Name)
+		}
 		if err == nil {
 			err = s.checkPools(topology.Effective(t).GetPools())
 		}
@@ -90,7 +93,7 @@ func (s *Story) checkOptions(step Step, k kind) error {
 	if len(missing) > 0 {
 		return fmt.Errorf("%s lacks options; fix: add them, as in `%s`", step.Verb, join("…", nil, missing))
 	}
-	keys := append([]string{"for"}, k.needs...)
+	keys := slices.Concat([]string{"for"}, k.needs, k.may)
 	if len(k.ways) > 0 {
 		if keys = append(keys, "how"); !slices.Contains(k.ways, step.How()) {
 			return fmt.Errorf("how=%s is not one of %v", step.How(), k.ways)

@@ -90,6 +90,8 @@ type kind struct {
 	most int
 	// needs are the options that a step must have. Each step may also have `for` and `how`.
 	needs []string
+	// may has further options, which Draw leaves out.
+	may []string
 	// ways are the values of `how`. The first one is the default.
 	ways []string
 }
@@ -127,7 +129,7 @@ var (
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
-		Drain:        {targets: hosts, most: 2},
+		Drain:        {targets: hosts, most: 2, may: []string{"deadline"}},
 		SwitchOff:    {targets: hosts, most: 4},
 		Cordon:       {targets: hosts, most: 2},
 		Freeze:       {targets: hosts, needs: service, ways: []string{"node", "service", "all"}},

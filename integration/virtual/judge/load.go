@@ -5,17 +5,15 @@ import (
 	"time"
 )
 
-// A node is down, and safe mode begins, only for a failure. A pool follows its real load.
+// A pool follows its real load.
 
-type guardState struct {
-	// troubled is when each host that has services last was not heard, or had a failed check.
-	troubled map[string]time.Time
+type loadState struct {
 	// peak is the most nodes that the real load has needed so far.
 	peak int
 	// lastClaims has when each node last made each odd claim.
 	lastClaims map[claimed]time.Time
-	// restored has what each pool with `scale` was at the last restore.
-	restored map[string]*restoredPool
+	// restoredPools has what each pool with `scale` was at the last restore.
+	restoredPools map[string]*restoredPool
 }
 
 type claimed struct{ node, claim string }
@@ -27,59 +25,10 @@ type restoredPool struct {
 	needed int
 }
 
-// down judges the nodes that the cluster takes for down.
-func (c *checker) down() {
-	type heard string
-	for node, h := range c.look.Hosts {
-		if h.Heard && c.lasted(heard(node)) > c.h.DownAfter+arrives && h.Down {
-			c.breaks(RuleSafeMode, "reachable-node-is-down", "%s is down, although its agent has reached the members all the time", node)
-		}
-	}
-}
-
-// safeModeFrom is the fewest nodes whose loss begins safe mode.
-const safeModeFrom = 3
-
-func (c *checker) safeMode() {
-	type misses string
-	cause := "no-cause"
-	for node, h := range c.look.Hosts {
-		reconnects := h.MissesMember && c.lasted(misses(node)) < c.h.DownAfter
-		switch empty, told := summary(h); {
-		case h.Drain != "" && empty && !h.Heard:
-			cause = "drained-hosts"
-		case !h.Heard || told || reconnects:
-			c.troubled[node] = c.now
-		}
-	}
-	if !c.look.SafeMode || c.before.SafeMode {
-		return
-	}
-	c.tally[RuleSafeMode]++
-	failed := 0
-	for _, at := range c.troubled {
-		if c.now.Sub(at) <= arrives {
-			failed++
-		}
-	}
-	if failed < safeModeFrom {
-		c.breaks(RuleSafeMode, "begins/"+cause, "safe mode begins, although %d nodes have failed", failed)
-	}
-}
-
-// summary reports whether a host has no assignment, and whether its agent knows of a failure.
-func summary(h Host) (empty, told bool) {
-	empty = true
-	for _, i := range h.Services {
-		empty, told = empty && i.Wants == Nothing, told || i.Told || i.WasTold
-	}
-	return empty, told
-}
-
 // restores reports whether a node may just have given its first report after a restore.
 func (c *checker) restores() bool {
 	for node, h := range c.before.Hosts {
-		if h.Registered && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard || !c.look.Hosts[node].Unconfirmed) {
+		if h.Joined && !h.Removed && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard || !c.look.Hosts[node].Unconfirmed) {
 			return true
 		}
 	}
@@ -110,15 +59,19 @@ func (c *checker) load() {
 		c.peak = max(c.peak, p.Needed)
 		steady, was := c.lasted(needs{p.Name, p.Needed}), c.before.Pools[i].Size
 		if p.Size != was {
-			c.tally[RuleLoad]++
+			c.tally.Cases[RuleLoad]++
 		}
 		c.afterRestore(p)
-		switch {
-		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
-		case p.Size > was && c.restores() && p.Size <= c.undrained(p): // it begins with the nodes that serve
-		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max && wrong < 2: // two figures confirm each other
+		restored := c.given(MemberFault, c.look.Epoch != c.before.Epoch)
+		wrongCapacity := c.given(Figures, c.claims("capacity") > 0)
+		tooLarge := p.Size > was && p.Size == p.Max && 2*c.peak < p.Max
+		keepsServingNodes := c.given(MemberFault, c.restores() && p.Size <= c.undrained(p))
+		// Two wrong figures confirm each other.
+		if tooLarge && !c.excused(restored, wrongCapacity, keepsServingNodes, c.given(Figures, wrong > 1)) {
 			c.breaks(RuleLoad, "grows-to-max/"+cause, "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
-		case p.Size < min(was, p.Needed, c.keptWorkers(p), c.room(p)) && steady > 2*arrives:
+		}
+		tooSmall := p.Size < min(was, p.Needed, c.keptWorkers(p), c.room(p))
+		if tooSmall && !c.excused(restored, wrongCapacity, c.given(Figures, steady <= 2*arrives)) {
 			c.breaks(RuleLoad, "busy-pool-shrinks", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
 		}
 	}
@@ -128,10 +81,10 @@ func (c *checker) load() {
 // host counts from its first report on, unless the snapshot has it drained or in another pool.
 // That needs schema 3: before it, all members must apply a first report as their release does.
 func (c *checker) afterRestore(p Pool) {
-	if c.look.Epoch != c.before.Epoch && !c.h.OldSchema {
-		c.restored[p.Name] = &restoredPool{at: c.now, hosts: c.before.workers(p), needed: p.Needed}
+	if c.look.Epoch != c.before.Epoch {
+		c.restoredPools[p.Name] = &restoredPool{at: c.now, hosts: c.before.workers(p), needed: p.Needed}
 	}
-	r := c.restored[p.Name]
+	r := c.restoredPools[p.Name]
 	if r == nil || c.now.Sub(r.at) > 2*arrives {
 		return
 	}
@@ -144,13 +97,9 @@ func (c *checker) afterRestore(p Pool) {
 			serving++
 		}
 	}
-	if p.Size < min(serving, r.needed, p.Max) {
+	if p.Size < min(serving, r.needed, p.Max) && !c.excused(c.oldSchema) {
 		c.breaks(RuleLoad, "busy-pool-shrinks/restore", "pool %s has the size %d, although %d nodes serve and its load needs %d", p.Name, p.Size, serving, p.Needed)
 	}
-}
-
-func (c *checker) anyClaim(claim string) bool {
-	return c.anyHost(Client{}, func(_ string, h Host) bool { return h.Claim == claim })
 }
 
 // oddFigures returns how many nodes have lately sent a wrong figure, and whether one named a store.
@@ -170,19 +119,19 @@ func (c *checker) oddFigures() (count int, cause string) {
 
 // keptWorkers counts the nodes that worked for a pool at the last look, and were not removed since.
 func (c *checker) keptWorkers(p Pool) int {
-	return len(slices.DeleteFunc(c.before.workers(p), func(node string) bool { return !c.look.Hosts[node].Registered }))
+	return len(slices.DeleteFunc(c.before.workers(p), func(node string) bool { return c.look.Hosts[node].Removed }))
 }
 
 // room returns how many registered nodes the floors of the other pools leave to a pool.
 func (c *checker) room(p Pool) (nodes int) {
 	for _, h := range c.look.Hosts {
-		if h.Registered {
+		if h.Joined && !h.Removed {
 			nodes++
 		}
 	}
 	for _, other := range c.look.Pools {
 		if other.Name != p.Name && !other.Shared {
-			nodes -= c.desired[other.Services[0]]
+			nodes -= c.topology.Floors[Part{Service: other.Services[0]}]
 		}
 	}
 	return nodes

@@ -1,5 +1,6 @@
 # The only spare has never reached the store, so the drains of mail-1 wait. The maintenance must not
 # take that node again and again.
+breaks clients/never-passed
 cluster imap seed=1
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a

@@ -1,0 +1,164 @@
+package judge
+
+import "time"
+
+// Excuse names a situation in which a harm breaks no rule. The judge has no excuses but those of
+// the table Excuses.
+type Excuse string
+
+// The excuses. The table describes them.
+const (
+	Notice      Excuse = "notice"
+	Silence     Excuse = "silence"
+	HungDaemon  Excuse = "hung-daemon"
+	HungStore   Excuse = "hung-store"
+	RecentFault Excuse = "recent-fault"
+	MemberFault Excuse = "member-fault"
+	NoLeader    Excuse = "no-leader"
+	InFlight    Excuse = "in-flight"
+	Figures     Excuse = "figures"
+
+	FewWork    Excuse = "few-work"
+	Doubt      Excuse = "doubt"
+	Unheard    Excuse = "unheard"
+	NoResult   Excuse = "no-result"
+	InSafeMode Excuse = "safe-mode"
+	LostPlace  Excuse = "lost-place"
+	FaultyHost Excuse = "faulty-host"
+	WrongClock Excuse = "wrong-clock"
+	SecondCopy Excuse = "second-copy"
+
+	AcceptedOutage Excuse = "accepted-outage"
+	Forced         Excuse = "forced"
+	ShortDelay     Excuse = "short-delay"
+	Deadline       Excuse = "deadline"
+	GradualEnd     Excuse = "gradual-end"
+	ProxyHeader    Excuse = "proxy-header"
+	OldSchema      Excuse = "old-schema"
+	OperatorHolds  Excuse = "operator-holds"
+	OpenOrder      Excuse = "open-order"
+	NewFloor       Excuse = "new-floor"
+	LeftPlace      Excuse = "left-place"
+
+	Starting    Excuse = "starting"
+	FailedCheck Excuse = "failed-check"
+	FailedStart Excuse = "failed-start"
+	Backoff     Excuse = "backoff"
+	UnfitSpare  Excuse = "unfit-spare"
+	Shortage    Excuse = "shortage"
+)
+
+// Excuses has the limit of each excuse, and what it counts from. An excuse with "while" holds as
+// long as its situation, and then for its limit. The limits fit a heartbeat and a check's interval
+// of 2 s, and a down_after of 10 s.
+var Excuses = map[Excuse]struct {
+	Limit time.Duration
+	When  string
+}{
+	// News needs time.
+	Notice:      {arrives, "from a change: a check, heartbeats, the renderer's pause and the TTL"},
+	Silence:     {16 * time.Second, "from the last moment at which an agent reached the members"},
+	HungDaemon:  {20 * time.Second, "from the hang of a daemon, or the start of its agent: two probes"},
+	HungStore:   {35 * time.Second, "from the hang of a store, or the start of the agent: one check"},
+	RecentFault: {15 * time.Second, "from the moment when a check can show that a fault began or ended"},
+	MemberFault: {arrives, "from the beginning or the end of a member's fault, or from a restore"},
+	NoLeader:    {16 * time.Second, "while no majority has a leader; a new one waits for down_after"},
+	InFlight:    {500 * time.Millisecond, "from an order that is still on its way to the agent"},
+	Figures:     {31 * time.Second, "from a change of the load, and while figures are wrong or missing"},
+
+	// Roster cannot know better, or cannot do better.
+	FewWork:    {arrives, "while no other node works; for a sick node, fewer than half"},
+	Doubt:      {arrives, "while nodes that work are unheard, or their checks fail or flap"},
+	Unheard:    {arrives, "while an agent gets no word from the members"},
+	NoResult:   {arrives, "while the commands of a host end without a result"},
+	InSafeMode: {arrives, "while safe mode lasts; its beginning and its end are judged"},
+	LostPlace:  {arrives, "while the lost nodes are a whole zone or region"},
+	FaultyHost: {15 * time.Second, "while a host that is needed has a fault"},
+	WrongClock: {10 * time.Minute, "while a member's clock is wrong"},
+	SecondCopy: {0, "one copy, if a fault ends a daemon before a message is confirmed"},
+
+	// The operator has chosen it.
+	AcceptedOutage: {slowestPath, "while --allow-stop, `floor: 0` or a topology gives a service up"},
+	Forced:         {0, "the mail and the users of hosts that were removed with --force"},
+	ShortDelay:     {6 * time.Second, "from a drain whose drain_delay is shorter than the slowest path"},
+	Deadline:       {0, "while the deadline of a drain has passed"},
+	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},
+	ProxyHeader:    {arrives, "while nodes need a PROXY header that the path does not send"},
+	OldSchema:      {arrives, "while --max-schema keeps the cluster below schema 3"},
+	OperatorHolds:  {arrives, "while a freeze, drain, cordon, grant, policy or `mode: observe` forbids it"},
+	OpenOrder:      {0, "while an order that approves such a move is open"},
+	NewFloor:       {0, "while a floor has not been reached"},
+	LeftPlace:      {0, "when a service leaves a place, for a floor with `per`"},
+
+	// A broken floor waits. Status must not be fine meanwhile.
+	Starting:    {65 * time.Second, "from the start of the service on another node"},
+	FailedCheck: {65 * time.Second, "from a failed check, since the whole store may be lost"},
+	FailedStart: {arrives, "while a start of the service has never worked"},
+	Backoff:     {time.Hour, "from a failure of the service on the spare, until it works there"},
+	UnfitSpare:  {arrives, "while the spare may not send, waits for users, drains or stands in"},
+	Shortage:    {0, "while status names the lack of nodes for that pool or service"},
+}
+
+const (
+	// arrives is how long news from an agent may take to reach every client.
+	arrives = 10 * time.Second
+	// slowestPath is how long a client may use a node after the members have taken it out.
+	slowestPath = 4 * time.Second
+)
+
+// ground is an excuse with the time from which its limit counts. Without a time, it does not apply.
+type ground struct {
+	excuse Excuse
+	from   time.Time
+}
+
+type excuseState struct {
+	// lastHeld has the last time at which each situation of while held.
+	lastHeld map[situation]time.Time
+	// lastUsed has the last second in which each excuse was needed.
+	lastUsed map[Excuse]time.Time
+}
+
+type situation struct {
+	excuse Excuse
+	about  any
+}
+
+// only returns a ground that applies only if a condition holds.
+func (g ground) only(holds bool) ground {
+	if !holds {
+		return ground{}
+	}
+	return g
+}
+
+// given returns a ground for this moment alone.
+func (c *checker) given(e Excuse, holds bool) ground { return ground{e, c.now}.only(holds) }
+
+// while returns a ground that counts from the last call for the same subject in which holds was true.
+func (c *checker) while(e Excuse, about any, holds bool) ground {
+	if holds {
+		c.lastHeld[situation{e, about}] = c.now
+	}
+	return ground{e, c.lastHeld[situation{e, about}]}
+}
+
+func (c *checker) holdsNow(g ground) bool {
+	return !g.from.IsZero() && c.now.Sub(g.from) <= Excuses[g.excuse].Limit
+}
+
+// excused reports whether one of the grounds is within its limit. It counts this second for the
+// first such one, so a rule calls it only after it has found a harm.
+func (c *checker) excused(grounds ...ground) bool {
+	for _, g := range grounds {
+		if !c.holdsNow(g) {
+			continue
+		}
+		if second := c.now.Truncate(time.Second); !second.Equal(c.lastUsed[g.excuse]) {
+			c.lastUsed[g.excuse] = second
+			c.tally.Excused[g.excuse]++
+		}
+		return true
+	}
+	return false
+}

@@ -1,0 +1,13 @@
+# A host loses the network to members and store, and clients still reach it.
+breaks clients/unheard-and-sick/full-weight
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=a1
+host mail-2 region=a zone=a2
+host mail-3 region=b zone=b1
+1s cut-host mail-3 for=120s
+1s lose-store mail-3 for=120s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, floor: 1, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

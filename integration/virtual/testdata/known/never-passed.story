@@ -1,0 +1,14 @@
+# A new host cannot reach its store. It should get no clients beside three that work.
+breaks clients/never-passed
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=a1
+host mail-2 region=a zone=a2
+host mail-3 region=b zone=b1
+host mail-4 region=b zone=b2 late=yes
+1s lose-store mail-4 for=120s
+2s join mail-4
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, floor: 1, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}
