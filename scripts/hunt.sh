@@ -137,7 +137,7 @@ search_schedules() {
   ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt . scripts/simulate.sh -vet=off -count=1 -timeout 0 -v -run '^TestRandomSchedules'
   code=$?
   # It can be stopped after it has found a fault, while it still shrinks the story.
-  if grep -qE '[1-9][0-9]* unknown faults|\sNO$' "$work/log"; then code=1; fi
+  if grep -qE '^seed [0-9]+ shows ' "$work/log"; then code=1; fi
   report $code "schedules for $seconds s"
 }
 

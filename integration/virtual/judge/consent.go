@@ -69,8 +69,12 @@ func (c *checker) approved(s Start, move string, standIn bool) {
 	if !waited && (granted || !needsApproval) {
 		return
 	}
+	// A rollout approves only its own moves, and no repair that becomes necessary later.
+	lost := func(_ string, h Host) bool { return h.Faulty && h.Services[s.Service].Wants == Serving }
+	laterRepair := standIn && c.anyHost(Client{}, lost) && c.now.After(c.changedAt)
+	inRollout := !c.done.After(c.changedAt) && !laterRepair
 	grounds := []ground{
-		c.given(OpenOrder, !c.done.After(c.changedAt) || c.replacesOrReturns(s)),
+		c.given(OpenOrder, inRollout || c.replacesOrReturns(s)),
 		c.oldSchema.only(len(c.ordered) > 0), // an order cannot name its nodes yet
 	}
 	for _, node := range sortedKeys(c.look.Hosts) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/fsm"
 	"roster/proto/reasons"
 )
 
@@ -89,6 +90,9 @@ func (s *Story) parseExpectation(words []string, o Options) error {
 func (s *Story) subjects() map[string][][]string {
 	nodes, offered := s.hostIDs(), s.Cluster.Services
 	paths := []string{"gate", "agent", "dns", "haproxy", "nginx", "list"}
+	// These events have no text of their own.
+	events := append(reasons.EventKinds(), fsm.EventFreezeCreated, fsm.EventFreezeExpired, fsm.EventSafeModeEntered,
+		fsm.EventSafeModeChanged, fsm.EventSafeModeExited, fsm.EventPlanApproved)
 	return map[string][][]string{
 		"host":     {nodes, offered, {"works", "sick", "refused", "closed", "dead", "never-worked", "silent"}},
 		"working":  {offered, nil},
@@ -103,7 +107,7 @@ func (s *Story) subjects() map[string][][]string {
 		"leader":   {Members},
 		"status":   {{"ok", "degraded", "safe-mode", "frozen", "floor-broken", "no-quorum"}, {"planned"}},
 		"reason":   {nil, nodes},
-		"event":    {reasons.EventKinds(), append([]string{"-"}, nodes...), offered},
+		"event":    {events, append([]string{"-"}, nodes...), offered},
 		"refused":  {nil, nil},
 		"size":     {nil, nil},
 	}
