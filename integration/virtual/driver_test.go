@@ -84,6 +84,10 @@ func (r driver) awaitTask() {
 }
 
 func (d *mailDaemon) acts(verb judge.Verb) {
+	unchanged := map[judge.Verb]bool{judge.Ensure: d.running, judge.Drain: d.closed, judge.Remove: !d.running}
+	if d.isCombined() && unchanged[verb] {
+		return // the call is for another service of the process
+	}
 	d.h.w.log.note(judge.Fact{Kind: judge.Acts, Node: d.h.ID, Service: d.service, Verb: verb})
 }
 

@@ -23,8 +23,14 @@ func (c *checker) planned(a Attempt) {
 		return
 	}
 	cause, nodes := c.whyMoreFail(before, a)
+	// A gate closes at once for a check that fails or flaps, also if the node works.
+	doubted := slices.ContainsFunc(a.Targets, func(node string) bool {
+		i := c.look.Hosts[node].Services[a.Service]
+		return i.State == Refused && i.WrongCheck && c.before.works(a.Client, node)
+	})
 	if !c.excused(
 		c.recentFault(nodes...),
+		c.given(Doubt, doubted && c.look.count(a.Client).ready > 0),
 		accepted,
 		ground{AcceptedOutage, c.removed[a.Service]},
 		ground{ShortDelay, c.taken[a.Service]}.only(c.topology.DrainDelay < slowestPath),
