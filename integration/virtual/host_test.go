@@ -74,6 +74,7 @@ const (
 	storeLost  fault = "store lost"
 	storeHung  fault = "store hung"
 	wrongCheck fault = "wrong check"
+	firewalled fault = "reaches only SMTP ports"
 	deferring  fault = "receivers defer"
 )
 

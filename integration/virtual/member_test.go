@@ -174,12 +174,8 @@ func (m *member) now() (now time.Time) {
 
 // dial connects the member to another one, or to the port of a service.
 func (m *member) dial(ctx context.Context, address string) (net.Conn, error) {
-	for _, h := range m.w.hosts {
-		for _, d := range h.daemons {
-			if d.address == address {
-				return d.knock(ctx, m.name)
-			}
-		}
+	if d := m.w.daemonAt(address); d != nil {
+		return d.knock(ctx, m.name)
 	}
 	return m.wire.Dial(ctx, address)
 }

@@ -39,7 +39,12 @@ func (w *world) moveQueue(s story.Step, h *host) {
 			}
 			w.awaitMove(h)
 		})
-	}, func(n int) { h.faults[deferring] += n })
+	}, func(n int) {
+		h.faults[deferring] += n
+		if s.How() == "firewall" {
+			h.faults[firewalled] += n
+		}
+	})
 }
 
 func (h *host) acceptBurst() {

@@ -172,11 +172,20 @@ func (p postfix) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if network == "unix" {
 		return p.d.resolver()
 	}
+	if p.d.h.blocks(address) {
+		return nil, errRefused
+	}
 	conn, err := p.d.h.wire.Dial(ctx, address)
 	if err == nil {
 		context.AfterFunc(p.life, func() { _ = conn.Close() })
 	}
 	return conn, err
+}
+
+// blocks reports whether a firewall keeps the host from an address.
+func (h *host) blocks(address string) (blocked bool) {
+	h.w.locked(func() { blocked = h.has(firewalled) })
+	return blocked && h.w.daemonAt(address) == nil
 }
 
 // resolver answers one question: the mail goes to another server.

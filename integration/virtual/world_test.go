@@ -104,6 +104,18 @@ func (w *world) host(id string) *host {
 	return nil
 }
 
+// daemonAt returns the daemon that has an address, or nil.
+func (w *world) daemonAt(address string) *mailDaemon {
+	for _, h := range w.hosts {
+		for _, d := range h.daemons {
+			if d.address == address {
+				return d
+			}
+		}
+	}
+	return nil
+}
+
 func (w *world) addresses() (all []string) {
 	for _, m := range w.members {
 		all = append(all, m.address)
