@@ -26,7 +26,7 @@ run_listed() { # run_listed FLAG…: runs the tests that scripts/list-tests.sh p
 
 part_setup() { scripts/install-test-daemons.sh && scripts/download-release-modules.sh; }
 part_test() { make test; }
-part_lint() { make lint; }
+part_lint() { GOGC=100 make lint; } # the linters keep much of their memory
 part_simulation() { scripts/simulate.sh -json -vet=off -count=1 -timeout 60m | go run ./scripts/testsummary -; }
 part_promises() { { scripts/list-tests.sh promise && scripts/list-tests.sh real; } | run_listed -timeout 30m; }
 part_long() { { scripts/list-tests.sh long && scripts/list-tests.sh real; } | ROSTER_TEST_SLOW=1 run_listed -timeout 60m; }

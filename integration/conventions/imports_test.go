@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"roster/integration/require"
 )
 
 const root = "../.."
@@ -295,6 +297,7 @@ func TestEveryPackageSaysWhatItOwns(t *testing.T) {
 }
 
 func TestCodeIsOnlyInTheKnownTopLevelFolders(t *testing.T) {
+	require.Real(t)
 	out, err := exec.Command("git", "-C", root, "ls-files").Output()
 	if err != nil {
 		t.Skip("not a git checkout")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"roster/integration/require"
 	"roster/internal/manual"
 )
 
@@ -37,6 +38,7 @@ func TestEachLinkOfAPageLeadsSomewhere(t *testing.T) {
 
 // Messages, help texts, units and comments name pages by their paths.
 func TestEachPageThatAFileNamesExists(t *testing.T) {
+	require.Real(t)
 	out, err := exec.Command("git", "-C", root, "grep", "-noIE", `docs/[a-zA-Z0-9/.-]+\.md(#[a-z0-9-]+)?`, "--", ":!testdata/schema*").Output()
 	if err != nil {
 		t.Skip("not a git checkout")
