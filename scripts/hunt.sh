@@ -104,7 +104,7 @@ try_fuzz() {
   local code=$?
   # Go can report the end of the time as a failure. It then has no failing input.
   if grep -qx ' *context deadline exceeded' "$work/log" && ! grep -q 'Failing input' "$work/log"; then code=0; fi
-  report $code "$1 $2, $(grep -o 'execs: [0-9]*' "$work/log" | tail -1)"
+  report $code "$1 $2 $(grep -o 'execs: [0-9]*' "$work/log" | tail -1)"
 }
 
 # A soak has its own length, so it may take all the time of its search.
@@ -134,7 +134,7 @@ search_schedules() {
     return
   }
   local seconds=$(((end - SECONDS) * 4 / 5)) code
-  ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt . scripts/simulate.sh -vet=off -count=1 -timeout 0 -v -run '^TestRandomSchedules'
+  ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt integration/virtual "$work/simulation" -test.v -test.run='^TestRandomSchedules'
   code=$?
   # It can be stopped after it has found a fault, while it still shrinks the story.
   if grep -qE '^seed [0-9]+ shows ' "$work/log"; then code=1; fi
