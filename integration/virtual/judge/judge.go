@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Rule is a promise. docs/develop/simulation.md has the words of each.
+// Rule is a promise. docs/develop/judge.md has the words of each.
 type Rule string
 
 // The promises that clients and operators see.
