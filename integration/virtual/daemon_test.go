@@ -156,6 +156,7 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 	answers := d.greets() && !d.unfit() && !d.lacksStore() && !doubted
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
 	hidden := d.hidesAFault()
+	onlyLackedStore := d.greeted && !d.passed && d.store() != ""
 	d.greeted = d.greets()
 	switch {
 	case !answers && hidden:
@@ -164,6 +165,8 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 	case answers == d.answers:
 		d.failed = d.failed || d.listens() && !answers
 		return
+	case answers && d.failed && onlyLackedStore: // the members never took it for failed
+		f.Kind, d.answered = judge.Answers, time.Now()
 	case answers && d.failed:
 		f.Kind, f.Unnoticed, d.answered = judge.Answers, recovers, time.Now()
 	case answers:
