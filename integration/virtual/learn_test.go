@@ -171,7 +171,7 @@ func drainer(n *v1.Node) judge.Drainer {
 	switch drain := n.GetSettings().GetDrain(); {
 	case drain == nil:
 		return ""
-	case drain.GetMaintenance() != 0:
+	case drain.GetMaintenance() != 0 && !drain.GetOutlastsMaintenance():
 		return judge.ByMaintenance
 	}
 	return judge.ByOperator
