@@ -7,6 +7,8 @@ host mail-3 member=m1 region=a store=a zone=a2
 2s confirm-off mail-1 for=12s
 3s apply t2
 1m10s apply t3
+expect event assignment.drain mail-2 imap until=10s
+expect event node.down mail-1 until=20s
 -- t1 --
 name: t1
 pools:

@@ -7,6 +7,9 @@ host mail-3 region=b zone=b1
 host mail-4 region=b zone=b2 late=yes
 1s lose-store mail-4 for=120s
 2s join mail-4
+expect event assignment.start mail-4 imap
+expect reason OBSERVATION_UNKNOWN mail-4
+expect always working imap 3 until=120s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -8,6 +8,9 @@ host mail-3 region=a zone=z3 store=a
 1s lose-store mail-3 for=3m
 5s drain mail-1 for=30s
 60s maintain mail-1 mail-2 max=1 bake=5s deadline=60s takes=5s
+expect reason OBSERVATION_UNKNOWN mail-3
+expect reason NODE_DRAINING mail-1 until=35s
+expect reason MAINTENANCE_RUNS from=60s
 -- t1 --
 name: t1
 pools: [{name: mailbox, services: [imap], count: 2}]

@@ -17,6 +17,9 @@ host mail-6 region=b store=a zone=b1
 50s cut-host mail-1 mail-2 mail-3 mail-4 for=44s
 51s hang mail-2 mail-3 for=58s service=imap
 1m5s maintain mail-1 mail-3 bake=2s deadline=23s how=allow-stop max=1 takes=3s
+expect event node.down mail-3
+expect reason USER_HOST_FAILS mail-3 from=94s
+expect event assignment.stop mail-3 imap from=94s
 -- t1 --
 name: t1
 pools:

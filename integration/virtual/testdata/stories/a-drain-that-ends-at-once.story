@@ -10,6 +10,10 @@ host mail-5 late=yes region=b store=a zone=b2
 41s max-schema schema=2
 55s join mail-5 for=57s how=other-store
 1m15s maintain mail-2 bake=3s deadline=33s how=restart max=1 takes=11s
+expect reason MOVE_HELD mail-5 until=74s
+expect event node.undrain mail-2 from=75s until=82s
+expect event assignment.start mail-5 imap from=75s until=82s
+expect never event plan.approved
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,10 @@ host mail-3 region=a zone=a1
 host mail-4 region=a zone=a1
 1s maintain mail-1 mail-2 mail-3 how=command max=1 bake=2s deadline=40s takes=20s
 50s lose-store mail-1 for=1m30s
+expect event maintenance.node_done mail-1 until=50s
+expect always reason DONE_NODE_NOT_READY mail-1 from=62s until=135s
+expect never command from=50s until=140s
+expect command mail-2 from=140s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

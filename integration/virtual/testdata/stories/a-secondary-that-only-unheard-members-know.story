@@ -7,6 +7,8 @@ host mail-2 member=m2 region=a store=a zone=a2
 31s hold-secondary for=56s
 41s cut-member leader for=37s
 50s fail-check mail-1 mail-2 for=50s
+expect reason MEMBER_SILENT from=60s until=78s
+expect reason DNS_SECONDARY_UNKNOWN from=55s until=87s
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,9 @@ host mail-3 region=b store=a zone=b1
 31s maintain mail-2 bake=7s deadline=50s how=allow-stop max=1 takes=4s
 33s cut-host mail-2 for=56s
 34s abort
+expect event assignment.undrain mail-2 imap until=45s
+expect always host mail-2 imap closed from=65s until=85s
+expect always host mail-2 imap works from=100s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,9 @@ host mail-6 region=b store=a zone=b2
 46s cut-link mail-2 for=56s member=m1
 48s maintain mail-1 mail-2 mail-5 bake=7s deadline=29s how=restart max=3 takes=4s
 49s defer-mail mail-1 mail-3 mail-5 mail-6 for=46s
+expect command mail-6
+expect working smtp-outbound 0
+expect clients mail-6 smtp-outbound from=140s
 -- t1 --
 name: t1
 pools:

@@ -8,6 +8,9 @@ host mail-5 region=a store=a zone=a2
 host mail-6 region=a store=a zone=a2
 8s expire mail-1 for=39s
 32s restart-agent mail-2
+expect always host mail-1 imap refused from=18s until=45s
+expect always clients mail-2 imap list
+expect always host mail-2 imap works
 -- t1 --
 name: t1
 pools:

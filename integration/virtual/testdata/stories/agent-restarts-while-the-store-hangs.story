@@ -7,5 +7,8 @@ host mail-3 region=a zone=a1
 50s hang-store mail-3 for=100s
 64s restart-agent mail-3
 84s restart-agent mail-3
+expect always host mail-1 imap refused from=40s until=100s
+expect never reason SERVICE_CHECK_FAILS mail-3 until=100s
+expect always clients mail-1 imap gate from=122s until=145s
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true}], dns: {zone: cluster.test, ttl: 2s}}

@@ -14,6 +14,9 @@ host mail-2 region=a store=a zone=a2
 56s apply t3
 57s apply t4
 59s apply t5
+expect event node.removed mail-1 until=40s
+expect always working imap 0 from=40s until=80s
+expect clients mail-2 imap from=84s until=95s
 -- t1 --
 name: t1
 pools:

@@ -1,4 +1,4 @@
-# The operator removes all nodes while a host with another store joins.
+# The operator removes all nodes. A host with another store joins after the first new one, and gets no clients.
 cluster imap webdav round-trip=200 seed=1798334675183
 host mail-1 region=b store=a zone=b2
 host mail-2 region=a store=a zone=a1
@@ -12,6 +12,10 @@ host mail-3 late=yes region=b store=a zone=b2
 47s join mail-3 for=44s how=other-store
 48s lose-store mail-1 mail-2 for=19s
 49s remove mail-1 for=54s how=drained
+expect always working imap 0 from=34s until=43s
+expect reason NODE_HAS_OTHER_STORE
+expect never clients mail-3
+expect clients mail-2 imap from=68s
 -- t1 --
 name: t1
 pools:

@@ -14,7 +14,10 @@ host mail-5 region=a store=a zone=a1
 46s hang-store mail-2 for=58s
 1m1s power-off mail-2 mail-4 for=29s
 1m7s power-off mail-2 mail-5 for=34s
-1m8s hang-store mail-1 mail-4 mail-5 for=54s
+1m8s hang-store mail-1 mail-4 mail-5 for=70s
+expect always host mail-4 imap refused from=97s until=110s
+expect reason SERVICE_CHECK_FAILS mail-4 from=110s until=130s
+expect always clients mail-4 imap gate from=128s until=136s
 -- t1 --
 name: t1
 pools:

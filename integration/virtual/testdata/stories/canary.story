@@ -5,6 +5,10 @@ host mail-2 region=a zone=a2
 host mail-3 region=b zone=b1
 1s canary t2
 10s cut-member leader for=15s
+expect always reason CANARY_RUNS mail-1 from=6s until=20s
+expect always working webdav 1 from=9s until=21s
+expect event canary.passed from=21s until=55s
+expect always working webdav 3 from=65s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -5,6 +5,9 @@ host mail-2 region=a zone=a2 store=a
 host mail-3 region=a zone=a2 store=a
 1s kill-member m2 m3 for=80s
 5s lose-store mail-1 for=150s
+expect never leader from=8s until=80s
+expect always host mail-1 imap sick from=8s until=80s
+expect clients mail-2 imap from=81s until=110s
 -- t1 --
 name: t1
 pools: [{name: read, services: [imap], count: 1}]

@@ -7,7 +7,10 @@ host mail-4 region=c store=a zone=c2
 host mail-5 region=a store=a zone=a1
 33s maintain mail-4 bake=8s deadline=21s how=reboot-some max=3 takes=14s
 47s fail-work for=43s how=power-off
-1m0s jump-clock leader by=40s for=20s
+1m2s jump-clock leader by=40s for=20s
+expect event node.down mail-4 until=85s
+expect reason NODE_NOT_BACK mail-4
+expect never event maintenance.node_done
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,8 @@ host mail-3 region=a zone=z3
 0s approve for=30s
 1s power-off mail-1 for=40s
 5s jump-clock leader by=10m for=25s
+expect event assignment.stand_in mail-2 imap until=30s
+expect event assignment.returned mail-2 imap from=41s until=80s
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,9 @@ host mail-3 region=a zone=z3 store=b
 host mail-4 region=a zone=z4 store=b late=yes
 1s join mail-4
 20s drain mail-1 for=10s
+expect reason NODE_DRAINING mail-1
+expect always reason MOVE_HELD mail-4 from=8s until=29s
+expect never event assignment.start mail-4 until=29s
 -- t1 --
 name: t1
 pools:

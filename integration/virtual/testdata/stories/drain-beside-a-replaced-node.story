@@ -12,6 +12,9 @@ host mail-7 member=m1 region=a store=a zone=a2
 46s break-guard mail-4 for=59s
 49s resume how=same-user
 54s claim mail-1 for=29s how=figure
+expect working imap 3 from=27s until=40s
+expect reason NODE_DRAINING mail-6 until=41s
+expect always size read 2 until=54s
 -- t1 --
 name: t1
 pools:

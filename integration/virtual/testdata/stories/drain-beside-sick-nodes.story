@@ -7,6 +7,9 @@ host mail-4 region=a zone=z4
 host mail-5 region=a zone=z5
 1s lose-store mail-3 mail-4 mail-5 for=1m25s
 70s drain mail-1 for=10s
+expect always clients mail-3 imap gate from=12s until=80s
+expect reason SICK_NODES_NEED_IT mail-1
+expect never event assignment.drain mail-1
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -10,6 +10,10 @@ host mail-5 region=c store=a zone=c1
 12s vanish for=36s how=work-goes-on
 21s power-off mail-3 for=59s
 36.3s power-off mail-2 mail-5 for=24s
+expect reason NODE_DRAINING mail-4 from=31s until=40s
+expect never leader from=43s until=60s
+expect never event assignment.drain mail-4 from=37s until=63s
+expect event maintenance.done
 -- t1 --
 name: t1
 pools:

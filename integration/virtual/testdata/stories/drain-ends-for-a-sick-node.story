@@ -13,6 +13,9 @@ host mail-5 region=c store=a zone=c1
 37s pause for=47s how=abort
 43s canary t5
 1m4s canary t3
+expect reason SERVICE_CHECK_FAILS mail-3
+expect event assignment.undrain mail-4 webdav from=43s until=63s
+expect clients mail-4 webdav from=50s until=64s
 -- t1 --
 name: t1
 pools:

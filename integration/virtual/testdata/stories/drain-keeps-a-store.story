@@ -4,6 +4,8 @@ host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=b
 20s drain mail-3 for=15s
+expect refused DrainNode NEEDS_ALLOW_STOP
+expect always host mail-3 imap works
 -- t1 --
 name: t1
 pools:

@@ -10,6 +10,9 @@ host mail-7 region=a zone=a1 store=a
 1s lose-store mail-1 for=80s
 1s fail-check mail-2 for=80s
 50s drain mail-2 for=20s
+expect always reason SERVICE_CHECK_FAILS mail-2 from=10s until=75s
+expect reason SICK_NODES_NEED_IT mail-2
+expect always host mail-2 imap works from=10s until=80s
 -- t1 --
 name: t1
 pools: [{name: read, services: [imap], all: true, nodes: [mail-1, mail-2]}]

@@ -7,6 +7,8 @@ host mail-4 region=a zone=z4
 host mail-5 region=a zone=z5
 host mail-6 region=a zone=z6
 1s claim mail-1 how=figure-with-store for=20s
+expect reason FIGURE_CAPPED mail-1
+expect never size read 5
 -- t1 --
 name: t1
 pools:

@@ -2,6 +2,9 @@
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 20s drain mail-1 for=45s
+expect always reason FLOOR_NOT_REACHED from=5s
+expect refused DrainNode NEEDS_ALLOW_STOP
+expect always host mail-1 imap works
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

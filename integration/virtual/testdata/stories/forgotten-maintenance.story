@@ -9,6 +9,8 @@ host mail-6 region=a zone=z6
 1s maintain mail-5 mail-6 max=1 bake=2s deadline=30s takes=3s
 4s vanish for=10s
 10s load total=500 for=45s
+expect always reason MAINTENANCE_NO_CALLER from=25s until=55s
+expect always working imap 4 from=35s until=55s
 -- t1 --
 name: t1
 pools:

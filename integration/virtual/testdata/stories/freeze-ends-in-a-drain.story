@@ -9,6 +9,10 @@ host mail-6 region=a store=a zone=a2
 2s switch-off mail-1 mail-5 mail-6 for=35s
 31s freeze mail-1 for=46s how=all service=imap
 40s hang-store mail-2 mail-3 mail-4 for=50s
+expect event assignment.drain mail-6 imap until=31s
+expect reason SERVICE_CHECK_FAILS mail-2 until=77s
+expect event assignment.undrain mail-6 imap from=76s until=85s
+expect always host mail-6 imap works from=12s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,10 @@ host mail-7 region=c store=a zone=c2
 29s load for=55s total=300
 37s freeze mail-2 for=58s how=all service=imap
 37s approve for=36s
+expect event plan.approved until=45s
+expect always reason MOVE_HELD mail-3 from=45s until=92s
+expect never event plan.approved from=75s
+expect clients mail-3 imap from=95s until=110s
 -- t1 --
 name: t1
 pools:

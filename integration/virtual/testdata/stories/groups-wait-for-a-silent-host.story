@@ -10,6 +10,10 @@ host mail-7 region=c store=a zone=c2
 21s apply t3
 37s power-off mail-2 for=46s
 39s canary t2
+expect always reason USERS_NOT_BEGUN from=58s until=80s
+expect always status floor-broken from=58s until=80s
+expect never event assignment.start * imap from=37s until=82s
+expect users mail-2 from=83s
 -- t1 --
 name: t1
 pools:

@@ -12,6 +12,10 @@ host mail-8 late=yes region=c store=a zone=c1
 45s join mail-8 for=36s how=ready
 48s load for=49s total=400
 58s load for=47s total=500
+expect reason POLICY_NEEDS_APPROVAL from=50s until=70s
+expect never event assignment.start * imap until=69s
+expect event assignment.start mail-3 imap from=70s until=85s
+expect never event plan.approved
 -- t1 --
 name: t1
 pools:

@@ -21,6 +21,10 @@ host mail-7 region=a store=a zone=a2
 1m5s fail-work for=40s how=exit
 1m8s fail-work for=39s how=power-off
 1m10s cordon mail-2 mail-6 for=49s
+expect host mail-2 imap refused until=28s
+expect always host mail-2 imap works from=35s
+expect never cut mail-2
+expect never cut mail-3
 -- t1 --
 name: t1
 pools:

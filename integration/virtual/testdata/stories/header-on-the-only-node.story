@@ -10,6 +10,9 @@ host mail-5 member=m2 region=a store=a zone=a2
 46s claim mail-5 for=42s how=proxy
 46s fail-work for=44s how=exit
 51s drain mail-1 mail-5 for=51s
+expect reason DNS_LEAVES_OUT mail-5
+expect event assignment.undrain mail-4 webdav from=40s until=55s
+expect never working webdav 0
 -- t1 --
 name: t1
 pools:

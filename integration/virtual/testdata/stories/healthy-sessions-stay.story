@@ -6,6 +6,9 @@ host mail-2 region=a zone=z2
 60s lose-store mail-2 for=13200ms
 100s lose-store mail-1 for=12700ms
 140s lose-store mail-2 for=13700ms
+expect always host mail-1 imap refused from=26s until=31s
+expect always host mail-2 imap refused from=66s until=72s
+expect never cut
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -31,6 +31,10 @@ host mail-7 store=a
 277s freeze-host mail-4 for=7s
 277.5s freeze-host mail-5 for=7s
 278s freeze-host mail-6 for=7s
+expect host mail-1 imap refused until=27s
+expect host mail-4 imap refused from=59s until=77s
+expect always working imap 7 from=43s until=58s
+expect never cut
 -- t1 --
 name: t1
 pools:

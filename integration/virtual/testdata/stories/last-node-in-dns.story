@@ -12,6 +12,9 @@ host mail-5 region=c store=a zone=c2
 65s drain mail-4 mail-5 for=20s
 45s claim mail-5 for=43s how=proxy
 10s defer-mail mail-4 for=80s
+expect reason DNS_LEAVES_OUT mail-5 from=60s until=75s
+expect event assignment.start mail-3 imap from=60s until=75s
+expect always clients mail-3 smtp-inbound dns from=66s until=85s
 -- t1 --
 name: t1
 pools:

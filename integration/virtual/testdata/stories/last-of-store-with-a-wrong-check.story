@@ -4,6 +4,9 @@ host mail-1 region=b store=a zone=b1
 host mail-2 region=c store=b zone=c1
 11s fail-check mail-2 for=50s
 40s drain mail-2 for=20s
+expect always reason SERVICE_CHECK_FAILS mail-2 from=20s until=58s
+expect refused DrainNode NEEDS_ALLOW_STOP
+expect always host mail-2 imap works
 -- t1 --
 name: t1
 pools:

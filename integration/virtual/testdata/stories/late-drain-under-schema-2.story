@@ -10,6 +10,10 @@ host mail-7 region=b store=a zone=b1
 16s hang-store mail-3 for=34s
 22s maintain mail-1 mail-2 bake=1s deadline=31s how=reboot-some max=2 takes=5s
 40s canary t2
+expect always reason MOVE_HELD mail-1 from=58s until=68s
+expect event assignment.drain mail-1 imap from=68s
+expect never failures
+expect event maintenance.done
 -- t1 --
 name: t1
 pools:

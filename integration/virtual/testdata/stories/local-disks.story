@@ -5,6 +5,10 @@ host mail-2 region=a zone=z2 store=b
 host mail-3 region=a zone=z3 store=c
 1s maintain mail-1 mail-2 mail-3 max=3 bake=1s deadline=30s takes=3s
 5s maintain mail-1 mail-2 mail-3 max=3 bake=1s deadline=30s takes=3s how=allow-stop
+expect refused StartMaintenance MAINTENANCE_BLOCKED until=4s
+expect reason OUTAGE_WAITS
+expect never working imap 1
+expect event maintenance.done
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,10 @@ host mail-3 region=a zone=z3
 host mail-4 region=a zone=z4
 1s canary t2
 5s maintain mail-4 max=1 bake=2s deadline=15s takes=3s
+expect always reason MAINTENANCE_RUNS from=10s until=40s
+expect always reason CANARY_RUNS from=10s until=40s
+expect never event node.drain mail-4 until=40s
+expect event maintenance.done
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -11,6 +11,9 @@ host mail-5 region=b store=a zone=b1
 36s canary t2
 36s maintain mail-2 mail-3 mail-5 bake=7s deadline=26s how=restart max=1 takes=7s
 1m3s canary t3
+expect reason ODD_PROXY mail-3
+expect never clients mail-3 imap nginx until=45s
+expect always clients mail-1 imap nginx from=30s until=45s
 -- t1 --
 name: t1
 pools:

@@ -10,6 +10,10 @@ host mail-7 late=yes region=a store=a zone=a2
 35s join mail-6 for=48s how=half-built
 47s apply t2
 1m10s join mail-7 for=54s how=other-store
+expect clients mail-2 imap from=47s until=70s
+expect always reason NODE_UNPLACED mail-7 from=82s until=120s
+expect never event assignment.pool mail-7
+expect never clients mail-7
 -- t1 --
 name: t1
 pools:

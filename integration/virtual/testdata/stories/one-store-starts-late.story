@@ -6,6 +6,10 @@ host mail-3 region=a store=a zone=a2
 host mail-4 region=a store=b zone=a1
 41s switch-off mail-3 for=57s
 1m11s switch-off mail-1 mail-2 for=46s
+expect never host mail-1 imap works until=150s
+expect never host mail-3 imap works until=150s
+expect always clients mail-2 imap haproxy from=145s
+expect clients mail-3 imap from=150s
 -- t1 --
 name: t1
 pools:

@@ -5,6 +5,9 @@ host mail-2 member=m3 region=a store=b zone=a1
 host mail-3 member=m2 region=c store=a zone=c1
 14s abort
 20s maintain mail-2 bake=5s deadline=39s how=allow-stop max=1 takes=12s
+expect event assignment.undrain mail-2 imap from=20s until=25s
+expect always host mail-2 imap works
+expect never command
 -- t1 --
 name: t1
 pools:

@@ -8,6 +8,10 @@ host mail-5 region=a zone=z5
 host mail-6 region=a zone=z6
 1s cut-host mail-1 mail-2 for=32s
 2s load total=500 for=1m
+expect event node.down mail-1
+expect event node.down mail-2
+expect reason POOL_OVERLOADED from=33s until=55s
+expect never status ok from=55s until=62s
 -- t1 --
 name: t1
 pools:

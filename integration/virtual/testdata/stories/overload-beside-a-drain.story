@@ -5,6 +5,9 @@ host mail-2 region=a zone=z2
 host mail-3 region=a zone=z3
 1s drain mail-3 for=1m10s
 20s load total=500 for=45s
+expect always reason NODE_DRAIN_DONE mail-3 from=8s until=68s
+expect always reason POOL_LACKS_NODES from=40s until=65s
+expect never status * planned from=40s until=65s
 -- t1 --
 name: t1
 pools:

@@ -9,6 +9,9 @@ host mail-6 member=m3 region=c store=a zone=c1
 host mail-7 region=c store=a zone=c1
 37s fail-check mail-1 mail-2 for=39s
 40s load for=63s total=500
+expect reason LOAD_OF_SICK_NODES until=76s
+expect reason POOL_OVERLOADED from=76s
+expect never status ok from=45s until=102s
 -- t1 --
 name: t1
 pools:

@@ -7,6 +7,9 @@ host mail-4 region=a zone=z4
 host mail-5 region=a zone=z5
 host mail-6 region=a zone=z6
 1s load total=500 for=45s
+expect always reason POOL_OVERLOADED from=20s until=45s
+expect always reason POLICY_NEEDS_APPROVAL from=20s until=45s
+expect never status ok from=20s until=45s
 -- t1 --
 name: t1
 pools:

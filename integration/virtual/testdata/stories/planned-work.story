@@ -8,6 +8,10 @@ host mail-4 region=b zone=b2
 1s defer-mail mail-2 for=2m
 1m maintain mail-1 mail-2 how=reboot max=1 bake=2s deadline=40s takes=5s
 1m5s restart-agent mail-3
+expect mail mail-1 queued from=72s until=80s
+expect mail mail-2 queued from=112s until=120s
+expect event maintenance.done
+expect never failures
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap, smtp-inbound], count: 3}]

@@ -4,6 +4,8 @@ host mail-1 zone=z1 region=a
 host mail-2 zone=z2 region=a
 host mail-3 zone=z3 region=b
 1s remove mail-3 for=45s
+expect event node.removed mail-3 until=35s
+expect never failures
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -13,6 +13,9 @@ host mail-4 region=a store=b zone=a2
 46s ignore-stop mail-2 for=15s service=imap
 48s lose-store mail-1 mail-2 mail-3 mail-4 for=56s
 54s ignore-stop mail-1 for=30s service=imap
+expect event assignment.drain mail-1 smtp-inbound until=27s
+expect event assignment.undrain mail-1 smtp-inbound from=28s until=33s
+expect always host mail-1 smtp-inbound works until=33s
 -- t1 --
 name: t1
 pools:

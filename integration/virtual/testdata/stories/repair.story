@@ -6,6 +6,9 @@ host mail-2 region=a zone=a2
 host mail-3 region=b zone=b1
 1s power-off mail-1 for=50s
 35s kill-member leader for=10s
+expect event assignment.stand_in * imap until=20s
+expect always working imap 1 from=22s until=50s
+expect event assignment.returned * imap from=51s
 -- t1 --
 name: t1
 pools:

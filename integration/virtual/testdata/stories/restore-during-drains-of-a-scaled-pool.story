@@ -9,6 +9,10 @@ host mail-5 region=c store=a zone=c1
 26s maintain mail-2 mail-4 bake=7s deadline=33s how=command max=3 takes=14s
 38s restore after=5s
 43s cut-member leader for=29s
+expect working imap 5 from=30s until=43s
+expect always size read 3 from=55s until=65s
+expect never size read 4
+expect never size read 5
 -- t1 --
 name: t1
 pools:

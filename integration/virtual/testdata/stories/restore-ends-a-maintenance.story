@@ -4,6 +4,10 @@ host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 1s maintain mail-1 max=1 bake=2s deadline=30s takes=3s
 2s restore after=30s
+expect event maintenance.done until=32s
+expect reason NODE_DRAINING mail-1 from=32s
+expect never reason MAINTENANCE_RUNS from=34s
+expect never command from=32s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

@@ -8,6 +8,9 @@ host mail-5 region=a zone=z5
 host mail-6 region=a zone=z6
 1s restore after=25s
 2s load total=500 for=45s
+expect event node.confirmed from=26s
+expect always working imap 5 from=25s until=50s
+expect always size read 5 from=38s until=50s
 -- t1 --
 name: t1
 pools:

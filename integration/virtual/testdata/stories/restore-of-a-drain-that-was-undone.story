@@ -16,6 +16,9 @@ host mail-7 region=c store=a zone=c1
 28s restore after=3s
 34s move-queue mail-3 mail-6 after=11s how=finish
 42s load for=53s total=400
+expect event assignment.drain mail-3 imap until=13s
+expect event assignment.undrain mail-3 imap from=45s
+expect always host mail-3 imap works from=35s until=90s
 -- t1 --
 name: t1
 pools:

@@ -7,5 +7,8 @@ host mail-3 region=c zone=c1
 1s restore after=10s
 5s jump-clock m1 by=10m for=20s
 30s drain mail-1 for=1m
+expect always reason NODE_AHEAD mail-1 from=62s until=88s
+expect event node.adopted mail-1 from=90s
+expect always status ok from=110s
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], count: 2}], services: [{name: imap, drain_timeout: 5s}], dns: {zone: cluster.test, ttl: 2s}}

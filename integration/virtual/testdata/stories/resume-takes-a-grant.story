@@ -6,6 +6,10 @@ host mail-2 region=a zone=z2
 2s vanish how=work-goes-on for=1m
 20s resume how=other-user
 50s resume how=take-over
+expect refused ResumeMaintenance GRANT_OF_OTHER_USER
+expect never event maintenance.resumed until=49s
+expect event maintenance.resumed from=50s
+expect event maintenance.done
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

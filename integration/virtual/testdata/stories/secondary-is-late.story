@@ -10,6 +10,10 @@ host mail-3 region=a zone=a3
 119s hold-secondary how=stale for=8s
 120s drain mail-3 for=30s
 121s kill-member leader for=20s
+expect always host mail-1 imap works until=30s
+expect always host mail-2 imap works until=80s
+expect always host mail-3 imap works until=130s
+expect reason DNS_PENDING mail-3 from=123s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

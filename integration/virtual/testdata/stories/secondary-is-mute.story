@@ -5,6 +5,8 @@ host mail-2 region=a zone=a2
 host mail-3 region=a zone=a3
 1s hold-secondary for=150s
 3s maintain mail-1 mail-2 how=command max=1 bake=1s deadline=60s takes=3s
+expect always reason DNS_SECONDARY_UNKNOWN from=20s until=145s
+expect event maintenance.done until=120s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

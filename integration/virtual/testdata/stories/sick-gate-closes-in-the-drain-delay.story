@@ -13,6 +13,9 @@ host mail-5 member=m2 region=b store=a zone=b2
 51s apply t2
 1m0s defer-mail mail-1 for=19s
 1m8s drain mail-2 mail-3 for=40s
+expect always clients mail-2 imap gate from=60s until=67s
+expect event assignment.drain mail-2 imap from=68s until=76s
+expect host mail-2 imap refused from=68s until=80s
 -- t1 --
 name: t1
 pools:

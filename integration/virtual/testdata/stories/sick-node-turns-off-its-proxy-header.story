@@ -7,8 +7,12 @@ host mail-4 region=c store=a zone=c2
 host mail-5 region=b store=a zone=b2
 host mail-6 region=b store=a zone=b2
 50s fail-check mail-1 for=56s
-51s lose-store mail-2 for=41s
+51s lose-store mail-2 for=52s
 1m8s claim mail-2 for=19s how=proxy
+expect always clients mail-2 imap list from=60s until=90s
+expect never clients mail-2 imap dns from=77s until=86s
+expect always host mail-2 imap sick from=87s until=100s
+expect always clients mail-2 imap dns from=96s until=100s
 -- t1 --
 name: t1
 pools:

@@ -14,6 +14,10 @@ host mail-5 region=c store=a zone=c2
 54s confirm-off mail-4 for=20s
 59s canary t2
 59s confirm-off mail-4 for=34s
+expect event assignment.pool mail-1 housekeeping until=60s
+expect always host mail-1 housekeeping refused from=62s until=76s
+expect event node.down mail-4
+expect never event assignment.stand_in * housekeeping from=54s until=76s
 -- t1 --
 name: t1
 pools:

@@ -4,9 +4,13 @@ host mail-1 member=m1 region=c store=a zone=c2
 host mail-2 member=m3 region=a store=b zone=a1
 host mail-3 member=m2 region=c store=a zone=c2
 12s fail-sender mail-1 mail-2 mail-3 for=52s how=spf
-28s drain mail-1 for=14s
+16s drain mail-1 for=26s
 36s apply t2
 41s switch-off mail-2 mail-3 for=30s
+expect reason NODE_MAY_NOT_SEND
+expect event assignment.stand_in mail-1 imap
+expect event assignment.stop mail-3 imap
+expect always clients mail-1 imap list from=52s
 -- t1 --
 name: t1
 pools:

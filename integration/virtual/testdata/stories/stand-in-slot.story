@@ -12,6 +12,10 @@ host mail-5 region=a store=a zone=a1
 44s canary t2
 45s approve for=55s
 53s apply t3
+expect event assignment.stand_in mail-4 smtp-inbound from=53s
+expect event assignment.pool mail-4 smtp-inbound from=53s
+expect always clients mail-4 imap list from=70s
+expect always clients mail-4 smtp-inbound list from=70s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,10 @@ host mail-7 region=a store=a zone=a2
 31s hang-store mail-1 mail-2 mail-3 for=52s
 35s hang-store mail-4 for=56s
 47s kill-agent mail-1 mail-4 for=32s
+expect event assignment.stand_in * webdav until=79s
+expect event node.up mail-4 from=79s until=88s
+expect never event assignment.drain until=90s
+expect event assignment.returned * webdav from=91s
 -- t1 --
 name: t1
 pools:

@@ -14,6 +14,10 @@ host mail-4 region=b store=a zone=b2
 1m0s hang-store mail-2 mail-3 for=39s
 1m10s cut-link mail-2 for=43s member=m3
 1m11s hang-store mail-3 for=19s
+expect reason SERVICE_NOT_READY mail-1 until=52s
+expect event service.ready mail-1 imap from=50s until=62s
+expect always host mail-1 imap sick from=55s until=90s
+expect reason SERVICE_CHECK_FAILS mail-1 from=65s until=88s
 -- t1 --
 name: t1
 pools:

@@ -4,6 +4,9 @@ host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=b
 1s remove mail-3 how=force for=20s
+expect event node.removed mail-3 until=8s
+expect always clients mail-1 imap haproxy
+expect always clients mail-1 imap nginx
 -- t1 --
 name: t1
 pools:

@@ -7,6 +7,9 @@ host mail-4 region=a zone=z4 store=b
 1s freeze mail-3 how=node service=imap for=30s
 2s drain mail-3 for=55s
 3s remove mail-4 for=55s how=force
+expect event node.removed mail-4 until=10s
+expect always reason LAST_NODE_OF_STORE mail-3 from=35s until=55s
+expect always host mail-3 imap works
 -- t1 --
 name: t1
 pools:

@@ -8,6 +8,10 @@ host mail-4 region=a zone=z3
 20s kill-member m2 for=15s
 130s power-off mail-1 for=40s
 180s power-off mail-2 for=40s
+expect event maintenance.done
+expect never working housekeeping 0 until=129s
+expect event assignment.stand_in * housekeeping from=130s
+expect always working housekeeping 1 from=198s until=218s
 -- t1 --
 name: t1
 pools:

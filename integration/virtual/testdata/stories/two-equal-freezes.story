@@ -6,6 +6,9 @@ host mail-3 member=m1 region=b store=a zone=b1
 host mail-4 member=m2 region=c store=a zone=c2
 48s freeze mail-2 for=1m0s how=node service=imap
 56s freeze mail-2 for=52s how=node service=smtp-inbound
+expect event freeze.created mail-2 from=56s
+expect always reason FROZEN from=54s until=105s
+expect never reason FROZEN from=115s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,9 @@ host mail-5 region=a store=a zone=a2
 16s restore after=38s
 23s restore after=5s
 27s switch-off mail-1 mail-3 mail-4 mail-5 for=24s
+expect event node.confirmed mail-1 from=28s until=40s
+expect event node.confirmed mail-1 from=54s until=66s
+expect never event node.ahead
 -- t1 --
 name: t1
 pools:

@@ -3,6 +3,9 @@ cluster imap smtp-outbound seed=1
 host mail-1 region=a zone=a1
 host mail-2 region=b zone=b1
 1s apply t2
+expect always reason STAND_IN_SERVES mail-1 from=8s
+expect always reason STAND_IN_SERVES mail-2 from=8s
+expect always working smtp-outbound 2
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap, smtp-outbound], all: true}], dns: {zone: cluster.test, ttl: 2s}}
 -- t2 --

@@ -5,9 +5,13 @@ host mail-2 member=m2 region=a store=a zone=a2
 host mail-3 region=a store=a zone=a2
 host mail-4 member=m3 region=c store=a zone=c2
 host mail-5 region=b store=a zone=b1
-35s fail-check mail-3 for=51s
-35s maintain mail-1 mail-3 mail-4 bake=3s deadline=25s how=reboot-some max=3 takes=4s
+35s fail-check mail-3 mail-4 for=51s
+35s maintain mail-1 mail-3 mail-4 bake=12s deadline=25s how=reboot-some max=3 takes=4s
 1m7s fail-check mail-1 mail-2 for=50s
+expect never event maintenance.node_done until=62s
+expect always reason OBSERVATION_UNKNOWN from=68s until=84s
+expect never command mail-1 until=85s
+expect event maintenance.done
 -- t1 --
 name: t1
 pools:

@@ -9,6 +9,10 @@ host mail-2 region=c store=a zone=c2
 47s remove mail-2 for=42s how=force
 52s drain mail-1 mail-2 for=45s
 1m3s drain mail-1 mail-2 for=42s
+expect event node.removed mail-1 until=88s
+expect always working imap 0 from=52s until=88s
+expect clients mail-2 imap from=89s until=102s
+expect users mail-2 from=89s until=105s
 -- t1 --
 name: t1
 pools:

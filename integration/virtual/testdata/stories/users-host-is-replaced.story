@@ -6,6 +6,10 @@ host mail-3 region=b store=a zone=b2
 host mail-4 region=a store=b zone=a2
 host mail-5 region=a store=a zone=a2
 38s remove mail-5 for=11s how=replace
+expect event node.replaced mail-5
+expect clients mail-5 imap from=55s until=68s
+expect never users mail-5 from=42s until=66s
+expect users mail-5 from=66s
 -- t1 --
 name: t1
 pools:

@@ -18,6 +18,9 @@ host mail-6 region=c store=a zone=c1
 1m10s remove mail-6 for=1m0s how=force
 1m14s break-starts mail-6 for=46s how=crash-and-exit service=imap
 1m16s apply t3
+expect reason OWNERS_UNKNOWN mail-3 from=36s
+expect event node.registered mail-3 from=45s until=60s
+expect never clients mail-3 imap gate from=35s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,10 @@ host mail-4 region=b store=a zone=b2
 1m3s fail-fence mail-1 for=34s how=exit
 1m9s fail-fence mail-3 for=53s how=late
 1m11s fail-fence mail-2 for=31s how=late
+expect always working imap 0 from=75s until=90s
+expect event node.registered mail-4 from=90s until=96s
+expect clients mail-4 imap from=91s until=102s
+expect never logins loop
 -- t1 --
 name: t1
 pools:

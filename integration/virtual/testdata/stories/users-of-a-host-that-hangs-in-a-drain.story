@@ -5,6 +5,10 @@ host mail-2 region=a store=a zone=a1
 host mail-3 region=c store=a zone=c1
 47s switch-off mail-2 for=55s
 1m3s hang mail-2 for=50s service=imap
+expect event assignment.drain mail-2 imap until=63s
+expect reason USERS_OFFLINE from=63s
+expect never users mail-2 from=95s
+expect never logins fail from=90s
 -- t1 --
 name: t1
 pools:

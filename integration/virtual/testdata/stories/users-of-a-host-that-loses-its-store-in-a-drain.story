@@ -5,6 +5,10 @@ host mail-2 region=a store=a zone=a1
 host mail-3 region=c store=a zone=c1
 47s switch-off mail-2 for=55s
 1m8s lose-store mail-2 for=50s
+expect event assignment.drain mail-2 imap until=68s
+expect reason USERS_OFFLINE from=68s
+expect never users mail-2 from=92s
+expect never logins fail from=85s
 -- t1 --
 name: t1
 pools:

@@ -6,6 +6,10 @@ host mail-2 member=m1 region=c store=a zone=c1
 24s restore after=15s
 25s drain mail-2 for=40s
 33s jump-clock leader by=-40s for=38s
+expect event node.adopted mail-1
+expect event node.adopted mail-2
+expect event users.moved from=71s
+expect never logins fail
 -- t1 --
 name: t1
 pools:

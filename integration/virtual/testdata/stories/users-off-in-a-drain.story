@@ -6,6 +6,10 @@ host mail-2 region=a store=a zone=a1
 host mail-3 region=a store=a zone=a1
 20s switch-off mail-1 for=5s
 40s apply t2
+expect always users mail-1 until=42s
+expect never event node.drained mail-1 until=43s
+expect event node.drained mail-1
+expect never logins wait from=58s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true, users: by-name}]

@@ -8,6 +8,10 @@ host mail-4 region=a zone=a1
 60s apply t3
 80s apply t4
 100s apply t5
+expect users mail-2 from=20s until=60s
+expect event users.regrouped from=60s until=78s
+expect reason USERS_STAY_ON from=80s until=100s
+expect never users from=118s
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], count: 1}], services: [{name: imap, floor: 1, drain_timeout: 10s}], policy: {return_after: 5s}}
 -- t2 --

@@ -18,6 +18,10 @@ host mail-9 late=yes region=a store=a zone=a1
 50s approve for=14s
 50s freeze-host mail-4 for=51s
 1m6s confirm-off mail-6 for=17s
+expect always reason OWNERS_UNKNOWN mail-8 from=78s until=115s
+expect never status ok from=55s until=115s
+expect event fence.confirmed mail-8
+expect always users mail-2
 -- t1 --
 name: t1
 pools:

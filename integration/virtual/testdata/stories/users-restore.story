@@ -8,5 +8,9 @@ host mail-5 region=a zone=a1 late=yes
 1s restore after=40s
 3s join mail-5
 38s cut-host mail-5 for=60s
+expect always reason OWNERS_UNKNOWN mail-5 from=55s until=95s
+expect always users mail-5 from=25s
+expect never event users.moved from=45s until=97s
+expect never logins fail
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true, users: by-name}], services: [{name: imap, floor: 1, drain_timeout: 10s}], policy: {return_after: 5s}}

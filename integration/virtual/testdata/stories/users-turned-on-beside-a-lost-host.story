@@ -5,6 +5,10 @@ host mail-2 store=a
 host mail-3 store=a
 20s remove mail-3 for=19s how=replace
 21s apply t2
+expect reason USER_HOST_SILENT mail-3
+expect never logins wait until=55s
+expect never logins fail
+expect users mail-1 from=55s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true, users: "off"}]

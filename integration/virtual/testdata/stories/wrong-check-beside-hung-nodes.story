@@ -8,6 +8,9 @@ host mail-3 member=m3 region=a store=a zone=a2
 43s hang mail-2 mail-3 for=50s service=imap
 46s restart-agent mail-1 mail-2
 1m4s drain mail-1 for=41s
+expect always reason SERVICE_CHECK_FAILS mail-1 from=30s until=66s
+expect refused DrainNode NEEDS_ALLOW_STOP
+expect always clients mail-1 imap gate from=60s
 -- t1 --
 name: t1
 pools:
