@@ -72,7 +72,7 @@ func newWorld(s story.Story, dir string) *world {
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
-	w.log = newJournal(judge.History{Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, Stores: s.Stores(), LocalDisks: s.Cluster.Local})
+	w.log = newJournal(judge.History{Heartbeat: 2 * time.Second, Stores: s.Stores(), LocalDisks: s.Cluster.Local})
 	for _, name := range story.Members {
 		w.members = append(w.members, newMember(w, name))
 	}

@@ -9,6 +9,7 @@ type Excuse string
 // The excuses. The table describes them.
 const (
 	Notice      Excuse = "notice"
+	Heartbeats  Excuse = "heartbeats"
 	Silence     Excuse = "silence"
 	HungDaemon  Excuse = "hung-daemon"
 	HungStore   Excuse = "hung-store"
@@ -57,6 +58,7 @@ var Excuses = map[Excuse]struct {
 }{
 	// News needs time.
 	Notice:      {arrives, "from a change: a check, heartbeats, the renderer's pause and the TTL"},
+	Heartbeats:  {4 * time.Second, "from the moment when an agent can know: two heartbeats"},
 	Silence:     {16 * time.Second, "from the last moment at which an agent reached the members"},
 	HungDaemon:  {20 * time.Second, "from the hang of a daemon, or the start of its agent: two probes"},
 	HungStore:   {35 * time.Second, "from the hang of a store, or the start of the agent: one check"},

@@ -10,7 +10,7 @@ import "time"
 
 // History has everything that happened, in any order.
 type History struct {
-	Heartbeat, DownAfter time.Duration
+	Heartbeat time.Duration
 	// LocalDisks is true if the users of each host have no other one.
 	LocalDisks bool
 	// Stores are the stores that have users.

@@ -85,11 +85,12 @@ func (c *checker) senders() {
 		if !is.MayNotSend || !h.Heard || h.Observes || h.Unconfirmed || c.look.Epoch != c.before.Epoch {
 			continue
 		}
-		switch {
-		case c.lasted(told(node)) <= 2*c.h.Heartbeat:
-		case was.Wants == Serving && h.Drain == ByMaintenance && c.before.Hosts[node].Drain == "":
+		justTold := ground{Heartbeats, c.since(told(node))}
+		taken := was.Wants == Serving && h.Drain == ByMaintenance && c.before.Hosts[node].Drain == ""
+		if taken && !c.excused(justTold) {
 			c.breaks(RuleProgress, "takes-a-refused-sender", "a maintenance drains %s, which may not send again", node)
-		case was.Wants == Nothing && is.Wants == Serving:
+		}
+		if was.Wants == Nothing && is.Wants == Serving && !c.excused(justTold) {
 			c.breaks(RuleMail, "refused-sender", "%s begins to send, although receivers refuse it", node)
 		}
 	}

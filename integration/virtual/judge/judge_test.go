@@ -11,7 +11,7 @@ import (
 type builder struct{ h History }
 
 func newBuilder() *builder {
-	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second, Stores: []string{"a", "b"}}}
+	return &builder{History{Heartbeat: 2 * time.Second, Stores: []string{"a", "b"}}}
 }
 
 func (b *builder) at(second float64, f Fact) *builder {

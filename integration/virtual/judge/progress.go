@@ -67,11 +67,12 @@ func (c *checker) spreads() {
 	granted := slices.ContainsFunc(m.Away, func(node string) bool { return !slices.Contains(c.before.Maintenance.Away, node) })
 	for _, node := range m.Done {
 		h := c.look.Hosts[node]
-		if !h.Heard || h.Reconnects || h.Drain != "" || h.Cordoned {
-			continue
-		}
 		for _, service := range sortedKeys(h.Services) {
-			if i := h.Services[service]; i.Wants == Serving && i.Told && c.lasted(failsWhenDone{node, service}) > arrives && granted {
+			if i := h.Services[service]; i.Wants != Serving || !i.Told {
+				continue
+			}
+			isNew := ground{Notice, c.since(failsWhenDone{node, service})}
+			if granted && !c.excused(isNew, c.unheard(node), c.given(OperatorHolds, h.Drain != "" || h.Cordoned)) {
 				c.breaks(RuleProgress, "work-after-a-failure", "work is granted while %s fails on %s, which is done", service, node)
 			}
 		}
@@ -92,11 +93,11 @@ func (c *checker) moves() {
 		_, undisturbed := c.periods[key]
 		source, target := h.Services[m.Service], c.look.Hosts[m.To].Services[m.Service]
 		free := c.quiet(node, m.To) && !h.LosesResults && source.Wants == Draining && target.Wants == Serving && target.State == Works
-		switch {
-		case !free || m.ID == was.ID && !undisturbed:
-		case m.Running:
-			c.lasted(key)
-		case m.Failure != "" && undisturbed:
+		begins := m.ID != was.ID
+		if m.Running && free && (begins || undisturbed) {
+			c.since(key)
+		}
+		if m.Failure != "" && was.Running && !c.excused(c.given(FaultyHost, !free || !undisturbed)) {
 			c.breaks(RuleProgress, "move-fails", "the queue of %s does not move, although nothing has failed: %s", node, m.Failure)
 		}
 	}

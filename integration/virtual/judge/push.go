@@ -17,10 +17,10 @@ func (c *checker) push() {
 		}
 	}
 	for _, store := range c.h.Stores {
-		if len(senders[store]) > 1 && c.lasted(twice(store)) > 2*c.h.Heartbeat {
+		if len(senders[store]) > 1 && !c.excused(ground{Heartbeats, c.since(twice(store))}) {
 			c.breaks(RuleMail, "push-twice", "%v send each push", senders[store])
 		}
-		if len(senders[store]) == 0 && standby[store] && c.lasted(none(store)) > c.h.DownAfter+arrives {
+		if len(senders[store]) == 0 && standby[store] && !c.excused(ground{Silence, c.since(none(store))}) {
 			c.breaks(RuleMail, "no-push", "no node of store %s sends push, and one stays on standby", store)
 		}
 	}

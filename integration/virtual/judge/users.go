@@ -126,7 +126,7 @@ func (c *checker) dovecots() {
 		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff && !slices.Contains(c.replaced, node) {
 			c.breaks(RuleUsers, "turned-off", "%s opens every user again, and no topology has asked for that", node)
 		}
-		if is.Unguarded && c.lasted(unguarded(node)) > 2*c.h.Heartbeat {
+		if is.Unguarded && !c.excused(ground{Heartbeats, c.since(unguarded(node))}) {
 			c.breaks(RuleUsers, "unguarded", "%s takes clients without its guard or its routes", node)
 		}
 		forbidden := []time.Time{safeMode, c.frozenSince(Start{node, "imap"})}
