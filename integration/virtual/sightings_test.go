@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"roster/integration/virtual/internal/story"
@@ -183,4 +185,23 @@ func (r result) sightings() string {
 		fmt.Fprintf(&text, "%s:%s\n", what, times[what])
 	}
 	return text.String()
+}
+
+func TestEachStoryHasExpectations(t *testing.T) {
+	reference, err := os.ReadFile("../../docs/reference/reasons.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := stories(t, "stories")
+	maps.Copy(all, stories(t, "known"))
+	for path, s := range all {
+		if len(s.Expectations) == 0 {
+			t.Errorf("%s expects nothing; fix: add a line `expect` that shows its subject", path)
+		}
+		for _, e := range s.Expectations {
+			if e.Words[0] == "reason" && len(e.Words) > 1 && !strings.Contains(string(reference), "\n| "+e.Words[1]+" |") {
+				t.Errorf("%s: there is no reason %s", path, e.Words[1])
+			}
+		}
+	}
 }
