@@ -115,7 +115,7 @@ func (w *world) pause(s story.Step) {
 // approve approves each plan that waits during the step. It is in effect from the first one.
 func (w *world) approve(s story.Step) {
 	var end func()
-	for over := time.Now().Add(s.For()); time.Now().Before(over); time.Sleep(statusEvery) {
+	for over := time.Now().Add(max(s.For(), aftermath)); time.Now().Before(over); time.Sleep(statusEvery) {
 		if w.approvePlans(w.lastStatus()) && end == nil {
 			end = w.log.inEffect(s.Verb)
 		}
