@@ -134,7 +134,7 @@ func (c *checker) lacksHeader(client Client) ground {
 // and a host with an unknown store has joined. The cluster then takes that store for the right one.
 func (c *checker) givenUp(client Client) ground {
 	stranger := func(_ string, h Host) bool { return h.Joined && !slices.Contains(c.h.Stores, h.Store) }
-	return c.given(Forced, c.emptied[client.Store] && c.anyHost(Client{}, stranger))
+	return c.while(Forced, client, c.emptied[client.Store] && c.anyHost(Client{}, stranger))
 }
 
 // noteEmptiedStores notes the stores whose nodes the operator has all removed, until their clients work again.

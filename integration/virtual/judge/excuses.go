@@ -81,7 +81,7 @@ var Excuses = map[Excuse]struct {
 
 	// The operator has chosen it.
 	AcceptedOutage: {slowestPath, "while --allow-stop, `floor: 0` or a topology gives a service up"},
-	Forced:         {0, "the mail and the users of hosts that were removed with --force"},
+	Forced:         {arrives, "while the hosts with that mail or those users were all removed with --force"},
 	ShortDelay:     {6 * time.Second, "from a drain whose drain_delay is shorter than the slowest path"},
 	Deadline:       {0, "while the deadline of a drain has passed"},
 	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},

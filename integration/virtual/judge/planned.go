@@ -28,13 +28,19 @@ func (c *checker) planned(a Attempt) {
 		i := c.look.Hosts[node].Services[a.Service]
 		return i.State == Refused && i.WrongCheck && c.before.works(a.Client, node)
 	})
+	fault, members := c.recentFault(nodes...), c.members()
+	if cause == "no-node" && c.drainedBefore(before, fault.from) {
+		// To keep a port open, only its agent needs the news. No client has to learn anything.
+		cause += "/drain-goes-on"
+		fault.excuse, members.excuse = Notice, Heartbeats
+	}
 	if !c.excused(
-		c.recentFault(nodes...),
+		fault,
 		c.given(Doubt, doubted && c.look.count(a.Client).ready > 0),
 		accepted,
 		ground{AcceptedOutage, c.removed[a.Service]},
 		ground{ShortDelay, c.taken[a.Service]}.only(c.topology.DrainDelay < slowestPath),
-		c.members(),
+		members,
 		header.only(c.look.count(a.Client).working > 0),
 		c.oldSchema.only(a.NoName),
 		c.givenUp(a.Client),
@@ -59,9 +65,6 @@ func (c *checker) whyMoreFail(before, a Attempt) (cause string, nodes []string) 
 		if c.look.Hosts[node].Services[a.Service].State == Closed && c.look.Failing(a) < 1 {
 			return cause, []string{node}
 		}
-	}
-	if cause == "no-node" && c.drainedBefore(before, c.recentFault(nodes...).from) {
-		cause += "/drain-goes-on"
 	}
 	return cause, nodes
 }
