@@ -92,3 +92,22 @@ func TestAHostWithoutAnAddressLeavesItsPortToNoOtherStore(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestTheDrainOfAnIdleNodeWithAnotherStoreChangesNoPort(t *testing.T) {
+	c := clusterOf(nodeOf(1, "a", "imap:143"))
+	c.Topology.Pools[0].Size = &v1.Pool_All{All: true}
+	for i := 2; i <= 3; i++ {
+		idle := nodeOf(i, "b", "imap:143")
+		idle.Assignments = nil
+		c.Nodes = append(c.Nodes, idle)
+	}
+	want := map[uint16]string{143: "imap"}
+	c.Nodes[2].Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}}
+	if got := publicPorts(t, c, Options{}, haproxyCan); !maps.Equal(got, want) {
+		t.Errorf("while the pool serves: %v", got)
+	}
+	finishDrain(c, c.Nodes[0])
+	if got := publicPorts(t, c, Options{}, haproxyCan); !maps.Equal(got, want) {
+		t.Errorf("while the pool is drained: %v", got)
+	}
+}

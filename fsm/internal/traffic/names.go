@@ -168,36 +168,3 @@ func withAliases(named []namedGroup, nodes map[group][]*v1.Node) []namedGroup {
 	}
 	return named
 }
-
-func drained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
-
-// drainedPools returns a function that finds the pool to which a drained node will bring a service
-// back, or nil. Its store still counts there. Otherwise a drain of the last node with one store
-// would rename the backends of the others, and give its clients to them. A cluster with schema 2
-// has no former places for that.
-func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
-	type poolService struct{ pool, service string }
-	served := make(map[poolService]bool)
-	var selects []func(*v1.Node) bool
-	if slices.ContainsFunc(c.Nodes, drained) {
-		for _, p := range c.Topology.GetPools() {
-			selects = append(selects, eligible.Selects(p))
-		}
-		for _, n := range c.Nodes {
-			for _, a := range n.GetAssignments() {
-				served[poolService{a.GetPool(), a.GetService()}] = true
-			}
-		}
-	}
-	return func(n *v1.Node, service string) *v1.Pool {
-		if !drained(n) {
-			return nil
-		}
-		for i, p := range c.Topology.GetPools() {
-			if selects[i](n) && slices.Contains(p.GetServices(), service) && (len(p.GetNodes()) > 0 || p.GetAll() || !served[poolService{p.GetName(), service}]) {
-				return p
-			}
-		}
-		return nil
-	}
-}
