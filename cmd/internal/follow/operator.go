@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -66,6 +69,9 @@ func patienceFor(obstacle *v1.Reason) time.Duration {
 	if obstacle.GetCode() == reasons.RolloutPaused {
 		return 0
 	}
+	if hasDetail(obstacle, reasons.ServiceCheckFails) {
+		return nextChecks
+	}
 	if patience, isFault := faults[obstacle.GetCode()]; isFault {
 		return patience
 	}
@@ -106,12 +112,27 @@ func codesAbout(s *v1.Status, queue *v1.Reason) map[string]bool {
 // surestObstacle returns the one of some reasons that needs an operator and has the least patience, or nil.
 func surestObstacle(ctx context.Context, s *v1.Status, waits []*v1.Reason) (surest *v1.Reason) {
 	for _, r := range waits {
+		r = withFailingChecks(s, r)
 		surer := surest == nil || patienceFor(r) < patienceFor(surest)
 		if surer && needsOperator(ctx, s, r) {
 			surest = r
 		}
 	}
 	return surest
+}
+
+// withFailingChecks adds the failing checks of its service to a lack of nodes, which ends if they pass.
+func withFailingChecks(s *v1.Status, r *v1.Reason) *v1.Reason {
+	if faults[r.GetCode()] != aMoment && r.GetCode() != reasons.FloorBroken {
+		return r
+	}
+	checks := slice.Filter(s.GetSentences(), func(check *v1.Reason) bool {
+		return check.GetCode() == reasons.ServiceCheckFails && slices.Contains(servicesOf(check), r.GetArgs()["service"])
+	})
+	if len(checks) == 0 {
+		return r
+	}
+	return reasons.With(proto.CloneOf(r), checks...)
 }
 
 // needsOperator reports whether a reason holds a wait until an operator acts.
@@ -147,6 +168,9 @@ func outlastsWait(ctx context.Context, why *v1.Reason) bool {
 
 // mayEnd reports whether Roster does something that could end a fault.
 func mayEnd(ctx context.Context, s *v1.Status, fault *v1.Reason) bool {
+	if bringsNodeBack(s.GetMaintenance()) {
+		return true
+	}
 	isWork := func(r *v1.Reason) bool {
 		forbidden := within(r, func(why *v1.Reason) bool { return outlastsWait(ctx, why) })
 		return !forbidden && slices.Contains(work, r.GetCode())
@@ -161,6 +185,12 @@ func mayEnd(ctx context.Context, s *v1.Status, fault *v1.Reason) bool {
 		repairs := r.GetArgs()["replaceable"] != "" || within(r, isWork)
 		return concerns && repairs
 	})
+}
+
+// bringsNodeBack reports whether a maintenance has taken a node, and goes on by itself.
+func bringsNodeBack(m *v1.Maintenance) bool {
+	taken := maintenance.In(m, maintenance.Draining, maintenance.Working, maintenance.Returning, maintenance.Baking)
+	return m.GetState() == maintenance.Running && m.GetConnected() && len(taken) > 0
 }
 
 // dependsOnOthers reports whether work on other services may end a fault. It may if the fault concerns

@@ -8,6 +8,7 @@ import (
 
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -110,6 +111,33 @@ func TestACheckMayPassWhileItHoldsAWait(t *testing.T) {
 			}
 			if _, err := follow.Settled(t.Context(), 4, read, ignoreProgress); exit.Code(err) != want {
 				t.Errorf("after %s: %v", passesAfter, err)
+			}
+		}
+	})
+}
+
+func TestAFloorWaitsForTheNodeThatAMaintenanceBringsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := at(4, false, about(reasons.FloorBlocksMove, "imap", "node-3"))
+		s.Maintenance = &v1.Maintenance{State: maintenance.Running, Connected: true, Nodes: []*v1.MaintenanceNode{{Node: "node-4", Phase: maintenance.Working}}}
+		bothEndWith(t, exit.Deadline, serving, s)
+		s.Maintenance.Connected = false
+		bothEndWith(t, exit.Blocked, serving, s)
+		s.Maintenance.Connected, s.Maintenance.Nodes[0].Phase = true, maintenance.Pending
+		bothEndWith(t, exit.Blocked, serving, s)
+	})
+}
+
+func TestACheckMayPassWhileAFloorHoldsAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for sick, want := range map[string]int{"imap": exit.OK, "jmap": exit.Blocked} {
+			began := time.Now()
+			read := func(context.Context) (*v1.Status, error) {
+				passed := time.Since(began) > 30*time.Second
+				return at(4, passed, about(reasons.FloorBlocksMove, "imap", "node-3"), about(reasons.ServiceCheckFails, sick, "node-4")), nil
+			}
+			if _, err := follow.Settled(t.Context(), 4, read, ignoreProgress); exit.Code(err) != want {
+				t.Errorf("beside a sick %s: %v", sick, err)
 			}
 		}
 	})
