@@ -68,7 +68,7 @@ var maintenanceTexts = map[string]string{
 	MaintenanceResumed:    "the maintenance belongs to another run now, which {{.actor}} began; `roster maintenance status` shows it",
 	MaintenanceConnected:  "the maintenance is still connected to the run of {{.actor}}; fix: end that command first, or use `roster maintenance abort`",
 	MaintenanceNotGranted: `{{.node}} has no grant that waits for this result`,
-	MaintenanceHasNode:    "a maintenance works on {{.node}}, and undrains it afterwards; fix: `roster maintenance status` says what it waits for, and `roster maintenance abort` ends it",
+	MaintenanceHasNode:    "a maintenance works on {{.node}}, which must stay drained meanwhile; fix: `roster maintenance status` says what it waits for, and `roster maintenance abort` ends it",
 	GrantOfOtherUser:      mayStillRun + `; fix: ask {{.actor}}, or make sure on the host that it has ended, then add --take-over`,
 	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait for that node, or use --allow-stop`,
 

@@ -67,7 +67,7 @@ func TestTheBakeOfANodeWithoutServicesIsOneLine(t *testing.T) {
 	for i, e := range []*v1.MaintenanceNode{{Node: "n", Phase: maintenance.Baking}, idle, idle, idle} {
 		lines = append(lines, p.Lines(&v1.Maintenance{Nodes: []*v1.MaintenanceNode{e}}, "", time.Unix(int64(20*i), 0))...)
 	}
-	const step = "n: undrained; it has no service to test, and only waits 0s"
+	const step = "n: back; it has no service to test, and only waits 0s"
 	if diff := cmp.Diff([]string{step, step + " (40s so far)"}, lines); diff != "" {
 		t.Error(diff)
 	}

@@ -142,7 +142,7 @@ func drainStep(e *v1.MaintenanceNode, held string) (string, string) {
 func bakeStep(settings *v1.MaintenanceSettings, e *v1.MaintenanceNode, held string) (string, string) {
 	bake := duration.Text(settings.GetBakeDuration().AsDuration())
 	if e.GetWaiting().GetCode() == reasons.BakeTestsNothing {
-		return "undrained; it has no service to test, and only waits " + bake, ""
+		return "back; it has no service to test, and only waits " + bake, ""
 	}
 	return "undrained; it must stay ready for " + bake, held
 }
