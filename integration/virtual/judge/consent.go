@@ -51,9 +51,10 @@ func (c *checker) consent(set Fact) {
 		}
 		c.tally.Cases[RuleConsent]++
 		c.keepsFreeze(s)
-		if was == Nothing {
+		switch was {
+		case Nothing:
 			c.approved(s, "start", slices.Contains(set.StandIns, service))
-		} else if was == Serving {
+		case Serving:
 			c.approved(s, "drain", false)
 		}
 	}
