@@ -1,5 +1,5 @@
-# The only node of a service dies together with the leader. The next leader starts a stand-in.
-cluster imap seed=1 round-trip=200 latency=5ms
+# The only node of a service dies together with the leader. The next leader starts a stand-in, and no write is lost.
+cluster imap seed=1 round-trip=200 latency=5ms writes=yes
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
 10s kill-member leader for=40s
