@@ -120,7 +120,8 @@ func play(s story.Story, parent string) (r result, err error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestOneStory$")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
-	cmd.Env = slices.Concat(os.Environ(), playerSettings(s), []string{"ROSTER_STORY=" + in, resultFile + "=" + out})
+	// Two runs with one seed draw the same names for temporary files, so each has its own folder.
+	cmd.Env = slices.Concat(os.Environ(), playerSettings(s), []string{"ROSTER_STORY=" + in, resultFile + "=" + out, "TMPDIR=" + dir})
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		return r, err

@@ -34,7 +34,12 @@ var edits = []edit{
 	{"rand.go", "func rand() uint64 {", "if replays() && getg().m.locks == 0 { return replayNext(replayNumbers) };"},
 	{"rand.go", "func maps_rand() uint64 {", "if replays() { return replayNext(replayMaps) }; if getg().bubble == nil { return 1 };"},
 	{"select.go", "j := cheaprandn(uint32(norder + 1))", "; if replays() { j = uint32(replayNext(replaySelects) % uint64(norder+1)) }"},
-	{"time.go", "t.rand = cheaprand()", "; if replays() { t.rand = uint32(replayNext(replayTimers)) }"},
+
+	// A timer draws its place among those of the same instant when it is made. Later would not
+	// do, since a select starts its timers in the order of their addresses.
+	{"time.go", "type timer struct {", "replayPlace uint32;"},
+	{"time.go", "lockInit(&t.mu, lockRankTimer)", "; if replays() { t.replayPlace = uint32(replayNext(replayTimers)) }"},
+	{"time.go", "t.rand = cheaprand()", "; if replayOn { t.rand = t.replayPlace }"},
 
 	// Addresses differ between runs. As keys of a map, they would decide in which order a context
 	// cancels its children, and gRPC closes its connections.
