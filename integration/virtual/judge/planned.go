@@ -23,10 +23,11 @@ func (c *checker) planned(a Attempt) {
 		return
 	}
 	cause, nodes := c.whyMoreFail(before, a)
-	// A gate closes at once for a check that fails or flaps, also if the node works.
+	// A gate closes at once for a failing check or an expired certificate, also if the node works.
 	doubted := slices.ContainsFunc(a.Targets, func(node string) bool {
 		i := c.look.Hosts[node].Services[a.Service]
-		return i.State == Refused && i.WrongCheck && c.before.works(a.Client, node)
+		hasCause := i.WrongCheck || i.Expired
+		return i.State == Refused && hasCause && c.before.works(a.Client, node)
 	})
 	fault, members := c.recentFault(nodes...), c.members()
 	if cause == "no-node" && c.drainedBefore(before, fault.from) {
