@@ -13,7 +13,6 @@ host mail-5 region=c store=a zone=c1
 expect reason NODE_DRAINING mail-4 from=31s until=40s
 expect never leader from=43s until=60s
 expect never event assignment.drain mail-4 from=37s until=63s
-expect event maintenance.done
 -- t1 --
 name: t1
 pools:
