@@ -28,7 +28,9 @@ type restoredPool struct {
 // restores reports whether a node may just have given its first report after a restore.
 func (c *checker) restores() bool {
 	for node, h := range c.before.Hosts {
-		if h.Joined && !h.Removed && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard || !c.look.Hosts[node].Unconfirmed) {
+		awaited := h.Joined && !h.Removed && h.Unconfirmed
+		mayHaveReported := h.Heard || c.look.Hosts[node].Heard || !c.look.Hosts[node].Unconfirmed
+		if awaited && mayHaveReported {
 			return true
 		}
 	}

@@ -35,7 +35,8 @@ func (c *checker) maintenance() {
 	if m.ID != c.before.Maintenance.ID {
 		c.faultless, c.canary = true, false
 	}
-	c.faultless, c.canary = c.faultless && !c.look.Faults && c.quiet(sortedKeys(c.look.Hosts)...), c.canary || c.look.Canary
+	c.faultless = c.faultless && !c.look.Faults && c.quiet(sortedKeys(c.look.Hosts)...)
+	c.canary = c.canary || c.look.Canary
 	c.returned()
 	c.spreads()
 	if m.Failure == "" || c.excused(c.given(FaultyHost, !c.faultless)) {

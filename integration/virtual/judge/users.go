@@ -108,7 +108,9 @@ func (c *checker) login(u User) {
 		grounds = append(grounds, c.faulty(node))
 	}
 	// A wait that began after the last fault is Roster's own, even within an outage.
-	isNew := !wasOffline || timesOut && c.since(waits(key)).After(later(c.recentFault(needed...).from, c.members().from))
+	lastFault := later(c.recentFault(needed...).from, c.members().from)
+	newWait := timesOut && c.since(waits(key)).After(lastFault)
+	isNew := !wasOffline || newWait
 	if isNew && !c.excused(grounds...) {
 		c.breaks(RuleUsers, "planned-failure", "a login of %s through %v fails, although those hosts have no fault", u.Name, u.Route)
 	}
