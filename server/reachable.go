@@ -113,6 +113,14 @@ func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 	return led && !m.leader.HasLeader()
 }
 
+// inContactWithLeader reports whether this member hears the leader and also reaches its API port.
+// Otherwise the leader learns nothing about this member's agents, and they must use another member.
+func (m *Member) inContactWithLeader() bool {
+	leader, _ := m.raft.Leader()
+	_, unreached := m.reach.Of(m.identity.ID, time.Now())[leader]
+	return m.raft.HearsLeader() && !unreached
+}
+
 // unreached reports whether a majority of the voters cannot reach this member.
 func (m *Member) unreached() bool {
 	return m.reach.Unreached(m.identity.ID, m.raft.Voters(), time.Now())

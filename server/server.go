@@ -135,7 +135,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.leader.Clock = m.cfg.Clock
 	m.ports = portwatch.New(m.machine.State, m.cfg.Network.Dial)
 	m.hub, err = session.New(session.Config{
-		Machine: m.machine, Proposer: m.leader, HasLeader: m.raft.HearsLeader, Fresh: m.leader.Fresh,
+		Machine: m.machine, Proposer: m.leader, HasLeader: m.inContactWithLeader, Fresh: m.leader.Fresh,
 		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports, Backends: &m.backends, Clock: m.cfg.Clock,
 	})
 	if err != nil {

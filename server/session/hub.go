@@ -28,7 +28,7 @@ type Proposer interface {
 type Config struct {
 	Machine  *fsm.Machine
 	Proposer Proposer
-	// HasLeader reports whether the member knows a leader now.
+	// HasLeader reports whether the member is in contact with a leader now.
 	HasLeader func() bool
 	// Fresh waits until Machine has applied all writes acknowledged before the call. It
 	// returns an error if it cannot confirm this, for example without a leader.
