@@ -115,6 +115,9 @@ func (d *draft) changesZone() bool {
 		d.since(schema3) && d.safeMode != d.base.safeMode {
 		return true
 	}
+	if schema := d.cluster.GetSchema(); schema >= schema4 && schema != d.base.cluster.GetSchema() {
+		return true
+	}
 	for id, m := range d.members.rows {
 		if m.GetAddress() != d.base.Member(id).GetAddress() {
 			return true

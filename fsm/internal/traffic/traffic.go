@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/fsm/freeze"
+	"roster/fsm/internal/schema"
 	"roster/fsm/record"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -24,6 +25,8 @@ type Cluster struct {
 	Freezes  []*v1.Freeze
 	// Former has the places that nodes have left.
 	Former []*storev1.FormerPlace
+	// Schema is that of the cluster. Members of two releases must compute the same zone.
+	Schema schema.Number
 	// Leaves reports whether planned work drains a service on a node later. It may be nil.
 	Leaves func(node, service string) bool
 }
@@ -50,7 +53,7 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 	case verdict == v1.Verdict_VERDICT_SICK:
 		return !h.closes(n, service) || r.keepsClients(n, service)
 	case verdict == v1.Verdict_VERDICT_SILENT:
-		return !record.Gone(n, service) && (r.doubtsSilence() || h.ready+h.sick == 0)
+		return !record.Gone(n, service) && (r.doubtsSilence(n) || h.ready+h.sick == 0)
 	default:
 		return verdict == v1.Verdict_VERDICT_READY
 	}
@@ -63,9 +66,14 @@ func (r *Rule) keepsClients(n *v1.Node, service string) bool {
 	})
 }
 
-// doubtsSilence reports whether safe mode suspects the network, and not mainly failed checks.
-func (r *Rule) doubtsSilence() bool {
-	return r.SafeMode != nil && r.SafeMode.GetSilentNodeCount() >= r.SafeMode.GetFailingNodeCount()
+// doubtsSilence reports whether safe mode blames the network for the silence of a node. It does not if
+// mainly checks fail, or if the node was down before safe mode began.
+func (r *Rule) doubtsSilence(n *v1.Node) bool {
+	if r.SafeMode == nil || r.SafeMode.GetSilentNodeCount() < r.SafeMode.GetFailingNodeCount() {
+		return false
+	}
+	downBefore := n.GetStateChangeTime().AsTime().Before(r.SafeMode.GetStartTime().AsTime())
+	return !downBefore || !r.Schema.Since(schema.Fourth)
 }
 
 // Refused returns the services whose new clients the agent of a node must turn away. Sessions end

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/internal/schema"
 	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -100,6 +101,26 @@ func TestWhoGetsClients(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s, safe mode %v: %s, want %s", c.words, c.mode, got, c.want)
+		}
+	}
+}
+
+func TestSafeModeGivesNoClientsBackToANodeThatWasDownBefore(t *testing.T) {
+	mode := &v1.SafeMode{SilentNodeCount: 3, StartTime: timestamppb.New(began)}
+	for _, c := range []struct {
+		wentDown time.Duration
+		schema   schema.Number
+		want     bool
+	}{
+		{-time.Minute, schema.Fourth, false},
+		{0, schema.Fourth, true},
+		{time.Minute, schema.Fourth, true},
+		{-time.Minute, schema.Third, true},
+	} {
+		nodes := nodesOf("down ready")
+		nodes[0].StateChangeTime = timestamppb.New(began.Add(c.wentDown))
+		if got := New(Cluster{Nodes: nodes, SafeMode: mode, Schema: c.schema}).GetsClients(nodes[0], "imap"); got != c.want {
+			t.Errorf("%+v: it gets clients: %v", c, got)
 		}
 	}
 }
