@@ -42,9 +42,12 @@ func (c *checker) sentToFailing(a Attempt, node string) {
 	sick := h.Services[a.Service].sick()
 	// An agent that runs knows by itself when its daemon is gone.
 	needsMembers := sick || a.Path != Agent || !h.AgentRuns
+	// A silent node gets clients while it passes the balancer's own check, which cannot see a missing guard.
+	unguardedAlone := h.Services[a.Service].Unguarded && !h.AgentRuns
+	passesOwnCheck := sick || unguardedAlone
 	grounds := slices.Concat(c.timeToNotice(c.since(key), a.Service, node), c.noBetterNode(a.Client, node), []ground{
 		c.members().only(needsMembers),
-		c.unheard(node).only(sick && !a.Path.followsMembers()),
+		c.unheard(node).only(passesOwnCheck && !a.Path.followsMembers()),
 		c.while(InSafeMode, key, c.look.SafeMode && !h.Heard && a.Path.followsMembers()),
 		c.while(NoResult, key, sick && h.LosesResults),
 		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),

@@ -124,6 +124,8 @@ type Instance struct {
 	WrongCheck bool
 	// Hangs is true if it accepts connections and does not greet. StoreHangs is true if its check hangs.
 	Hangs, StoreHangs bool
+	// Unguarded is true for a Dovecot that greets, but must get no clients without its guard or its files.
+	Unguarded bool
 	// Flaps is true while it must stay sick because its check has failed again and again.
 	Flaps bool
 	// Standby is true for a task that could work, and is switched off.
@@ -155,7 +157,7 @@ const (
 	Refused State = "refused"
 	// Closed was drained or stopped by Roster, or is not assigned.
 	Closed State = "closed"
-	// Dead has worked since it was assigned, and now refuses connections.
+	// Dead has worked since it was assigned, and now refuses connections or is unguarded.
 	Dead State = "dead"
 	// NeverWorked has not answered since it was assigned.
 	NeverWorked State = "never-worked"
