@@ -68,6 +68,10 @@ if [ "$mode" = --check ]; then exit $((stale > 0)); fi
 git ls-files -z | grep -zv '^testdata/mutants/' | xargs -0 cp --parents -t "$work/source"
 # Patches of one package follow each other, since they share compiled packages.
 sort "$work/selected" | cut -d' ' -f2- >"$work/list"
+# Most mutants share one build, in which a variable switches one of them on.
+cp -r "$work/source" "$work/switches"
+mapfile -t patches <"$work/list"
+go run ./scripts/switches "$work/switches" "${patches[@]}" >"$work/have-switches" || exit
 
 build_tests() { # build_tests PACKAGE OUTPUT
   # Linking takes most of the time, so the program has no debug information.
@@ -79,30 +83,49 @@ build_tests() { # build_tests PACKAGE OUTPUT
   fi
 }
 
-# check_mutant TREE PATCH prints one line about a patch: caught, MISSED or BROKEN.
-check_mutant() {
-  local tree=$1 patch=$2 name claim args package file start=$SECONDS
+# verdict TREE PROGRAM PATCH runs the test of a patch, and prints one line: caught, MISSED or BROKEN.
+verdict() {
+  local tree=$1 program=$2 patch=$3 name claim args output start=$SECONDS
   name=$(basename "$patch" .patch)
   claim=$(sed -n 's/^# claim: //p' "$patch" | head -1)
   args=$(sed -n 's/^# test: //p' "$patch" | head -1)
-  package=${args%% *}
+  output=$work/$name.log
+  local -x ROSTER_MUTANT=$name
   if [ -z "$claim" ] || [[ "$args" != *" -run "* ]]; then
     echo "BROKEN  $name: it must begin with '# claim:' and '# test: ./pkg -run NAME'"
-    return
-  fi
-  (cd "$tree" && git apply "$patch")
-  rm -f "$tree.test"
-  if ! (cd "$tree" && build_tests "$package" "$tree.test") >"$tree.log" 2>&1 || [ ! -x "$tree.test" ]; then
+  elif [ ! -x "$program" ]; then
     echo "BROKEN  $name: it does not compile"
-  elif (cd "$tree/$package" && eval "'$tree.test' -test.timeout=5m -test.failfast ${args/* -run /-test.run }") >"$tree.log" 2>&1; then
+  elif (cd "$tree/${args%% *}" && eval "'$program' -test.timeout=5m -test.failfast ${args/* -run /-test.run }") >"$output" 2>&1 </dev/null; then
     echo "MISSED  $name: $claim"
-  elif grep -q '^flag provided but not defined' "$tree.log"; then
+  elif grep -q '^flag provided but not defined' "$output"; then
     echo "BROKEN  $name: its test does not begin"
-  elif ! grep -qF "$(sed -n 's/^# says: //p' "$patch")" "$tree.log"; then
+  elif ! grep -qF "$(sed -n 's/^# says: //p' "$patch")" "$output"; then
     echo "MISSED  $name: its test fails with another message"
   else
     echo "caught  $name: $claim ($((SECONDS - start)) s)"
   fi
+}
+
+# caught_by_switch PATCH tries a mutant in the tree that has all of them. It prints only a success.
+caught_by_switch() {
+  local package program
+  grep -qxF "$(basename "$1" .patch)" "$work/have-switches" || return 1
+  package=$(package_of "$1")
+  program=$work/switches/$package/mutants.test
+  (
+    flock 9 # one worker builds it for all
+    cd "$work/switches" || exit
+    if [ ! -e "$program" ]; then build_tests "$package" "$program" >&2 || touch "$program"; fi
+  ) 9>"$program.lock"
+  verdict "$work/switches" "$program" "$1" | grep '^caught'
+}
+
+# check_alone TREE PATCH builds a tree with one patch, and prints the verdict.
+check_alone() {
+  local tree=$1 patch=$2 file
+  rm -f "$tree.test"
+  (cd "$tree" && git apply "$patch" && build_tests "$(package_of "$patch")" "$tree.test") >&2
+  verdict "$tree" "$tree.test" "$patch"
   # `git apply -R` could undo the change at a similar place, and so break the next mutants.
   patched_by "$patch" | while read -r file; do cp "$work/source/$file" "$tree/$file"; done
 }
@@ -113,7 +136,7 @@ worker() {
   cp -r "$work/source" "$tree"
   while read -r patch; do
     i=$((i + 1))
-    if mkdir "$work/taken/$i" 2>/dev/null; then check_mutant "$tree" "$patch"; fi
+    if mkdir "$work/taken/$i" 2>/dev/null; then caught_by_switch "$patch" || check_alone "$tree" "$patch"; fi
   done <"$work/list"
 }
 
