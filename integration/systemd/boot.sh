@@ -14,6 +14,8 @@ rm -f root/usr/sbin/policy-rc.d
 echo "$name" >root/etc/hostname
 # Regular jobs of this machine, such as those of apt, have no use there and take minutes.
 ln -s /dev/null root/etc/systemd/system/timers.target
+# Nor has the index of manual pages, which each installed package would update.
+rm -f root/var/lib/man-db/auto-update
 od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >root/etc/machine-id
 cat >root/etc/systemd/system/test.target <<END
 [Unit]
