@@ -117,20 +117,6 @@ func (w *Watcher) Floors(floors map[string]int) {
 	w.mark(history.Record{Mark: history.MarkFloors, Counts: floors})
 }
 
-// FloorsAndParts sets the floors in force from now on, including floors over parts of
-// the nodes.
-func (w *Watcher) FloorsAndParts(floors map[string]int, parts []history.Part) {
-	w.t.Helper()
-	w.mark(history.Record{Mark: history.MarkFloors, Counts: floors, Parts: parts})
-}
-
-// Accepted records that the operator allows commands to leave fewer nodes than the
-// floors, but not fewer than least. It applies until the next call of Floors.
-func (w *Watcher) Accepted(text string, least map[string]int) {
-	w.t.Helper()
-	w.mark(history.Record{Mark: history.MarkAccepted, Text: text, Counts: least})
-}
-
 // Fault records that the test is about to break these nodes.
 func (w *Watcher) Fault(text string, nodes ...string) {
 	w.t.Helper()

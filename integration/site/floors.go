@@ -16,15 +16,6 @@ func FloorsOf(status *cluster.Status) map[string]int {
 	return floors
 }
 
-// Lower returns the lower of two floors, for each service of b.
-func Lower(a, b map[string]int) map[string]int {
-	out := map[string]int{}
-	for service, floor := range b {
-		out[service] = min(floor, a[service])
-	}
-	return out
-}
-
 // FloorsKept returns an error if a service is below the floor of the topology.
 func FloorsKept(status *cluster.Status) error {
 	for name, row := range status.Services {

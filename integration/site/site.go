@@ -1,7 +1,6 @@
-// Package site has what several tests of whole clusters need: the ten mail hosts of the
-// examples, a checker that watches them, topologies with timings that a test can wait
-// for, and functions that read the assignments. It uses only the binary and its
-// commands, and must not know what a test checks. A Site belongs to one test, whose
+// Package site has what several tests of whole clusters need: mail hosts, a checker that watches
+// them, timings that a test can wait for, and functions that read the assignments. It uses only the
+// binary and its commands, and must not know what a test checks. A Site belongs to one test, whose
 // goroutines may all call its methods.
 package site
 
@@ -13,11 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/topology"
 	"roster/integration/cluster"
-	v1 "roster/proto/roster/v1"
-
-	"google.golang.org/protobuf/types/known/durationpb"
 )
 
 // These timings are as short as a topology allows, so that a test can wait for each of
@@ -37,9 +32,6 @@ const (
 	DialEvery = 100 * time.Millisecond
 )
 
-// Services are the services that every node of the examples can run.
-var Services = []string{"imap", "jmap", "smtp-inbound", "smtp-outbound", "webdav"}
-
 // Site is a cluster with mail hosts. After Watch, it also has a checker.
 type Site struct {
 	*cluster.Cluster
@@ -50,20 +42,6 @@ type Site struct {
 	Agents  map[string]*cluster.Agent
 	Watcher *cluster.Watcher
 	Events  *cluster.Events
-}
-
-// Hosts returns the ten nodes of the examples.
-func Hosts(t *testing.T) []cluster.Node {
-	t.Helper()
-	like, err := topology.ParseNodes("nodes.yaml", topology.ExampleNodes())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var nodes []cluster.Node
-	for _, n := range like {
-		nodes = append(nodes, cluster.Builtin(t, n.GetId(), n.GetClaims().GetRegion(), n.GetClaims().GetZone(), Services...))
-	}
-	return nodes
 }
 
 // New starts members and one agent for each node, and waits until all nodes are up.
@@ -93,31 +71,6 @@ func (s *Site) Watch(nodes []cluster.Node) {
 func (s *Site) Verdict() {
 	s.t.Helper()
 	s.Watcher.Verdict("-fix-within", FixWithin.String())
-}
-
-// TopologyFile writes an example topology with the timings of this package to a file.
-// change may modify it first.
-func (s *Site) TopologyFile(name string, change func(*v1.Topology)) string {
-	s.t.Helper()
-	source, ok := topology.Example(name)
-	if !ok {
-		s.t.Fatalf("no example %s", name)
-	}
-	top, err := topology.Parse(name+".yaml", source)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	if top.Policy == nil {
-		top.Policy = &v1.Policy{}
-	}
-	top.Policy.DownAfter = durationpb.New(DownAfter)
-	top.Policy.ReturnAfter = durationpb.New(ReturnAfter)
-	top.Policy.ReplaceAfter = durationpb.New(ReplaceAfter)
-	top.Policy.DrainDelay = durationpb.New(0)
-	if change != nil {
-		change(top)
-	}
-	return s.File(fmt.Sprintf("%s-%d.yaml", name, time.Now().UnixNano()), string(topology.Format(top)))
 }
 
 // Apply applies a topology file and waits until the topology is settled. On a busy

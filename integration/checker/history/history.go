@@ -35,10 +35,6 @@ const (
 	// MarkFloors sets the floors in force from now on. A service that it does not name
 	// has no floor.
 	MarkFloors Mark = "floors"
-	// MarkAccepted means that the operator allows commands to leave fewer nodes than
-	// the floor. Counts has the fewest allowed nodes, by service or service@part. It
-	// applies until the next MarkFloors.
-	MarkAccepted Mark = "accepted"
 	// MarkFault means that the test is about to break these nodes.
 	MarkFault Mark = "fault"
 	// MarkHealed means that the test has repaired these nodes.
@@ -68,16 +64,6 @@ type Target struct {
 	// Path is the HTTP path for jmap and webdav. Empty: the default path of the
 	// protocol.
 	Path string `json:"path,omitempty"`
-}
-
-// Part is a floor over some of the nodes.
-type Part struct {
-	Service string `json:"service"`
-	// Name is the name of the part, for readers.
-	Name string `json:"name"`
-	// Nodes are the nodes that count for this floor.
-	Nodes []string `json:"nodes"`
-	Floor int      `json:"floor"`
 }
 
 // Record is one line of the log.
@@ -110,10 +96,7 @@ type Record struct {
 	Mark   Mark           `json:"mark,omitempty"`
 	Counts map[string]int `json:"counts,omitempty"`
 	Nodes  []string       `json:"nodes,omitempty"`
-	// Parts are the floors over parts of the nodes. A part that is not named has no
-	// floor.
-	Parts []Part `json:"parts,omitempty"`
-	Text  string `json:"text,omitempty"`
+	Text   string         `json:"text,omitempty"`
 
 	// Fields of KindLooked. Longest is the longest time from one dial of a target to
 	// its next, and Address names this target. Dials counts the dials that ended.

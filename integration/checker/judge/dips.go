@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -10,15 +11,12 @@ import (
 
 // Dip is a time in which fewer instances answered than the floor in force.
 type Dip struct {
-	Service string
-	// Part is the part of the nodes that the floor applies to. Empty: all nodes.
-	Part     string
+	Service  string
 	From, To float64
 	// Lowest is the fewest instances that answered during the dip. Floor is the floor
 	// at its beginning.
 	Lowest, Floor int
-	// Cause is the cause: "fault: …", "command", "accepted" (the operator allowed the
-	// command), or "not reached yet".
+	// Cause is the cause: "fault: …", "command", or "not reached yet".
 	Cause string
 	// Begun is how many seconds it took until a start was in progress. -1: there was no
 	// start.
@@ -28,11 +26,6 @@ type Dip struct {
 // answering counts the instances of a service that answer, or may answer, at time t. An
 // instance that a fault silenced does not count here.
 func (l *timeline) answering(service string, t float64) int {
-	return l.answeringOn(service, rule{}, t)
-}
-
-// answeringOn counts only the instances on nodes that the rule r applies to.
-func (l *timeline) answeringOn(service string, r rule, t float64) int {
 	silent := map[string]bool{}
 	for _, s := range l.silences {
 		if s.service == service && s.covers(t, t) {
@@ -41,7 +34,7 @@ func (l *timeline) answeringOn(service string, r rule, t float64) int {
 	}
 	n := 0
 	for node := range l.instances[service] {
-		if r.counts(node) && !silent[node] {
+		if !silent[node] {
 			n++
 		}
 	}
@@ -65,24 +58,20 @@ func (l *timeline) moments(service string) []float64 {
 	for _, s := range l.floors {
 		times = append(times, s.from)
 	}
-	for _, r := range l.accepted {
-		times = append(times, r.T)
-	}
 	sort.Float64s(times)
 	return slices.Compact(times)
 }
 
-// dips returns the times below the floor for each scope, in order.
+// dips returns the times below the floor for each service, in order.
 func (l *timeline) dips() []Dip {
 	var dips []Dip
-	for _, of := range l.scopes() {
+	for _, service := range slices.Sorted(maps.Keys(l.instances)) {
 		var open *Dip
-		for _, t := range l.moments(of.service) {
-			rule := l.ruleAt(of, t)
-			count, floor := l.answeringOn(of.service, rule, t), rule.floor
+		for _, t := range l.moments(service) {
+			count, floor := l.answering(service, t), l.floorAt(service, t)
 			switch {
 			case count < floor && open == nil:
-				open = &Dip{Service: of.service, Part: of.part, From: t, Lowest: count, Floor: floor, Cause: l.causeOf(of, t)}
+				open = &Dip{Service: service, From: t, Lowest: count, Floor: floor, Cause: l.causeOf(service, t)}
 			case count < floor:
 				open.Lowest = min(open.Lowest, count)
 			case open != nil:
@@ -98,17 +87,12 @@ func (l *timeline) dips() []Dip {
 	return dips
 }
 
-// causeOf returns the cause why a scope is below its floor at time t.
-func (l *timeline) causeOf(of scope, t float64) string {
-	rule := l.ruleAt(of, t)
-	concerns := func(s silence) bool { return s.service == of.service && rule.counts(s.node) }
+// causeOf returns the cause why a service is below its floor at time t.
+func (l *timeline) causeOf(service string, t float64) string {
 	for _, s := range l.silences {
-		if concerns(s) && s.event && s.fault == nil && s.ended == t {
-			if _, breach := l.breach(s, of); breach {
+		if s.service == service && s.event && s.fault == nil && s.ended == t {
+			if _, breach := l.breach(s); breach {
 				return "command"
-			}
-			if rule.least < rule.floor {
-				return "accepted"
 			}
 		}
 	}
@@ -116,29 +100,28 @@ func (l *timeline) causeOf(of scope, t float64) string {
 	// if the cluster did not know of the fault yet when it gave a command, or if the
 	// floor was raised during the fault.
 	for _, s := range l.silences {
-		if concerns(s) && s.covers(t, t) && s.fault != nil {
+		if s.service == service && s.covers(t, t) && s.fault != nil {
 			return strings.TrimSuffix("fault: "+s.fault.text, ": ")
 		}
 	}
 	return "not reached yet"
 }
 
-// lowest returns the fewest instances that answered in each scope since its floor was
+// lowest returns the fewest instances that answered for each service since its floor was
 // first reached.
 func (l *timeline) lowest() map[string]int {
 	lowest := map[string]int{}
-	for _, of := range l.scopes() {
+	for _, service := range slices.Sorted(maps.Keys(l.instances)) {
 		reached := false
-		for _, t := range l.moments(of.service) {
-			rule := l.ruleAt(of, t)
-			count := l.answeringOn(of.service, rule, t)
-			if rule.floor == 0 {
+		for _, t := range l.moments(service) {
+			count, floor := l.answering(service, t), l.floorAt(service, t)
+			if floor == 0 {
 				continue
 			}
-			reached = reached || count >= rule.floor
+			reached = reached || count >= floor
 			if reached {
-				if was, ok := lowest[of.String()]; !ok || count < was {
-					lowest[of.String()] = count
+				if was, ok := lowest[service]; !ok || count < was {
+					lowest[service] = count
 				}
 			}
 		}

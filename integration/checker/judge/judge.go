@@ -9,10 +9,6 @@
 // heartbeats, since the cluster cannot know earlier. If no fault mark explains a
 // silence, a command caused it.
 //
-// A floor may apply to a part of the nodes, which the log lists. Then only these nodes
-// count. If the operator allowed fewer nodes than the floor, only a smaller number than
-// the allowed one breaks the rule (scope.go).
-//
 // All functions here are pure.
 package judge
 
@@ -46,9 +42,7 @@ type Options struct {
 type Violation struct {
 	T       float64
 	Service string
-	// Part is the part of the nodes that the floor applies to. Empty: all nodes.
-	Part string
-	Node string
+	Node    string
 	// After is how many instances answered after the command. Floor is the floor in
 	// force.
 	After, Floor int
@@ -64,7 +58,7 @@ type Verdict struct {
 	// Unmet has the expect marks whose counts were never seen.
 	Unmet []string
 	// Lowest has the fewest instances that answered since the floor was first reached,
-	// by service and part.
+	// by service.
 	Lowest map[string]int
 	// Commands and Faults count those that silenced an instance. Dials counts all
 	// dials.
@@ -103,10 +97,8 @@ func Judge(records []history.Record, options Options) (*Verdict, error) {
 			verdict.Faults++
 		default:
 			verdict.Commands++
-			for _, of := range line.scopes() {
-				if violation, ok := line.breach(s, of); ok {
-					verdict.Violations = append(verdict.Violations, violation)
-				}
+			if violation, ok := line.breach(s); ok {
+				verdict.Violations = append(verdict.Violations, violation)
 			}
 		}
 	}
@@ -117,15 +109,11 @@ func Judge(records []history.Record, options Options) (*Verdict, error) {
 	return verdict, nil
 }
 
-// breach reports whether the command that caused s took a scope below its floor, or
-// below the number that the operator allowed. Before the command, `before` instances
-// answered, and s was one of them. So the rest is below min(floor, before) exactly if
-// it is below the floor.
-func (l *timeline) breach(s silence, of scope) (Violation, bool) {
-	rule := l.ruleAt(of, s.ended)
-	if of.service != s.service || !rule.counts(s.node) {
-		return Violation{}, false
-	}
+// breach reports whether the command that caused s took a service below its floor. Before the
+// command, `before` instances answered, and s was one of them. So the rest is below
+// min(floor, before) exactly if it is below the floor.
+func (l *timeline) breach(s silence) (Violation, bool) {
+	floor := l.floorAt(s.service, s.ended)
 	from, to := s.ended, s.ended
 	if s.instant() {
 		from = s.began // the port closed somewhere in this span; others count if they answered in any part of it
@@ -133,7 +121,7 @@ func (l *timeline) breach(s silence, of scope) (Violation, bool) {
 	var others []string
 	after := 0
 	for node := range l.instances[s.service] {
-		if node == s.node || !rule.counts(node) {
+		if node == s.node {
 			continue
 		}
 		if l.counts(s.service, node, from, to) {
@@ -145,22 +133,19 @@ func (l *timeline) breach(s silence, of scope) (Violation, bool) {
 	if !l.counted(s) {
 		return Violation{}, false
 	}
-	if after >= rule.least {
+	if after >= floor {
 		return Violation{}, false
 	}
 	sort.Strings(others)
 	message := fmt.Sprintf("%.3f: a command silenced %s on %s (%s: %s) and left %d answering, floor in force %d",
-		s.ended, of, s.node, s.address, s.reason, after, rule.floor)
-	if rule.least < rule.floor {
-		message += fmt.Sprintf(", of which %d was accepted", rule.least)
-	}
+		s.ended, s.service, s.node, s.address, s.reason, after, floor)
 	if len(others) > 0 {
 		message += "; silent then: " + strings.Join(others, ", ")
 	}
 	if last := l.lastApplied(to); last != "" {
 		message += "; last applied: " + last
 	}
-	return Violation{T: s.ended, Service: s.service, Part: of.part, Node: s.node, After: after, Floor: rule.floor, Message: message}, true
+	return Violation{T: s.ended, Service: s.service, Node: s.node, After: after, Floor: floor, Message: message}, true
 }
 
 // counts reports whether an instance counts as answering at any moment of [from, to].

@@ -41,12 +41,7 @@ const reportDelay = 2
 // begun returns how long after the beginning of a dip a start was in progress. The dip
 // lasts until `to`. -1: there was no start.
 func (l *timeline) begun(d Dip, to float64) float64 {
-	r := l.ruleAt(scope{d.Service, d.Part}, d.From)
 	for _, s := range l.started {
-		// A start on another node does not help this part of the nodes.
-		if len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, r.counts) {
-			continue
-		}
 		if s.Service == d.Service && s.T >= d.From && s.T <= to+reportDelay {
 			return min(s.T, to) - d.From
 		}
@@ -62,23 +57,19 @@ func (l *timeline) late(dips []Dip, within float64) []Late {
 		return nil
 	}
 	for _, d := range dips {
-		if d.Cause == "accepted" {
-			continue
-		}
-		of := scope{d.Service, d.Part}
 		for _, r := range l.repairs {
 			from, to := max(d.From, r.from), min(d.To, r.to)
 			until := from + within
 			if to <= until || d.Begun >= 0 && d.From+d.Begun <= until {
 				continue
 			}
-			idle := l.idle(of, from, until, r.excluded)
+			idle := l.idle(d.Service, from, until, r.excluded)
 			if len(idle) == 0 {
 				continue
 			}
 			late = append(late, Late{Service: d.Service, From: from, Until: until, Idle: idle, Message: fmt.Sprintf(
 				"%.3f: %s had %d answering, floor in force %d, and no start was in flight %.1f s later; it could have been on %s",
-				from, of, d.Lowest, d.Floor, within, strings.Join(idle, ", "))})
+				from, d.Service, d.Lowest, d.Floor, within, strings.Join(idle, ", "))})
 		}
 	}
 	return late
@@ -86,15 +77,14 @@ func (l *timeline) late(dips []Dip, within float64) []Late {
 
 // idle returns the nodes that could have taken a service in [from, to]. They are not
 // broken, repair may use them, and they did not serve it.
-func (l *timeline) idle(of scope, from, to float64, barred []string) []string {
+func (l *timeline) idle(service string, from, to float64, barred []string) []string {
 	var idle []string
-	r := l.ruleAt(of, from)
-	for node := range l.instances[of.service] {
+	for node := range l.instances[service] {
 		broken := slices.ContainsFunc(l.faults, func(f fault) bool { return f.node == node && f.from < to && from < f.to })
 		silent := slices.ContainsFunc(l.silences, func(s silence) bool {
-			return s.service == of.service && s.node == node && s.covers(from, to)
+			return s.service == service && s.node == node && s.covers(from, to)
 		})
-		if r.counts(node) && !broken && silent && !slices.Contains(barred, node) {
+		if !broken && silent && !slices.Contains(barred, node) {
 			idle = append(idle, node)
 		}
 	}

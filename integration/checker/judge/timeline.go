@@ -55,7 +55,6 @@ type repair struct {
 type setting struct {
 	from   float64
 	floors map[string]int
-	parts  []history.Part
 }
 
 // timeline has the contents of a log, sorted by time.
@@ -65,7 +64,6 @@ type timeline struct {
 	silences []silence
 	faults   []fault
 	floors   []setting
-	accepted []history.Record
 	expects  []history.Record
 	applied  []history.Record
 	started  []history.Record
@@ -162,7 +160,7 @@ func (l *timeline) change(r history.Record, open map[string]*silence, dialled ma
 func (l *timeline) mark(r history.Record) {
 	switch r.Mark {
 	case history.MarkFloors:
-		l.floors = append(l.floors, setting{from: r.T, floors: r.Counts, parts: r.Parts})
+		l.floors = append(l.floors, setting{from: r.T, floors: r.Counts})
 	case history.MarkFault:
 		for _, node := range r.Nodes {
 			l.faults = append(l.faults, fault{node: node, from: r.T, to: math.Inf(1), text: r.Text})
@@ -173,8 +171,6 @@ func (l *timeline) mark(r history.Record) {
 				l.faults[i].to = r.T
 			}
 		}
-	case history.MarkAccepted:
-		l.accepted = append(l.accepted, r)
 	case history.MarkExpect:
 		l.expects = append(l.expects, r)
 	case history.MarkApplied:
@@ -207,4 +203,14 @@ func (l *timeline) attributeFaults() {
 			}
 		}
 	}
+}
+
+// floorAt returns the floor in force for a service at time t.
+func (l *timeline) floorAt(service string, t float64) (floor int) {
+	for _, s := range l.floors {
+		if s.from <= t {
+			floor = s.floors[service]
+		}
+	}
+	return floor
 }
