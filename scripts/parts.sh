@@ -30,9 +30,13 @@ part_lint() { GOGC=100 make lint; } # the linters keep much of their memory
 part_simulation() { scripts/simulate.sh -json -vet=off -count=1 -timeout 60m | go run ./scripts/testsummary -; }
 part_promises() { { scripts/list-tests.sh promise && scripts/list-tests.sh real; } | run_listed -timeout 30m; }
 part_long() { { scripts/list-tests.sh long && scripts/list-tests.sh real; } | ROSTER_TEST_SLOW=1 run_listed -timeout 60m; }
-part_slow() { scripts/list-tests.sh slow | ROSTER_TEST_SLOW=1 run_listed -p "$cpus" -timeout 120m; }
 part_faults() { ROSTER_FAULTS=${ROSTER_FAULTS:-0.1} ROSTER_SEED=${ROSTER_SEED:-$fixed_seed} scripts/test.sh -timeout 120m -run "${SCENARIOS:-.}" ./integration/faults; }
 part_mutants() { scripts/mutants.sh --changed; }
+
+part_slow() {
+  local longest='/(users|presets|guides|packages) ' # these packages start first
+  { scripts/list-tests.sh slow | grep -E "$longest" && scripts/list-tests.sh slow; } | ROSTER_TEST_SLOW=1 run_listed -timeout 120m
+}
 
 part_race() {
   local -x GORACE=${GORACE:-atexit_sleep_ms=0} # by default, each program sleeps for a second at its end

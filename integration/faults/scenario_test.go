@@ -48,7 +48,6 @@ func (sc scenario) count(t *testing.T) int {
 	t.Helper()
 	text := os.Getenv(size)
 	if text == "slice" && sc.slice > 0 {
-		t.Parallel() // it must be quick, and its times are not measured
 		return sc.slice
 	}
 	factor, err := strconv.ParseFloat(text, 64)
@@ -59,6 +58,12 @@ func (sc scenario) count(t *testing.T) int {
 		t.Fatalf("%s=%s: it must be a factor such as 0.1, or slice", size, text)
 	}
 	return max(1, int(math.Round(float64(sc.runs)*factor)))
+}
+
+// isShortened reports whether the scenarios have fewer runs than in `make faults`.
+func isShortened() bool {
+	factor, err := strconv.ParseFloat(os.Getenv(size), 64)
+	return err != nil || factor < 1
 }
 
 // randomOf returns the random numbers of a scenario. The same seed gives the same
@@ -78,6 +83,10 @@ func randomOf(t *testing.T) *rand.Rand {
 func runScenario(t *testing.T, sc scenario) {
 	t.Helper()
 	runs := sc.count(t)
+	// Most scenarios wait most of the time. A full run measures times, and thousands of agents need all processors.
+	if isShortened() && sc.agents == 0 {
+		t.Parallel()
+	}
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

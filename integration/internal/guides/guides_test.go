@@ -164,6 +164,7 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 			if g.debian13 != "" {
 				prepareDebian13(t, dir)
 			}
+			t.Parallel()
 			network, inside := netns.Enter(t)
 			if !inside {
 				return
