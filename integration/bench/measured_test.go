@@ -61,8 +61,11 @@ func kibibytes(t *testing.T, pid int, key string) float64 {
 
 // Times without figures take turns with times in which both pools scale by them, so that other work
 // on the machine disturbs both alike. Memory is compared with that before the first figure.
-func TestFiguresOf5000AgentsNeedNoEntry(t *testing.T) {
-	require.Slow(t)
+func TestBenchFiguresOf5000Agents(t *testing.T) {
+	require.Long(t)
+	if os.Getenv("ROSTER_BENCH") != "large" {
+		t.Skip("needs the whole machine: run `make bench ROSTER_BENCH=large`")
+	}
 	const nodes, seconds = 5000, 30
 	c := cluster.New(t, cluster.Options{Plain: true, Profile: "relaxed"})
 	var addresses []string

@@ -29,9 +29,10 @@ func onNFS(t *testing.T, test func(*site, []*guest, *powerSwitch)) {
 	}
 }
 
-// Damage depends on chance, so it is only printed.
+// This repeats TestWithoutTheKeyTheWatcherSeesUsersOnTwoHosts on NFS. Damage depends on chance, so
+// it is only printed.
 func TestWithoutTheKeyUsersAreOnTwoHostsOfNFS(t *testing.T) {
-	require.Slow(t)
+	require.Soak(t)
 	onNFS(t, func(s *site, _ []*guest, _ *powerSwitch) {
 		s.apply("")
 		s.balance()
