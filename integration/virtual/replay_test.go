@@ -5,8 +5,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,7 +34,8 @@ func playerSettings(s story.Story) []string {
 	if !exactReplay {
 		return append(settings, "GOGC=800")
 	}
-	return append(settings, "GOGC=off", "GOMEMLIMIT=off", fmt.Sprint(replaySeed, "=", s.Cluster.Seed))
+	// Only an endless loop reaches this limit. It must not take all memory of the machine.
+	return append(settings, "GOGC=off", "GOMEMLIMIT=2GiB", fmt.Sprint(replaySeed, "=", s.Cluster.Seed))
 }
 
 // collectGarbage replaces the runtime's own collections, which would interrupt goroutines at any point.
@@ -79,6 +82,31 @@ func TestASeedReplaysExactly(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAGoroutineThatSpinsLetsTheOthersRun(t *testing.T) {
+	if !exactReplay {
+		t.Skip(noReplay)
+	}
+	if os.Getenv(replaySeed) == "" {
+		again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		again.Env = append(os.Environ(), playerSettings(story.Story{})...)
+		if out, err := again.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	synctest.Test(t, func(t *testing.T) {
+		var otherRan atomic.Bool
+		var attempt atomic.Pointer[int]
+		go otherRan.Store(true)
+		for i := 0; !otherRan.Load(); i++ {
+			attempt.Store(new(i))
+			if i > 1_000_000 {
+				t.Fatal("the other goroutine has not run")
+			}
+		}
+	})
 }
 
 func firstDifference(a, b []moment) string {

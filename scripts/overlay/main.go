@@ -50,6 +50,11 @@ var edits = []edit{
 	{"proc.go", "func retake(now int64) uint32 {", "if replayOn { return 0 };"},
 	{"sema.go", "func internal_sync_nanotime() int64 {", "if replayOn { return 1 };"},
 
+	// A goroutine may spin until another one has run, as gRPC does while a connection closes. So
+	// the number of its allocations ends its turn.
+	{"proc.go", "func execute(gp *g, inheritTime bool) {", "if gp.bubble != nil { replayAllocations = 0 };"},
+	{"malloc.go", "func newobject(typ *_type) unsafe.Pointer {", "if replays() { replayCountAllocation() };"},
+
 	// Goroutines outside the bubble wake at any time. They must not change the order of the others.
 	{"proc.go", "if pp.schedtick%61 == 0", " && !replayOn"},
 	{"proc.go", "func runqput(pp *p, gp *g, next bool) {", "if replayOn && gp.bubble == nil { next = false };"},
