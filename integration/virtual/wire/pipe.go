@@ -84,7 +84,7 @@ func (e *end) Read(b []byte) (int, error) {
 			}
 			e.other.news.Broadcast()
 			return n, nil
-		case e.other.closed && e.travelling == 0:
+		case e.knowsOfClose():
 			return 0, io.EOF
 		}
 		e.news.Wait()
@@ -101,7 +101,7 @@ func (e *end) Write(b []byte) (n int, err error) {
 			return n, net.ErrClosed
 		case e.write.passed():
 			return n, os.ErrDeadlineExceeded
-		case !e.cut && e.other.closed:
+		case e.knowsOfClose():
 			return n, syscall.EPIPE
 		case len(e.other.in) < window:
 			part := b[n:min(len(b), n+window-len(e.other.in))]
@@ -113,6 +113,10 @@ func (e *end) Write(b []byte) (n int, err error) {
 		e.news.Wait()
 	}
 }
+
+// knowsOfClose reports whether the other end has closed, and all its data has arrived. gRPC spins
+// between a failed write and the end of its reads, and virtual time cannot pass meanwhile.
+func (e *end) knowsOfClose() bool { return e.other.closed && !e.cut && e.travelling == 0 }
 
 // receive lets data arrive after the latency. The pipe is locked.
 func (e *end) receive(data []byte) {

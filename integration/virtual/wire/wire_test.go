@@ -139,8 +139,14 @@ func TestDataArrivesAfterTheLatencyAndBeforeTheClose(t *testing.T) {
 		began := time.Now()
 		_, err = near.Write([]byte("hello"))
 		must(t, errors.Join(err, near.Close()))
+		if _, err := far.Write([]byte("early")); err != nil {
+			t.Errorf("a write before the close has arrived gives %v", err)
+		}
 		if got, err := io.ReadAll(far); err != nil || string(got) != "hello" || time.Since(began) != time.Second {
 			t.Errorf("%q, %v, after %s", got, err, time.Since(began))
+		}
+		if _, err := far.Write([]byte("late")); !errors.Is(err, syscall.EPIPE) {
+			t.Errorf("a write after the close gives %v", err)
 		}
 	})
 }
