@@ -48,7 +48,12 @@ func examples(t *testing.T, d *devCluster) {
 	t.Run("grpcurl", func(t *testing.T) {
 		env := env
 		if program := os.Getenv("GRPCURL"); program == "" {
-			require.SlowPart(t) // grpcurl is built first, from tools.mod
+			require.SlowPart(t)
+			// The first build can take longer than a script may run.
+			build := exec.CommandContext(t.Context(), "go", "-C", "../..", "tool", "-modfile=tools.mod", "grpcurl", "-version")
+			if out, err := build.CombinedOutput(); err != nil {
+				t.Fatalf("build grpcurl: %v\n%s", err, out)
+			}
 		}
 		r := run(t, env, "examples/grpcurl.sh", "node-1").ok(t)
 		for _, want := range []string{"roster.v1.FreezeService", ".google.protobuf.Duration duration = 3", "STATUS_STATE_OK", `"scope": "node:node-1"`, `there is no node "there-is-none"`, `"kind": "freeze.ended"`} {
