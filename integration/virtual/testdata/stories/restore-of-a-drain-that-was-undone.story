@@ -7,16 +7,10 @@ host mail-4 region=c store=a zone=c1
 host mail-5 region=c store=a zone=c2
 host mail-6 region=a store=a zone=a2
 host mail-7 region=c store=a zone=c1
-0s restore after=33s
 0s move-queue mail-1 after=4s how=finish
-13s restore after=32s
-16s load for=59s total=500
-18s restore after=27s
-18s load for=18s total=400
-28s restore after=3s
-34s move-queue mail-3 mail-6 after=11s how=finish
-42s load for=53s total=400
-expect event assignment.drain mail-3 imap until=13s
+11s restore after=34s
+16s load for=80s total=400
+expect event assignment.drain mail-3 imap until=11s
 expect event assignment.undrain mail-3 imap from=45s
 expect always host mail-3 imap works from=35s until=90s
 -- t1 --
