@@ -82,7 +82,7 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason 
 		if !holdsDrain(r, node, needsMove) {
 			continue
 		}
-		if r.GetCode() == reasons.FloorShort {
+		if r.GetCode() == reasons.FloorShort && !bringsNodeBack(s.GetMaintenance()) {
 			return r // no node can take the service
 		}
 		waits = append(waits, r)

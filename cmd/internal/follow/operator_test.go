@@ -102,6 +102,22 @@ func TestHeldMailEndsAWaitUnlessItMoves(t *testing.T) {
 	})
 }
 
+func TestADrainWithoutASpareWaitsForTheNodeThatAMaintenanceBringsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := at(4, false, reasons.New(reasons.FloorShort, "service", "imap"))
+		read := func(context.Context) (*v1.Node, *v1.Status, error) { return drained(serving), s, nil }
+		for phase, want := range map[v1.MaintenancePhase]int{maintenance.Working: exit.Deadline, maintenance.Done: exit.Blocked} {
+			s.Maintenance = &v1.Maintenance{State: maintenance.Running, Connected: true, Nodes: []*v1.MaintenanceNode{{Node: "node-4", Phase: phase}}}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			_, err := follow.Drained(ctx, "node-3", read, ignoreProgress)
+			cancel()
+			if exit.Code(err) != want {
+				t.Errorf("node-4 is %s: %v", phase, err)
+			}
+		}
+	})
+}
+
 func TestACheckMayPassWhileItHoldsAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for passesAfter, want := range map[time.Duration]int{30 * time.Second: exit.OK, time.Hour: exit.Blocked} {
