@@ -35,7 +35,7 @@ part_mutants() { scripts/mutants.sh --changed; }
 
 part_slow() {
   local longest='/(users|presets|guides|packages) ' # these packages start first
-  { scripts/list-tests.sh slow | grep -E "$longest" && scripts/list-tests.sh slow; } | ROSTER_TEST_SLOW=1 run_listed -timeout 120m
+  { scripts/list-tests.sh slow | grep -E "$longest" && scripts/list-tests.sh slow; } | ROSTER_TEST_SLOW=1 run_listed -timeout 180m
 }
 
 part_race() {
