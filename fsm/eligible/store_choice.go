@@ -49,17 +49,29 @@ type storeVoter struct {
 }
 
 // majorityStore returns the most common store in the first of these groups that names a
-// store: the pool's members; nodes that fit the pool and already have the service; nodes
-// that fit; nodes that have the service; all nodes. In a tie, the first store by name wins.
+// store: the pool's members; its stand-ins, if a node with their shared store fits the pool; nodes
+// that fit and already have the service; nodes that fit; nodes that have the service; all nodes.
+// In a tie, the first store by name wins.
 func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
-	count := [...]map[string]int{{}, {}, {}, {}, {}}
+	service := s.GetName()
+	hasFittingNode := map[string]bool{}
 	for _, n := range voters {
-		store, a := record.Store(n.Node, s.GetName()), record.Assignment(n.Node, s.GetName())
+		if n.fits {
+			hasFittingNode[record.Store(n.Node, service)] = true
+		}
+	}
+	count := [...]map[string]int{{}, {}, {}, {}, {}, {}}
+	for _, n := range voters {
+		store, a := record.Store(n.Node, service), record.Assignment(n.Node, service)
 		if store == "" {
 			continue
 		}
-		member, serves := a != nil && a.GetPool() == p.GetName() && !a.GetStandIn(), a != nil && !record.Unplaced(n.Node, s.GetName()) || record.HasMailboxes(n.Node, s.GetName())
-		for at, votes := range [...]bool{member, n.fits && serves, n.fits, serves, true} {
+		inPool := a != nil && a.GetPool() == p.GetName()
+		member := inPool && !a.GetStandIn()
+		standsIn := inPool && store != record.Local && hasFittingNode[store]
+		placed := a != nil && !record.Unplaced(n.Node, service)
+		serves := placed || record.HasMailboxes(n.Node, service)
+		for at, votes := range [...]bool{member, standsIn, n.fits && serves, n.fits, serves, true} {
 			if votes {
 				count[at][store]++
 			}

@@ -185,3 +185,28 @@ func TestAStandInReachesTheStoreOfTheLostNode(t *testing.T) {
 		t.Errorf("shortages are %v", target.Shortages)
 	}
 }
+
+// The pool may take a node of each store. Its only member leaves, and a node outside of it stands in.
+func TestAPoolKeepsItsStoreWhileOnlyStandInsServeIt(t *testing.T) {
+	for name, leave := range map[string]func(*world){
+		"drained": func(w *world) { w.drain("node-1") },
+		"lost":    func(w *world) { w.kill("node-1") },
+	} {
+		nodes := plainNodes(3)
+		for i, n := range nodes {
+			n.Claims.Services[0].Storage = []string{"b", "b", "a"}[i]
+		}
+		w := newWorld(t, topologyOf(where(count("mail", 1, "imap"), "id", "node-1")), nodes)
+		w.floors["imap"] = 1
+		w.step()
+		w.top.Pools[0] = where(count("mail", 1, "imap"), "id", "node-1", "node-3")
+		leave(w)
+		for range 4 {
+			w.step()
+			w.pass(time.Hour)
+		}
+		if got := standInsOf(w.step()); got != "node-2: imap for mail" || len(w.node("node-3").GetAssignments()) > 0 {
+			t.Errorf("%s: the stand-ins are %q, and the sets %s", name, got, w.sets())
+		}
+	}
+}
