@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"pgregory.net/rapid"
 
+	"roster/fsm/internal/schema"
 	"roster/fsm/internal/traffic"
 	"roster/internal/zone"
 	"roster/proto/reasons"
@@ -43,7 +44,10 @@ func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
 }
 
 func zoneOf(s *State) *zone.Zone {
-	answer := traffic.New(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces()}).Answer()
+	answer := traffic.New(traffic.Cluster{
+		Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces(),
+		Schema: schema.Number(s.Cluster().GetSchema()),
+	}).Answer()
 	answer.Members = s.MemberAddresses()
 	return zone.Build(answer)
 }
@@ -97,7 +101,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 }
 
 func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
-	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 6 { // Leaves changes only weights, and DNS has none
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 7 { // Leaves changes only weights, and DNS has none
 		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/internal/dns must set it", fields)
 	}
 	b := published(t)
@@ -113,6 +117,25 @@ func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
 		if after := b.m.State(); reflect.DeepEqual(zoneOf(before), zoneOf(after)) || !later(after.ZoneVersion(), before.ZoneVersion()) {
 			t.Errorf("%T: version %d has %v, and version %d has %v", command, before.ZoneVersion(), zoneOf(before), after.ZoneVersion(), zoneOf(after))
 		}
+	}
+}
+
+func TestTheRiseToSchema4ChangesTheSerial(t *testing.T) {
+	b := blank(t, standardLimits)
+	b.schema = schema3
+	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
+	released := member("m1")
+	released.MaxSchema = schema3
+	b.mustDo(&storev1.PutMember{Member: released})
+	b.topology(withZone(unified("imap")))
+	before := b.m.State()
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	after := b.m.State()
+	if !later(after.ZoneVersion(), before.ZoneVersion()) {
+		t.Errorf("the version is still %d, with schema %d", after.ZoneVersion(), after.Cluster().GetSchema())
+	}
+	if after.LoopIndex() == before.LoopIndex() {
+		t.Error("members would keep the rule of the old schema")
 	}
 }
 
