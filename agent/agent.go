@@ -35,6 +35,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/client"
+	"roster/internal/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -139,7 +140,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
 	}
-	defer lock.Close()
+	defer func() { _ = filelock.Release(lock) }() // the end of the process also releases it
 	a.instance = instance
 	for _, path := range a.cfg.readableSecrets() {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)

@@ -18,7 +18,7 @@ import (
 var ErrFolderInUse = errors.New("data folder is in use by another agent")
 
 // openFolder creates the agent's data folder if necessary, and returns its instance id.
-// The folder is locked until the caller closes lock.
+// The folder is locked until the caller releases lock.
 func openFolder(path string) (lock *os.File, instance string, err error) {
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, "", fmt.Errorf("open data folder: %w", err)

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
+	"roster/internal/filelock"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -110,7 +111,7 @@ func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStor
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, lock.Close()) }()
+	defer func() { err = errors.Join(err, filelock.Release(lock)) }()
 	if err := CheckUnused(dir); err != nil {
 		return err
 	}

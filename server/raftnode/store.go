@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"roster/internal/filelock"
 	"roster/server/raftnode/boltcheck"
 )
 
@@ -66,7 +67,7 @@ func (f *dataFiles) release() error {
 		faults = append(faults, wrap("close log", f.log.Close()))
 	}
 	if f.lock != nil {
-		faults = append(faults, wrap("release data directory", f.lock.Close()))
+		faults = append(faults, wrap("release data directory", filelock.Release(f.lock)))
 	}
 	return errors.Join(faults...)
 }

@@ -1,0 +1,14 @@
+// Package filelock ends the locks of files. It must not know what a lock protects.
+package filelock
+
+import (
+	"errors"
+	"os"
+	"syscall"
+)
+
+// Release unlocks a file and closes it. Closing alone is not enough: a child process that another
+// goroutine is starting has a copy of the descriptor, and would keep the lock for a moment.
+func Release(file *os.File) error {
+	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
+}
