@@ -70,7 +70,7 @@ var Excuses = map[Excuse]struct {
 
 	// Roster cannot know better, or cannot do better.
 	FewWork:    {arrives, "while no other node works; for a sick node, fewer than half"},
-	Doubt:      {arrives, "while nodes that work are unheard, have expired certificates, or fail their checks"},
+	Doubt:      {arrives, "while a working node reaches no member, has an expired certificate, or fails its check"},
 	Unheard:    {arrives, "while an agent gets no word from the members"},
 	NoResult:   {arrives, "while the commands of a host end without a result"},
 	InSafeMode: {arrives, "while safe mode lasts; its beginning and its end are judged"},
