@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -19,15 +20,11 @@ import (
 const checkPatience = 60 * time.Second
 
 // CheckFailed reports whether a service answers although the check of its daemon fails.
-func CheckFailed(r *v1.ServiceReport) bool {
-	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && r.GetCheckFailed()
-}
+func CheckFailed(r *v1.ServiceReport) bool { return health.CheckFailed(r) }
 
 // Fails reports whether the agent reports a failure of a service, by its probe or by its
 // check.
-func Fails(r *v1.ServiceReport) bool {
-	return r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || CheckFailed(r)
-}
+func Fails(r *v1.ServiceReport) bool { return health.Fails(r) }
 
 // WithSharedFailures returns the nodes as status and stop checks count them. A check that has only
 // ever failed may be wrong, so its service is ready. But while a node with the same mailboxes is

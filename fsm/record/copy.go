@@ -3,6 +3,7 @@ package record
 import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -36,9 +37,9 @@ func CopyAssignment(a *v1.Assignment) *v1.Assignment {
 }
 
 // Assume returns the reports of a node as a forecast expects them after a start or a drain. Neither
-// changes the certificate of the service.
+// changes the certificate or the checks of the service.
 func Assume(n *v1.Node, service string, state v1.ServiceState, since *timestamppb.Timestamp) []*v1.ServiceReport {
-	return With(n.GetReports(), &v1.ServiceReport{Service: service, State: state, ChangeTime: since, Certificate: Report(n, service).GetCertificate()})
+	return With(n.GetReports(), health.Forecast(Report(n, service), service, state, since))
 }
 
 // With returns the reports with r in place of the old report for its service. It does

@@ -5,20 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/health"
+	"roster/internal/lookup"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // Daemon returns the report on a daemon, or nil.
-func Daemon(n *v1.Node, name string) *v1.DaemonReport {
-	for _, d := range n.GetDaemons() {
-		if d.GetName() == name {
-			return d
-		}
-	}
-	return nil
-}
+func Daemon(n *v1.Node, name string) *v1.DaemonReport { return lookup.Daemon(n, name) }
 
 // QueueReports returns the reports on the services of a daemon that have a local queue. The
 // reports on one daemon all count the same queue.
@@ -170,8 +165,7 @@ func UsersOfStores(nodes []*v1.Node) (all StoreUsers) {
 func (all StoreUsers) Conflict(node string, d *v1.DaemonReport) *v1.Reason {
 	use := d.GetStoreUse()
 	for _, u := range all {
-		sameStore := u.store == use.GetStore() || u.store == "" || use.GetStore() == ""
-		if use != nil && sameStore && u.series != use.GetSeries() {
+		if use != nil && health.MayBeSameStore(u.store, use.GetStore()) && u.series != use.GetSeries() {
 			return reasons.New(reasons.SeriesConflict, "node", node, "series", use.GetSeries(), "running", reasons.Flag(d.GetRunning()),
 				"store", cmp.Or(use.GetStore(), u.store), "other", u.series, "nodes", reasons.List(u.nodes))
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"roster/internal/lookup"
 	"roster/internal/unplaced"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
@@ -37,19 +38,10 @@ func MixedUsers(nodes []*v1.Node) (all []*v1.Reason) {
 }
 
 // Users returns the report on the users of a node, or nil.
-func Users(n *v1.Node) *v1.UserReport {
-	for _, d := range n.GetDaemons() {
-		if d.GetUsers() != nil && n.GetRenamedTo() == "" {
-			return d.GetUsers()
-		}
-	}
-	return nil
-}
+func Users(n *v1.Node) *v1.UserReport { return lookup.Users(n) }
 
 // HasUsers reports whether a service belongs to the daemon of that report.
-func HasUsers(n *v1.Node, service string) bool {
-	return Daemon(n, Claim(n, service).GetDaemon()).GetUsers() != nil
-}
+func HasUsers(n *v1.Node, service string) bool { return lookup.HasUsers(n, service) }
 
 // HasUsersIn is HasUsers for any service of a pool.
 func HasUsersIn(n *v1.Node, p *v1.Pool) bool {
@@ -68,12 +60,7 @@ func AsksForUsers(t *v1.Topology) bool {
 }
 
 // GuardFault returns why a node must get no users under a grouping, or "".
-func GuardFault(n *v1.Node, by v1.Grouping) string {
-	if !usergroup.On(by) {
-		return ""
-	}
-	return cmp.Or(usergroup.Fault(Users(n).GetGuard(), by), Users(n).GetError())
-}
+func GuardFault(n *v1.Node, by v1.Grouping) string { return lookup.GuardFault(n, by) }
 
 // CanFence reports whether the agent of a node may power other hosts off.
 func CanFence(n *v1.Node) bool {

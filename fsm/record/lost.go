@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/background"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,10 +48,7 @@ func LostAt(n *v1.Node, service string, policy *v1.Policy, now time.Time) time.T
 
 // WasReady reports whether a service is ready on a node, or was at some time since it
 // started there. A service that never was ready is a failed start, and no client lost it.
-func WasReady(n *v1.Node, service string) bool {
-	a := Assignment(n, service)
-	return a.GetWanted() == v1.Wanted_WANTED_SERVING && (a.GetUnreadyTime() != nil || Serving(n, service))
-}
+func WasReady(n *v1.Node, service string) bool { return health.WasReady(n, service) }
 
 // SlotGone reports whether another node should get this node's slot in a pool with these
 // services. This is so if an operator drains the node, or if the node was down or one of

@@ -10,6 +10,8 @@ package record
 import (
 	"slices"
 
+	"roster/internal/health"
+	"roster/internal/lookup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -21,18 +23,14 @@ func Ready(n *v1.Node, service string) bool {
 }
 
 // Live reports whether a node is up or suspect, so that its last reports still count.
-func Live(n *v1.Node) bool {
-	return n.GetState() == v1.NodeState_NODE_STATE_UP || n.GetState() == v1.NodeState_NODE_STATE_SUSPECT
-}
+func Live(n *v1.Node) bool { return lookup.Live(n) }
 
 // Serving reports whether a service serves according to the agent's last report: it
 // answers, and the check of its daemon does not fail.
 func Serving(n *v1.Node, service string) bool { return Serves(Report(n, service)) }
 
 // Serves is like Serving, for one report.
-func Serves(r *v1.ServiceReport) bool {
-	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetCheckFailed()
-}
+func Serves(r *v1.ServiceReport) bool { return health.Serves(r) }
 
 // Runs reports whether a service on a node still runs, so that a drain can be undone
 // without a start.
@@ -45,37 +43,16 @@ func Runs(n *v1.Node, service string) bool {
 }
 
 // Assignment returns a node's assignment of a service, or nil.
-func Assignment(n *v1.Node, service string) *v1.Assignment {
-	for _, a := range n.GetAssignments() {
-		if a.GetService() == service {
-			return a
-		}
-	}
-	return nil
-}
+func Assignment(n *v1.Node, service string) *v1.Assignment { return lookup.Assignment(n, service) }
 
 // Report returns a node's last report about a service, or nil.
-func Report(n *v1.Node, service string) *v1.ServiceReport {
-	for _, r := range n.GetReports() {
-		if r.GetService() == service {
-			return r
-		}
-	}
-	return nil
-}
+func Report(n *v1.Node, service string) *v1.ServiceReport { return lookup.Report(n, service) }
 
 // Claim returns a node's claim for a service, or nil.
-func Claim(n *v1.Node, service string) *v1.ServiceClaim {
-	for _, c := range n.GetClaims().GetServices() {
-		if c.GetName() == service {
-			return c
-		}
-	}
-	return nil
-}
+func Claim(n *v1.Node, service string) *v1.ServiceClaim { return lookup.Claim(n, service) }
 
 // Observes reports whether the agent of a node only observes and changes nothing.
-func Observes(n *v1.Node) bool { return n.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE }
+func Observes(n *v1.Node) bool { return lookup.Observes(n) }
 
 // ReplacedDaemon returns the daemon whose process is replaced when a service starts or stops
 // on a node. ready reports whether its other services stay ready meanwhile; their
@@ -101,36 +78,21 @@ func RestartDaemon(c *v1.ServiceClaim) string {
 }
 
 // Local is the store name for mailboxes on a node's own disk.
-const Local = "local"
+const Local = lookup.Local
 
 // Store returns the store from which a node serves a service: [Local], or the name of a
 // store that other nodes reach too. It is empty if the agent does not report one.
-func Store(n *v1.Node, service string) string {
-	if store := Claim(n, service).GetStorage(); store != "" {
-		return store
-	}
-	if slices.Contains(n.GetLocalData(), service) {
-		return Local
-	}
-	return ""
-}
+func Store(n *v1.Node, service string) string { return lookup.Store(n, service) }
 
 // Mailboxes are those of a service in one place: in a shared store, or on the disk of a node.
 type Mailboxes struct{ Service, Store, Node string }
 
 // MailboxesOf returns the mailboxes that a node serves with a service. Store is empty if it is unknown.
-func MailboxesOf(n *v1.Node, service string) Mailboxes {
-	m := Mailboxes{Service: service, Store: Store(n, service)}
-	if m.Store == Local {
-		m.Node = n.GetId()
-	}
-	return m
-}
+func MailboxesOf(n *v1.Node, service string) Mailboxes { return Mailboxes(health.GroupOf(n, service)) }
 
 // MayBeOn reports whether a node may reach these mailboxes. An unknown store may be any shared one.
 func (m Mailboxes) MayBeOn(n *v1.Node) bool {
-	other := MailboxesOf(n, m.Service)
-	return other == m || m.Node == "" && (m.Store == "" || other.Store == "")
+	return health.Group(m).MayBeIn(health.GroupOf(n, m.Service))
 }
 
 // HasMailboxes reports whether a node has mailboxes of a service on its own disk. If its

@@ -3,12 +3,14 @@ package record
 import (
 	"slices"
 
+	"roster/internal/health"
+	"roster/internal/lookup"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
 // Outbound is the service that sends mail to other servers.
-const Outbound = "smtp-outbound"
+const Outbound = lookup.Outbound
 
 // SenderDomains returns the `domains` of smtp-outbound. Without them, no sender is checked.
 func SenderDomains(t *v1.Topology) []string {
@@ -16,14 +18,7 @@ func SenderDomains(t *v1.Topology) []string {
 }
 
 // Sender returns how a node appears to receivers, or nil if its agent does not say.
-func Sender(n *v1.Node) *v1.Sender {
-	for _, d := range n.GetDaemons() {
-		if d.GetSender() != nil {
-			return d.GetSender()
-		}
-	}
-	return nil
-}
+func Sender(n *v1.Node) *v1.Sender { return lookup.Sender(n) }
 
 // SenderAddresses returns the addresses from which receivers may get mail of a node.
 func SenderAddresses(n *v1.Node) []string {
@@ -35,19 +30,12 @@ func SenderAddresses(n *v1.Node) []string {
 
 // SenderFaults returns the failed checks of a node that matter for some domains.
 func SenderFaults(n *v1.Node, domains []string) []*v1.SenderFault {
-	return slice.Filter(Sender(n).GetFaults(), func(f *v1.SenderFault) bool {
-		return len(domains) > 0 && (f.GetCheck() != v1.SenderCheck_SENDER_CHECK_SPF || slices.Contains(domains, f.GetName()))
-	})
+	return health.SenderFaults(Sender(n), domains)
 }
 
 // SenderRefused returns a fault for which receivers refuse the mail of a node, or nil.
 func SenderRefused(n *v1.Node, domains []string) *v1.SenderFault {
-	for _, f := range SenderFaults(n, domains) {
-		if f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO {
-			return f
-		}
-	}
-	return nil
+	return health.RefusedSender(Sender(n), domains)
 }
 
 // SenderUnchecked reports whether the agent of a node has yet to check one of the domains.
@@ -63,18 +51,7 @@ func SenderUnknown(n *v1.Node, domains []string) bool {
 
 // Sends reports whether a service makes a node send the mail of users. Most daemons send what is
 // submitted to them. One that cannot turn a shared queue off sends whenever it runs.
-func Sends(n *v1.Node, name string) bool {
-	out := Claim(n, Outbound)
-	switch {
-	case name == Outbound:
-		return true
-	case out.GetDaemon() == "" || out.GetDaemon() != Claim(n, name).GetDaemon():
-		return false
-	case name == "submission":
-		return out.GetLocalQueue() || out.GetAlwaysOn()
-	}
-	return out.GetAlwaysOn() && !out.GetTask() && !out.GetLocalQueue()
-}
+func Sends(n *v1.Node, name string) bool { return lookup.Sends(n, name) }
 
 // SendsAlthoughRefused returns a fault of a node that sends, or nil.
 func SendsAlthoughRefused(n *v1.Node, domains []string) *v1.SenderFault {

@@ -3,6 +3,7 @@ package record
 import (
 	"slices"
 
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +30,10 @@ func HoldersOfTasks(nodes []*v1.Node) TaskHolders {
 func PlacedTasks(n *v1.Node, holders func() TaskHolders) (placed []string) {
 	for _, c := range n.GetClaims().GetServices() {
 		same := func(store string) bool {
-			return store == c.GetStorage() || store != Local && (store == "" || c.GetStorage() == "")
+			if store == Local {
+				return c.GetStorage() == Local
+			}
+			return health.MayBeSameStore(store, c.GetStorage())
 		}
 		if c.GetTask() && slices.ContainsFunc(holders()[c.GetName()], same) {
 			placed = append(placed, c.GetName())

@@ -1,10 +1,9 @@
 package record
 
 import (
-	"slices"
-
+	"roster/internal/health"
+	"roster/internal/lookup"
 	"roster/internal/slice"
-	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,41 +33,17 @@ func MayWork(n *v1.Node, service string) bool {
 // OutOfDNS reports whether the zone has a name for a service, and no address for it on a node: no
 // balancer is in front, and each endpoint needs a PROXY header or lacks an IP address. Such a node
 // cannot replace one that is published.
-func OutOfDNS(d *v1.Dns, n *v1.Node, service string) bool {
-	if !hasName(d, service) || len(d.GetBalancers()[n.GetRegion()].GetValues()) > 0 {
-		return false
-	}
-	endpoints := Claim(n, service).GetEndpoints()
-	return len(endpoints) > 0 && !slices.ContainsFunc(endpoints, func(e *v1.Endpoint) bool {
-		_, ok := naming.Published(e.GetHost())
-		return ok && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED
-	})
-}
+func OutOfDNS(d *v1.Dns, n *v1.Node, service string) bool { return lookup.OutOfDNS(d, n, service) }
 
 // InDNS reports whether the zone can lead clients to a service on a node.
-func InDNS(d *v1.Dns, n *v1.Node, service string) bool {
-	return hasName(d, service) && len(Claim(n, service).GetEndpoints()) > 0 && !OutOfDNS(d, n, service)
-}
-
-func hasName(d *v1.Dns, service string) bool {
-	return d != nil && (len(d.GetServices()) == 0 || slices.Contains(d.GetServices(), service))
-}
+func InDNS(d *v1.Dns, n *v1.Node, service string) bool { return lookup.InDNS(d, n, service) }
 
 // Gone reports whether the last report proves that a service accepts no connections.
-func Gone(n *v1.Node, service string) bool {
-	r := Report(n, service)
-	if r.GetState() != v1.ServiceState_SERVICE_STATE_FAILING {
-		return r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING
-	}
-	// Agents before 0.3.0 do not say `gone`. A start that is retried or never worked shows it too.
-	return r.GetGone() || r.GetPortClosed() || r.GetRetryTime() != nil || !WasReady(n, service)
-}
+func Gone(n *v1.Node, service string) bool { return health.Closed(n, service) }
 
 // Unplaced reports whether a service is in no pool, on a node that joined a cluster with a topology
 // and only observes. It gets no clients, and counts for no floor.
-func Unplaced(n *v1.Node, service string) bool {
-	return n.GetNeedsPool() && Observes(n) && Assignment(n, service).GetPool() == ""
-}
+func Unplaced(n *v1.Node, service string) bool { return lookup.Unplaced(n, service) }
 
 // UnplacedServices returns the unplaced services that run on a node.
 func UnplacedServices(n *v1.Node) []string {

@@ -25,8 +25,8 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "internal/health", "internal/lookup", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "internal/health", "internal/lookup", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // mayImport lists, for each folder, the folders that its packages may import. The first entry that
@@ -39,7 +39,7 @@ var mayImport = []struct {
 	{"fsm/solver", nil},
 	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
-	{"fsm/record", []string{"proto", "internal/slice", "internal/background", "internal/unplaced", "internal/usergroup"}},
+	{"fsm/record", []string{"proto", "internal/health", "internal/lookup", "internal/slice", "internal/background", "internal/unplaced", "internal/usergroup"}},
 	{"fsm/canonical", nil},
 	{"fsm/effect", rules},
 	{"fsm/eligible", append(rules, "fsm/effect")},
@@ -51,7 +51,7 @@ var mayImport = []struct {
 	{"fsm/safemode", append(shared, "fsm/placement")},
 	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background")},
 	{"fsm/planner", []string{"proto", "fsm"}},
-	{"server/internal/scale", []string{"proto", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
+	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
@@ -72,7 +72,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/slice", "internal/background", "agent/internal/decide", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

@@ -55,7 +55,7 @@ var samples = map[string]string{
 	"delay": "5s", "drain_delay": "5s", "ttl": "30s", "error": "connection refused", "serial": "41", "ours": "42", "region": "eu", "why": "proxy",
 	"DNS_TOO_MANY_ADDRESSES addresses": "300", "published": "200", "DNS_DRAIN_DELAY needed": "35s", "QUEUE_STAYS why": "held", "ids": "4F2A1C",
 	"keys": "scale", "old": "mail-3", "unlisted": "mail-4", "unknown": "mail-4", "processes": "2", "shard": "1", "shards": "1", "PUSH_MISSING total": "2",
-	"tasks": "housekeeping", "value": "9", "warning": "CHECK_SLOW", "what": "queue",
+	"tasks": "housekeeping", "value": "9", "grade": "impaired", "signal": "works", "result": "false", "warning": "CHECK_SLOW", "what": "queue",
 	"DNS name": "imap.cluster.example.org.", "DNS zone": "cluster.example.org", "DNS address": "192.0.2.53:53", "DNS names": "jmap.cluster.example.org.",
 	"RENDERER name": "lb-1", "RENDERER identity": "viewer/lb-1",
 	"ABOVE_TARGET place": leftOut, "POOL_HAS_SIZE weight": leftOut, "POOL_HAS_SIZE all": leftOut, "POOL_HAS_SIZE count": "3", "ROLLOUT_PAUSED canary": leftOut,

@@ -42,6 +42,8 @@ const (
 	NodeNotHeard       = "NODE_NOT_HEARD"
 	ServiceStarting    = "SERVICE_STARTING"
 	ServiceUnchecked   = "SERVICE_UNCHECKED"
+	ServiceHasGrade    = "SERVICE_HAS_GRADE"
+	DrainHeld          = "DRAIN_HELD"
 	OthersUnproven     = "OTHERS_UNPROVEN"
 	ServiceFails       = "SERVICE_FAILS"
 	ServiceCheckFails  = "SERVICE_CHECK_FAILS"
@@ -122,6 +124,8 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
+	ServiceHasGrade: `{{.service}} on {{.node}} has the grade {{.grade}}, since its signal "{{.signal}}" is {{.result}}`,
+	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
 	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since the check has never passed on {{list .others}}; ` +
 		`repair that or drain {{list .others}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +

@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
@@ -118,6 +119,7 @@ type common struct {
 	storeUsers  func() record.StoreUsers
 	taskHolders func() record.TaskHolders
 	pushSenders func() []*v1.Node
+	passes      func() health.Passes
 	badFiles    func() map[string][]string
 }
 
@@ -131,6 +133,7 @@ func (h *Hub) commonNow() *common {
 	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
 	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
 	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
+	next.passes = sync.OnceValue(func() health.Passes { return health.FindPasses(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust

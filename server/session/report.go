@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/internal/health"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -24,6 +25,21 @@ const (
 	// failure, up to one heartbeat.
 	firstRetry = 50 * time.Millisecond
 )
+
+// storesSignals is the schema from which reports have signals.
+const storesSignals = 4
+
+// completeHealth adds to a heartbeat what only the reports of other nodes show.
+func (c *agentSession) completeHealth(beat *v1.Heartbeat) {
+	all := c.hub.commonNow()
+	if all.state.Cluster().GetSchema() < storesSignals {
+		return
+	}
+	node := all.state.Node(c.node)
+	for _, r := range beat.GetReports() {
+		health.Complete(r, node, all.passes)
+	}
+}
 
 // heard starts the reporter for a complete heartbeat, unless the record has all that it says.
 func (c *agentSession) heard(beat *v1.Heartbeat) {

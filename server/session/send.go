@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
@@ -115,10 +116,11 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, node), FailedChecks: rule.FailedChecks(node), Weights: map[string]uint32{},
+		Refused: c.hub.refusedServices(all.state, node), Weights: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node), UserTable: userTable(all.state, node),
 		QueueMove: record.RunningQueueMove(node), QueueTarget: queueTarget(all.state, node), QueueSources: c.hub.queueSources(all.state, node),
 	}
+	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(node)
 	addIdentity(c.acked, all, node)
 	for _, a := range node.GetAssignments() {
 		if weight := rule.Weight(node, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
@@ -135,7 +137,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 // refusedServices returns the services for which a node must refuse new clients now. A member without
 // a leader may have an old state, so it confirms no failure.
 func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService {
-	if !slices.ContainsFunc(n.GetReports(), record.MayLoseClients) || !h.cfg.HasLeader() {
+	if !slices.ContainsFunc(n.GetReports(), health.MayBeRefused) || !h.cfg.HasLeader() {
 		return nil
 	}
 	return h.cfg.Backends.Recent(state).Refused(n, state.Later(h.cfg.Clock()))

@@ -199,6 +199,7 @@ func (c *agentSession) receive() error {
 		if !storesDaemons(c.hub.cfg.Machine.State()) {
 			beat.Daemons = nil
 		}
+		c.completeHealth(beat)
 		c.hub.touch(c.entry, beat)
 		if complete(beat) {
 			c.heard(beat)

@@ -15,6 +15,9 @@ import (
 // maxCode is the maximum size of the code of a notice, in bytes.
 const maxCode = 64
 
+// maxSignals is how many signals of one service are stored. Their details have at most maxSignalDetail bytes.
+const maxSignals, maxSignalDetail = 16, 256
+
 // sanitize prepares an agent's message for the log. It cleans and shortens the texts of
 // daemons, and refuses a message that is still too large. Nothing of a refused message
 // is written.
@@ -27,6 +30,11 @@ func sanitize(m *v1.SessionRequest) error {
 			r.Notices = r.GetNotices()[:min(len(r.GetNotices()), fsm.MaxNotices)]
 			for _, n := range r.GetNotices() {
 				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), readable.Line(n.GetText(), fsm.MaxText)
+			}
+			r.Signals = r.GetSignals()[:min(len(r.GetSignals()), maxSignals)]
+			for _, s := range r.GetSignals() {
+				s.Name, s.Config = readable.Line(s.GetName(), maxCode), readable.Line(s.GetConfig(), maxCode)
+				s.Detail = readable.Line(s.GetDetail(), maxSignalDetail)
 			}
 		}
 		if proto.Size(m) > fsm.MaxClaims { // a certificate with many names must not end the session

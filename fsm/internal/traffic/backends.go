@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/unplaced"
 	storev1 "roster/proto/roster/store/v1"
@@ -14,10 +15,10 @@ import (
 // Answer returns the backends of all services that are assigned or in a pool, and what DNS needs
 // beside them. The caller adds the members and the serial.
 func (r *Rule) Answer() *v1.Traffic {
-	nodes := make(map[group][]*v1.Node)
+	nodes := make(map[health.Group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
-			if g := groupOf(n, claim.GetName()); !record.Unplaced(n, g.service) {
+			if g := health.GroupOf(n, claim.GetName()); !record.Unplaced(n, g.Service) {
 				nodes[g] = append(nodes[g], n)
 			}
 		}
@@ -25,8 +26,8 @@ func (r *Rule) Answer() *v1.Traffic {
 	answer, stores := &v1.Traffic{Dns: r.Topology.GetDns(), Regions: r.regions()}, r.storesOfPools()
 	for _, service := range slices.Sorted(maps.Keys(stores)) {
 		for _, named := range withAliases(stores[service].names(service, r.Topology, nodes), nodes) {
-			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.store}
-			for _, n := range nodes[named.group] {
+			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.Store}
+			for _, n := range nodes[named.Group] {
 				b.Servers = append(b.Servers, r.server(n, service))
 				b.MixesUsers = b.GetMixesUsers() || record.MixesUsers(n, service)
 			}

@@ -1,48 +1,14 @@
 package traffic
 
 import (
-	"iter"
-
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// group names the nodes that can take each other's clients.
-type group struct {
-	service, store string
-	// node is set if the mailboxes are on one node's disk.
-	node string
-}
-
-func groupOf(n *v1.Node, service string) group {
-	return groupAt(n.GetId(), service, record.Store(n, service))
-}
-
-func groupAt(node, service, store string) group {
-	if store != record.Local {
-		node = ""
-	}
-	return group{service, store, node}
-}
-
-// serving yields each service that should serve, with its node.
-func serving(nodes []*v1.Node) iter.Seq2[*v1.Node, *v1.Assignment] {
-	return func(yield func(*v1.Node, *v1.Assignment) bool) {
-		for _, n := range nodes {
-			for _, a := range n.GetAssignments() {
-				// A node that is down and has the flag of a stand-in has lost its slot.
-				counts := a.GetWanted() == v1.Wanted_WANTED_SERVING && (record.Live(n) || !a.GetStandIn())
-				if counts && !record.Unplaced(n, a.GetService()) && !yield(n, a) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// health counts the nodes of a group.
-type health struct {
+// counts counts the nodes of a group.
+type counts struct {
 	ready, sick, failedChecks uint32
 	// lost counts the nodes that were ready and are not now. A start that never worked is not
 	// among them, and neither is a restart that Roster has ordered.
@@ -52,7 +18,7 @@ type health struct {
 }
 
 // countReady adds 1 or subtracts 1 for a ready service.
-func (h *health) countReady(r *v1.ServiceReport, by int32) {
+func (h *counts) countReady(r *v1.ServiceReport, by int32) {
 	h.ready += uint32(by)
 	if r.GetCertificate().Accepted() {
 		h.valid += uint32(by)
@@ -63,22 +29,16 @@ func (h *health) countReady(r *v1.ServiceReport, by int32) {
 
 // holds reports whether at least half of the nodes are ready. With fewer, sick nodes take clients,
 // so that a wrong check or an overload never closes every node.
-func (h health) holds() bool { return h.ready > 0 && h.ready >= h.lost }
-
-// closes reports whether a sick service must give its clients to other nodes. One that was never
-// ready has no clients to keep, so a single ready node is enough.
-func (h health) closes(n *v1.Node, service string) bool {
-	return h.holds() || h.ready > 0 && !record.WasReady(n, service)
-}
+func (h counts) holds() bool { return h.ready > 0 && h.ready >= h.lost }
 
 // Half has the health of each service and store.
-type Half map[group]health
+type Half map[health.Group]counts
 
 // CountHalf counts the nodes that should serve.
 func CountHalf(nodes []*v1.Node) Half {
 	all := make(Half)
-	for n, a := range serving(nodes) {
-		g, verdict := groupOf(n, a.GetService()), record.Verdict(n, a.GetService())
+	for n, a := range health.Assigned(nodes) {
+		g, verdict := health.GroupOf(n, a.GetService()), record.Verdict(n, a.GetService())
 		h := all[g]
 		if verdict == v1.Verdict_VERDICT_READY {
 			h.countReady(record.Report(n, a.GetService()), 1)
@@ -105,11 +65,11 @@ func restarts(n *v1.Node, a *v1.Assignment) bool {
 // Needs returns why planned work must leave a ready service on a node, or nil. Without that node,
 // sick nodes or expired certificates would get clients, or more of them.
 func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
-	h := all[groupOf(n, service)]
+	h := all[health.GroupOf(n, service)]
 	if h.valid == 1 && h.expired > 0 && record.Report(n, service).GetCertificate().Accepted() {
 		return reasons.New(reasons.LastValidCertificate, "service", service, "node", n.GetId())
 	}
-	if h.sick == 0 || (health{ready: h.ready - 1, lost: h.lost}).holds() {
+	if h.sick == 0 || (counts{ready: h.ready - 1, lost: h.lost}).holds() {
 		return nil
 	}
 	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", reasons.Number(h.ready), "sick", reasons.Number(h.sick))
@@ -118,13 +78,13 @@ func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
 // NeedsSick returns why a service whose check fails must stay on a node, or nil. While
 // no node is ready, it may be the only one that works, and its clients would go to the other sick nodes.
 func (all Half) NeedsSick(n *v1.Node, service string) *v1.Reason {
-	own := groupOf(n, service)
+	own := health.GroupOf(n, service)
 	h := all[own]
 	if h.sick < 2 || !record.CheckFailed(record.Report(n, service)) || !record.MayWork(n, service) {
 		return nil
 	}
 	for g, other := range all { // a node without `storage` may have the mailboxes of any store
-		if other.ready > 0 && g.service == service && (g == own || g.store == "" || own.store == "") {
+		if other.ready > 0 && g.Service == service && (g == own || g.Store == "" || own.Store == "") {
 			return nil
 		}
 	}
@@ -133,7 +93,7 @@ func (all Half) NeedsSick(n *v1.Node, service string) *v1.Reason {
 
 // Take counts a ready service as taken away by planned work.
 func (all Half) Take(n *v1.Node, service string) {
-	g := groupOf(n, service)
+	g := health.GroupOf(n, service)
 	h := all[g]
 	h.countReady(record.Report(n, service), -1)
 	all[g] = h

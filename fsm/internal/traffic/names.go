@@ -8,18 +8,19 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
 // poolStores has the stores from which each pool serves one service, in the order of the nodes.
-type poolStores map[string][]group
+type poolStores map[string][]health.Group
 
-func (p poolStores) with(pool string, g group) poolStores {
+func (p poolStores) with(pool string, g health.Group) poolStores {
 	if p == nil {
 		p = poolStores{}
 	}
-	if g.node != "" || !slices.Contains(p[pool], g) {
+	if g.Node != "" || !slices.Contains(p[pool], g) {
 		p[pool] = append(p[pool], g)
 	}
 	return p
@@ -40,9 +41,9 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 				continue
 			}
 			if a := record.Assignment(n, service); a != nil {
-				stores[service] = stores[service].with(a.GetPool(), groupOf(n, service))
+				stores[service] = stores[service].with(a.GetPool(), health.GroupOf(n, service))
 			} else if pool := poolOfDrained(n, service); pool != nil {
-				stores[service] = stores[service].with(pool.GetName(), groupOf(n, service))
+				stores[service] = stores[service].with(pool.GetName(), health.GroupOf(n, service))
 			}
 		}
 	}
@@ -54,15 +55,15 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 // sortStores orders the stores of each pool by the first node that can serve them, assigned or not.
 // Balancers give ports in this order, so a drain must not change it.
 func (r *Rule) sortStores(stores map[string]poolStores) {
-	first := make(map[group]int)
+	first := make(map[health.Group]int)
 	for i, n := range slices.Backward(r.Nodes) {
 		for _, claim := range n.GetClaims().GetServices() {
-			first[groupOf(n, claim.GetName())] = i
+			first[health.GroupOf(n, claim.GetName())] = i
 		}
 	}
 	for _, pools := range stores {
 		for _, groups := range pools {
-			slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(first[a], first[b]) })
+			slices.SortStableFunc(groups, func(a, b health.Group) int { return cmp.Compare(first[a], first[b]) })
 		}
 	}
 }
@@ -71,11 +72,11 @@ func (r *Rule) sortStores(stores map[string]poolStores) {
 // their names. Such a store counts until its pool ends, or gets a node with another shared store.
 func (r *Rule) addFormerStores(stores map[string]poolStores) {
 	for _, place := range slices.Backward(r.Former) {
-		g, p := groupAt(place.GetNode(), place.GetService(), place.GetStore()), stores[place.GetService()]
+		g, p := health.GroupAt(place.GetNode(), place.GetService(), place.GetStore()), stores[place.GetService()]
 		has := slices.ContainsFunc(r.Topology.GetPools(), func(pool *v1.Pool) bool {
-			return pool.GetName() == place.GetPool() && slices.Contains(pool.GetServices(), g.service)
+			return pool.GetName() == place.GetPool() && slices.Contains(pool.GetServices(), g.Service)
 		})
-		if now := p[place.GetPool()]; has && len(p) > 0 && (len(now) == 0 || g.node != "" && now[0].node != "" && !slices.Contains(now, g)) {
+		if now := p[place.GetPool()]; has && len(p) > 0 && (len(now) == 0 || g.Node != "" && now[0].Node != "" && !slices.Contains(now, g)) {
 			p.with(place.GetPool(), g)
 		}
 	}
@@ -84,21 +85,21 @@ func (r *Rule) addFormerStores(stores map[string]poolStores) {
 type namedGroup struct {
 	name, pool string
 	aliases    []string
-	group
+	health.Group
 }
 
 // names returns the backends of a service.
-func (p poolStores) names(service string, t *v1.Topology, servers map[group][]*v1.Node) (all []namedGroup) {
+func (p poolStores) names(service string, t *v1.Topology, servers map[health.Group][]*v1.Node) (all []namedGroup) {
 	place := func(pool string) uint { // a pool that the topology does not have comes last
 		return uint(slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool { return p.GetName() == pool }))
 	}
 	pools := slices.SortedFunc(maps.Keys(p), func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a, b)) })
-	named, taken := make(map[group]bool), make(map[string]bool)
+	named, taken := make(map[health.Group]bool), make(map[string]bool)
 	for _, pool := range pools {
 		for _, g := range p[pool] {
 			name := pool
 			if pool == "" || len(p[pool]) > 1 {
-				if name = cmp.Or(g.node, g.store, "default"); named[g] {
+				if name = cmp.Or(g.Node, g.Store, "default"); named[g] {
 					continue
 				}
 			}
@@ -106,13 +107,13 @@ func (p poolStores) names(service string, t *v1.Topology, servers map[group][]*v
 				name += "-2"
 			}
 			named[g], taken[name] = true, true
-			all = append(all, namedGroup{name: service + "-" + name, pool: pool, group: g})
+			all = append(all, namedGroup{name: service + "-" + name, pool: pool, Group: g})
 		}
 	}
 	if len(all) == 0 { // nothing is assigned yet
 		for g := range servers {
-			if g.service == service {
-				all, named[g] = append(all, namedGroup{group: g}), true
+			if g.Service == service {
+				all, named[g] = append(all, namedGroup{Group: g}), true
 			}
 		}
 		if len(all) > 1 {
@@ -120,21 +121,21 @@ func (p poolStores) names(service string, t *v1.Topology, servers map[group][]*v
 		}
 	}
 	if len(named) == 1 {
-		return []namedGroup{{name: service, group: all[0].group, aliases: p.laterNames(all, t, servers)}}
+		return []namedGroup{{name: service, Group: all[0].Group, aliases: p.laterNames(all, t, servers)}}
 	}
 	return all
 }
 
 // laterNames returns the names that the only store of a service will have when an empty pool starts
 // on another store. Ports and clients may use them already.
-func (p poolStores) laterNames(only []namedGroup, t *v1.Topology, servers map[group][]*v1.Node) []string {
+func (p poolStores) laterNames(only []namedGroup, t *v1.Topology, servers map[health.Group][]*v1.Node) []string {
 	for _, pool := range t.GetPools() {
-		if len(p) == 0 || len(p[pool.GetName()]) > 0 || !slices.Contains(pool.GetServices(), only[0].service) {
+		if len(p) == 0 || len(p[pool.GetName()]) > 0 || !slices.Contains(pool.GetServices(), only[0].Service) {
 			continue
 		}
 		selects := eligible.Selects(pool)
 		for g, nodes := range servers {
-			if g.service == only[0].service && g != only[0].group && slices.ContainsFunc(nodes, selects) {
+			if g.Service == only[0].Service && g != only[0].Group && slices.ContainsFunc(nodes, selects) {
 				return slice.Map(only, func(b namedGroup) string { return b.name })
 			}
 		}
@@ -144,25 +145,25 @@ func (p poolStores) laterNames(only []namedGroup, t *v1.Topology, servers map[gr
 
 // withAliases returns the backends of a service that have nodes. The shorter names lead to the main
 // backend of each pool, and SERVICE to that of the first pool. So no name ends when a store appears.
-func withAliases(named []namedGroup, nodes map[group][]*v1.Node) []namedGroup {
-	named = slices.DeleteFunc(named, func(b namedGroup) bool { return len(nodes[b.group]) == 0 })
+func withAliases(named []namedGroup, nodes map[health.Group][]*v1.Node) []namedGroup {
+	named = slices.DeleteFunc(named, func(b namedGroup) bool { return len(nodes[b.Group]) == 0 })
 	oldest := func(b namedGroup) time.Time {
-		return slices.MinFunc(nodes[b.group], func(x, y *v1.Node) int {
+		return slices.MinFunc(nodes[b.Group], func(x, y *v1.Node) int {
 			return x.GetRegisterTime().AsTime().Compare(y.GetRegisterTime().AsTime())
 		}).GetRegisterTime().AsTime()
 	}
 	// The main backend of a pool has the most nodes, and then the oldest node.
 	mains := make(map[string]*namedGroup)
 	for i, b := range named {
-		if best := mains[b.pool]; best == nil || cmp.Or(len(nodes[best.group])-len(nodes[b.group]), oldest(b).Compare(oldest(*best))) < 0 {
+		if best := mains[b.pool]; best == nil || cmp.Or(len(nodes[best.Group])-len(nodes[b.Group]), oldest(b).Compare(oldest(*best))) < 0 {
 			mains[b.pool] = &named[i]
 		}
 	}
 	for pool, b := range mains {
-		if pool == named[0].pool && b.name != b.service {
-			b.aliases = append(b.aliases, b.service)
+		if pool == named[0].pool && b.name != b.Service {
+			b.aliases = append(b.aliases, b.Service)
 		}
-		if name := b.service + "-" + pool; len(mains) > 1 && pool != "" && b.name != name {
+		if name := b.Service + "-" + pool; len(mains) > 1 && pool != "" && b.name != name {
 			b.aliases = append(b.aliases, name)
 		}
 	}

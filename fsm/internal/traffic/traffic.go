@@ -10,6 +10,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/internal/schema"
 	"roster/fsm/record"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,29 +35,31 @@ type Cluster struct {
 // Rule answers for one state of a cluster. It never changes.
 type Rule struct {
 	Cluster
-	half   Half
-	shares map[group]*shares
+	// Peers has the health of the nodes. Deciders that have a Rule need not count it again.
+	Peers  health.Peers
+	shares map[health.Group]*shares
 }
 
 // New returns the rule for a cluster.
-func New(c Cluster) *Rule { return &Rule{c, CountHalf(c.Nodes), sharesOf(c)} }
+func New(c Cluster) *Rule { return &Rule{c, health.Count(c.Nodes), sharesOf(c)} }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
-	h := r.half[groupOf(n, service)]
-	switch verdict := record.Verdict(n, service); {
-	case record.Unplaced(n, service):
+	if record.Unplaced(n, service) {
 		return false
-	case record.CertificateRefused(record.Report(n, service)) && h.valid > 0 && !r.keepsClients(n, service):
-		return false
-	case verdict == v1.Verdict_VERDICT_SICK:
-		return !h.closes(n, service) || r.keepsClients(n, service)
-	case verdict == v1.Verdict_VERDICT_SILENT:
-		return !record.Gone(n, service) && (r.doubtsSilence(n) || h.ready+h.sick == 0)
-	default:
-		return verdict == v1.Verdict_VERDICT_READY
 	}
+	if r.Peers.Refuses(n, service) && !r.keepsClients(n, service) {
+		return false
+	}
+	switch record.Verdict(n, service) {
+	case v1.Verdict_VERDICT_READY, v1.Verdict_VERDICT_SICK:
+		return true
+	case v1.Verdict_VERDICT_SILENT:
+		inDoubt := r.doubtsSilence(n) || !r.Peers.AnyListens(n, service)
+		return inDoubt && !health.Closed(n, service)
+	}
+	return false
 }
 
 // keepsClients reports whether a freeze without restarts leaves the clients of a service where they are.
@@ -76,31 +79,35 @@ func (r *Rule) doubtsSilence(n *v1.Node) bool {
 	return !downBefore || !r.Schema.Since(schema.Fourth)
 }
 
-// Refused returns the services whose new clients the agent of a node must turn away. Sessions end
-// when a service has failed for down_after, and enough other nodes can take them.
+// Refused returns the services whose new clients the agent of a node must turn away.
 func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
-	downAfter := r.Topology.GetPolicy().GetDownAfter().AsDuration()
 	for _, a := range n.GetAssignments() {
-		service, since := a.GetService(), a.GetUnreadyTime()
-		h := r.half[groupOf(n, service)]
-		closes := h.closes(n, service)
-		if a.GetWanted() == v1.Wanted_WANTED_DRAINING { // its sessions must not wait for drain_timeout
-			if since, closes = a.GetChangeTime(), h.holds(); !closes {
-				continue // an open gate stays open for drain_delay
-			}
+		service := a.GetService()
+		is := health.Of(n, service)
+		if !is.MayLoseClients || r.GetsClients(n, service) {
+			continue
 		}
-		if report := record.Report(n, service); record.MayLoseClients(report) && !r.GetsClients(n, service) {
-			lasts := record.FailsOrDrainsSick(report) && since != nil && now.Sub(since.AsTime()) >= downAfter
-			all = append(all, &v1.RefusedService{Service: service, EndSessions: lasts && closes && !r.keepsClients(n, service)})
+		// In a drain, the gate stays open for drain_delay, unless peers can take the clients of a sick node.
+		replaceable := is.Sick && r.Peers.HalfReady(n, service)
+		if a.GetWanted() == v1.Wanted_WANTED_DRAINING && !replaceable {
+			continue
 		}
+		all = append(all, &v1.RefusedService{Service: service, EndSessions: replaceable && r.endsSessions(n, a, now)})
 	}
 	return all
 }
 
-// FailedChecks returns the number of failed checks among the services and stores of a node.
-func (r *Rule) FailedChecks(n *v1.Node) (sum uint32) {
-	for _, a := range n.GetAssignments() {
-		sum += r.half[groupOf(n, a.GetService())].failedChecks
+// endsSessions reports whether a sick service has failed for down_after, and the failure is its own.
+func (r *Rule) endsSessions(n *v1.Node, a *v1.Assignment, now time.Time) bool {
+	since := health.FailsSince(a)
+	if since == nil || now.Sub(since.AsTime()) < r.Topology.GetPolicy().GetDownAfter().AsDuration() {
+		return false
 	}
-	return sum
+	return r.Peers.Confirmed(n, a.GetService()) && !r.keepsClients(n, a.GetService())
+}
+
+// FailedChecks returns the number of failed checks among the services and stores of a node.
+func (r *Rule) FailedChecks(n *v1.Node) uint32 {
+	count, _ := r.Peers.FailedChecks(n)
+	return count
 }

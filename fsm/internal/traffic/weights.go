@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,13 +28,13 @@ func Capacities(list []uint32) (usual, largest uint64) {
 	return usual, min(uint64(slices.Max(list)), mostTimesUsual*usual)
 }
 
-func sharesOf(c Cluster) map[group]*shares {
-	capacities := make(map[group][]uint32)
-	for n, a := range serving(c.Nodes) {
-		g := groupOf(n, a.GetService())
+func sharesOf(c Cluster) map[health.Group]*shares {
+	capacities := make(map[health.Group][]uint32)
+	for n, a := range health.Assigned(c.Nodes) {
+		g := health.GroupOf(n, a.GetService())
 		capacities[g] = append(capacities[g], n.GetCapacity())
 	}
-	all := make(map[group]*shares)
+	all := make(map[health.Group]*shares)
 	for g, list := range capacities {
 		usual, largest := Capacities(list)
 		all[g] = &shares{usual: usual, largest: largest}
@@ -41,8 +42,8 @@ func sharesOf(c Cluster) map[group]*shares {
 	if c.Leaves == nil {
 		return all
 	}
-	for n, a := range serving(c.Nodes) {
-		switch s := all[groupOf(n, a.GetService())]; {
+	for n, a := range health.Assigned(c.Nodes) {
+		switch s := all[health.GroupOf(n, a.GetService())]; {
 		case !record.Ready(n, a.GetService()):
 		case c.Leaves(n.GetId(), a.GetService()):
 			s.leave += s.full(n)
@@ -74,11 +75,14 @@ func (s *shares) lowered(weight uint64) uint64 {
 // Weight returns the share of new clients of a service on a node, in percent of that of the largest
 // node with the same service and store. load is the percent to which the node's sessions lower it,
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
+// A sick service that stays open beside a ready one has the lowest weight.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
-	s := r.shares[groupOf(n, service)]
+	s := r.shares[health.GroupOf(n, service)]
 	switch {
 	case s == nil:
 		return 100
+	case record.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.Peers.AnyReady(n, service) && r.GetsClients(n, service):
+		return 1
 	case s.leave == 0 || s.stay == 0:
 		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
 	case record.Ready(n, service) && r.Leaves(n.GetId(), service):

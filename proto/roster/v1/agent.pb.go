@@ -837,7 +837,10 @@ type HeartbeatAck struct {
 	GuardsReloads bool `protobuf:"varint,78,opt,name=guards_reloads,json=guardsReloads,proto3" json:"guards_reloads,omitempty"`
 	// The table of the node's store. Null once the agent has reported that
 	// version, unless it must run the table's fence.
-	UserTable     *UserTable `protobuf:"bytes,79,opt,name=user_table,json=userTable,proto3" json:"user_table,omitempty"`
+	UserTable *UserTable `protobuf:"bytes,79,opt,name=user_table,json=userTable,proto3" json:"user_table,omitempty"`
+	// When the newest of the failed_checks began to fail; the leader's time. For a
+	// new value, the agent runs its checks at once; see Signal.known_failure_time.
+	FailureTime   *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=failure_time,json=failureTime,proto3" json:"failure_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -998,6 +1001,13 @@ func (x *HeartbeatAck) GetUserTable() *UserTable {
 	return nil
 }
 
+func (x *HeartbeatAck) GetFailureTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailureTime
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1135,7 +1145,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xe7\x06\n" +
+	"expireTime\"\xa6\a\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1158,7 +1168,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\freload_harms\x18M \x03(\tR\vreloadHarms\x12%\n" +
 	"\x0eguards_reloads\x18N \x01(\bR\rguardsReloads\x123\n" +
 	"\n" +
-	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x1a:\n" +
+	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x12=\n" +
+	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
@@ -1235,14 +1246,15 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	22, // 22: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
 	23, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
 	24, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	25, // 25: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 26: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 27: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	27, // [27:28] is the sub-list for method output_type
-	26, // [26:27] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	19, // 25: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
+	25, // 26: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 27: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 28: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	28, // [28:29] is the sub-list for method output_type
+	27, // [27:28] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }

@@ -441,6 +441,9 @@ type ServiceReport struct {
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
+	// What the agent has tried beside the probe, also for a service that is stopped.
+	// GetNodeResponse.health has all signals.
+	Signals       []*Signal `protobuf:"bytes,61,rep,name=signals,proto3" json:"signals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -606,6 +609,13 @@ func (x *ServiceReport) GetDaemonStopped() bool {
 		return x.DaemonStopped
 	}
 	return false
+}
+
+func (x *ServiceReport) GetSignals() []*Signal {
+	if x != nil {
+		return x.Signals
+	}
+	return nil
 }
 
 // Notice is an observation that is unknown, or a warning about a daemon.
@@ -1059,7 +1069,7 @@ var File_roster_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a roster/v1/mail_certificate.proto\x1a\x16roster/v1/reason.proto\"\xe0\x05\n" +
+	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a roster/v1/mail_certificate.proto\x1a\x16roster/v1/reason.proto\"\xe0\x05\n" +
 	"\n" +
 	"Assignment\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
@@ -1082,7 +1092,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf6\x05\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xa3\x06\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1106,7 +1116,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\vcertificate\x18\x10 \x01(\x0e2\x13.roster.v1.ValidityR\vcertificate\x12\x1c\n" +
 	"\tunchecked\x18\x11 \x01(\bR\tunchecked\x12*\n" +
 	"\x11check_failed_long\x18\x12 \x01(\bR\x0fcheckFailedLong\x12%\n" +
-	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
+	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStopped\x12+\n" +
+	"\asignals\x18= \x03(\v2\x11.roster.v1.SignalR\asignalsB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
 	"\x06Notice\x12-\n" +
@@ -1199,6 +1210,7 @@ var file_roster_v1_assignment_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),    // 12: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),      // 13: google.protobuf.Duration
 	(Validity)(0),                    // 14: roster.v1.Validity
+	(*Signal)(nil),                   // 15: roster.v1.Signal
 }
 var file_roster_v1_assignment_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Assignment.wanted:type_name -> roster.v1.Wanted
@@ -1216,20 +1228,21 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	12, // 12: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
 	5,  // 13: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
 	14, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
-	2,  // 15: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 16: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	3,  // 17: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 18: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 19: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 20: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 21: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 22: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 23: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	22, // [22:24] is the sub-list for method output_type
-	20, // [20:22] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	15, // 15: roster.v1.ServiceReport.signals:type_name -> roster.v1.Signal
+	2,  // 16: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 17: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	3,  // 18: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 19: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 20: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 21: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 22: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 23: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 24: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	23, // [23:25] is the sub-list for method output_type
+	21, // [21:23] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }
@@ -1237,6 +1250,7 @@ func file_roster_v1_assignment_proto_init() {
 	if File_roster_v1_assignment_proto != nil {
 		return
 	}
+	file_roster_v1_health_proto_init()
 	file_roster_v1_mail_certificate_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_assignment_proto_msgTypes[1].OneofWrappers = []any{}

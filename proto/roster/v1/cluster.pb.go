@@ -846,6 +846,8 @@ type NodeStatus struct {
 	UserGroups uint32 `protobuf:"varint,18,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
 	// It is suspect or down for planned work, and not overdue.
 	PlannedOutage bool `protobuf:"varint,60,opt,name=planned_outage,json=plannedOutage,proto3" json:"planned_outage,omitempty"`
+	// The health of each assigned service whose grade is not good.
+	Health        []*ServiceHealth `protobuf:"bytes,61,rep,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1011,6 +1013,13 @@ func (x *NodeStatus) GetPlannedOutage() bool {
 		return x.PlannedOutage
 	}
 	return false
+}
+
+func (x *NodeStatus) GetHealth() []*ServiceHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 // EndpointCounts counts the endpoints by state. ListEndpoints returns each
@@ -1267,7 +1276,9 @@ type Status struct {
 	// The groups of users that cannot log in. Each store with `users` has 256.
 	OfflineUserGroups uint32 `protobuf:"varint,81,opt,name=offline_user_groups,json=offlineUserGroups,proto3" json:"offline_user_groups,omitempty"`
 	// The sentences, grouped by their cause. Those that harm users most come first.
-	Findings      []*Finding `protobuf:"bytes,82,rep,name=findings,proto3" json:"findings,omitempty"`
+	Findings []*Finding `protobuf:"bytes,82,rep,name=findings,proto3" json:"findings,omitempty"`
+	// The spares, sorted by node.
+	Spares        []*Spare `protobuf:"bytes,83,rep,name=spares,proto3" json:"spares,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1522,6 +1533,13 @@ func (x *Status) GetOfflineUserGroups() uint32 {
 func (x *Status) GetFindings() []*Finding {
 	if x != nil {
 		return x.Findings
+	}
+	return nil
+}
+
+func (x *Status) GetSpares() []*Spare {
+	if x != nil {
+		return x.Spares
 	}
 	return nil
 }
@@ -2472,7 +2490,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2527,7 +2545,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x05slots\x18\t \x01(\rH\x02R\x05slots\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messagesB\b\n" +
-	"\x06_slots\"\xe2\x04\n" +
+	"\x06_slots\"\x94\x05\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2550,7 +2568,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\x12\x1f\n" +
 	"\vuser_groups\x18\x12 \x01(\rR\n" +
 	"userGroups\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"y\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\x120\n" +
+	"\x06health\x18= \x03(\v2\x18.roster.v1.ServiceHealthR\x06health\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
 	"\tnot_ready\x18\x02 \x01(\rR\bnotReady\x12\x1a\n" +
@@ -2569,7 +2588,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xea\v\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\x94\f\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2606,7 +2625,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\fplanned_work\x18= \x01(\bR\vplannedWork\x12:\n" +
 	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x12.\n" +
 	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x12.\n" +
-	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x1aU\n" +
+	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x12(\n" +
+	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
@@ -2751,15 +2771,17 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*Reason)(nil),                     // 33: roster.v1.Reason
 	(NodeState)(0),                     // 34: roster.v1.NodeState
 	(AgentMode)(0),                     // 35: roster.v1.AgentMode
-	(*Shortage)(nil),                   // 36: roster.v1.Shortage
-	(*SafeMode)(nil),                   // 37: roster.v1.SafeMode
-	(*Freeze)(nil),                     // 38: roster.v1.Freeze
-	(*ProposedPlan)(nil),               // 39: roster.v1.ProposedPlan
-	(*Rollout)(nil),                    // 40: roster.v1.Rollout
-	(*PoolSize)(nil),                   // 41: roster.v1.PoolSize
-	(*ExpiringCertificate)(nil),        // 42: roster.v1.ExpiringCertificate
-	(*Maintenance)(nil),                // 43: roster.v1.Maintenance
-	(*Event)(nil),                      // 44: roster.v1.Event
+	(*ServiceHealth)(nil),              // 36: roster.v1.ServiceHealth
+	(*Shortage)(nil),                   // 37: roster.v1.Shortage
+	(*SafeMode)(nil),                   // 38: roster.v1.SafeMode
+	(*Freeze)(nil),                     // 39: roster.v1.Freeze
+	(*ProposedPlan)(nil),               // 40: roster.v1.ProposedPlan
+	(*Rollout)(nil),                    // 41: roster.v1.Rollout
+	(*PoolSize)(nil),                   // 42: roster.v1.PoolSize
+	(*ExpiringCertificate)(nil),        // 43: roster.v1.ExpiringCertificate
+	(*Maintenance)(nil),                // 44: roster.v1.Maintenance
+	(*Spare)(nil),                      // 45: roster.v1.Spare
+	(*Event)(nil),                      // 46: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2773,67 +2795,69 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	31, // 8: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
 	34, // 9: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
 	35, // 10: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
-	1,  // 11: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
-	32, // 12: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
-	5,  // 13: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
-	2,  // 14: roster.v1.Status.state:type_name -> roster.v1.StatusState
-	6,  // 15: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
-	30, // 16: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
-	9,  // 17: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
-	10, // 18: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
-	11, // 19: roster.v1.Status.members:type_name -> roster.v1.StatusMember
-	33, // 20: roster.v1.Status.sentences:type_name -> roster.v1.Reason
-	36, // 21: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
-	0,  // 22: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
-	31, // 23: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
-	37, // 24: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
-	38, // 25: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
-	39, // 26: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
-	40, // 27: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
-	7,  // 28: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	41, // 29: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
-	42, // 30: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	43, // 31: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
-	13, // 32: roster.v1.Status.findings:type_name -> roster.v1.Finding
-	33, // 33: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 34: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 35: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 36: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	12, // 37: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 38: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 39: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 40: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 41: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 42: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 43: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 44: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	44, // 45: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 46: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 47: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 48: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 49: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 50: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 51: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 52: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 53: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 54: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 55: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 56: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 57: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 58: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 59: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 60: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 61: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 62: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 63: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 64: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 65: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 66: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	59, // [59:67] is the sub-list for method output_type
-	51, // [51:59] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	36, // 11: roster.v1.NodeStatus.health:type_name -> roster.v1.ServiceHealth
+	1,  // 12: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
+	32, // 13: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
+	5,  // 14: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
+	2,  // 15: roster.v1.Status.state:type_name -> roster.v1.StatusState
+	6,  // 16: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
+	30, // 17: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
+	9,  // 18: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
+	10, // 19: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
+	11, // 20: roster.v1.Status.members:type_name -> roster.v1.StatusMember
+	33, // 21: roster.v1.Status.sentences:type_name -> roster.v1.Reason
+	37, // 22: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
+	0,  // 23: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
+	31, // 24: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
+	38, // 25: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
+	39, // 26: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
+	40, // 27: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
+	41, // 28: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
+	7,  // 29: roster.v1.Status.survival:type_name -> roster.v1.Survival
+	42, // 30: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	43, // 31: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	44, // 32: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	13, // 33: roster.v1.Status.findings:type_name -> roster.v1.Finding
+	45, // 34: roster.v1.Status.spares:type_name -> roster.v1.Spare
+	33, // 35: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 36: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 37: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 38: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	12, // 39: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 40: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 41: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 42: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 43: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 44: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 45: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 46: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	46, // 47: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 48: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 49: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 50: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 51: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 52: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 53: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 54: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 55: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 56: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 57: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 58: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 59: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 60: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 61: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 62: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 63: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 64: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 65: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 66: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 67: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 68: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	61, // [61:69] is the sub-list for method output_type
+	53, // [53:61] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2844,6 +2868,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_authority_proto_init()
 	file_roster_v1_event_proto_init()
 	file_roster_v1_guard_proto_init()
+	file_roster_v1_health_proto_init()
 	file_roster_v1_maintenance_proto_init()
 	file_roster_v1_node_proto_init()
 	file_roster_v1_plan_proto_init()

@@ -399,8 +399,11 @@ type MaintenanceNode struct {
 	// The services whose health was unknown at the start: on this node, or on
 	// all that served them. For others, unknown health counts as not ready.
 	UncheckedServices []string `protobuf:"bytes,15,rep,name=unchecked_services,json=uncheckedServices,proto3" json:"unchecked_services,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The grades that are enough after the work, by service. Other services must be
+	// good.
+	AcceptedGrades map[string]Grade `protobuf:"bytes,16,rep,name=accepted_grades,json=acceptedGrades,proto3" json:"accepted_grades,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=roster.v1.Grade"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *MaintenanceNode) Reset() {
@@ -534,6 +537,13 @@ func (x *MaintenanceNode) GetAllowStop() bool {
 func (x *MaintenanceNode) GetUncheckedServices() []string {
 	if x != nil {
 		return x.UncheckedServices
+	}
+	return nil
+}
+
+func (x *MaintenanceNode) GetAcceptedGrades() map[string]Grade {
+	if x != nil {
+		return x.AcceptedGrades
 	}
 	return nil
 }
@@ -1525,7 +1535,7 @@ var File_roster_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xe9\x02\n" +
+	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\xe9\x02\n" +
 	"\x13MaintenanceSettings\x12.\n" +
 	"\x04work\x18\x01 \x01(\x0e2\x1a.roster.v1.MaintenanceWorkR\x04work\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12>\n" +
@@ -1534,7 +1544,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
-	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xf8\x04\n" +
+	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xa6\x06\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1554,7 +1564,11 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\tno_reboot\x18\r \x01(\bR\bnoReboot\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x0e \x01(\bR\tallowStop\x12-\n" +
-	"\x12unchecked_services\x18\x0f \x03(\tR\x11uncheckedServices\"\xf2\x03\n" +
+	"\x12unchecked_services\x18\x0f \x03(\tR\x11uncheckedServices\x12W\n" +
+	"\x0faccepted_grades\x18\x10 \x03(\v2..roster.v1.MaintenanceNode.AcceptedGradesEntryR\x0eacceptedGrades\x1aS\n" +
+	"\x13AcceptedGradesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\xf2\x03\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1671,7 +1685,7 @@ func file_roster_v1_maintenance_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_maintenance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_roster_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_roster_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_roster_v1_maintenance_proto_goTypes = []any{
 	(MaintenanceWork)(0),                  // 0: roster.v1.MaintenanceWork
 	(MaintenanceState)(0),                 // 1: roster.v1.MaintenanceState
@@ -1694,58 +1708,62 @@ var file_roster_v1_maintenance_proto_goTypes = []any{
 	(*ResumeMaintenanceResponse)(nil),     // 18: roster.v1.ResumeMaintenanceResponse
 	(*AbortMaintenanceRequest)(nil),       // 19: roster.v1.AbortMaintenanceRequest
 	(*AbortMaintenanceResponse)(nil),      // 20: roster.v1.AbortMaintenanceResponse
-	(*durationpb.Duration)(nil),           // 21: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),         // 22: google.protobuf.Timestamp
-	(*Reason)(nil),                        // 23: roster.v1.Reason
+	nil,                                   // 21: roster.v1.MaintenanceNode.AcceptedGradesEntry
+	(*durationpb.Duration)(nil),           // 22: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),         // 23: google.protobuf.Timestamp
+	(*Reason)(nil),                        // 24: roster.v1.Reason
+	(Grade)(0),                            // 25: roster.v1.Grade
 }
 var file_roster_v1_maintenance_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.MaintenanceSettings.work:type_name -> roster.v1.MaintenanceWork
-	21, // 1: roster.v1.MaintenanceSettings.bake_duration:type_name -> google.protobuf.Duration
-	21, // 2: roster.v1.MaintenanceSettings.drain_timeout:type_name -> google.protobuf.Duration
-	21, // 3: roster.v1.MaintenanceSettings.return_timeout:type_name -> google.protobuf.Duration
+	22, // 1: roster.v1.MaintenanceSettings.bake_duration:type_name -> google.protobuf.Duration
+	22, // 2: roster.v1.MaintenanceSettings.drain_timeout:type_name -> google.protobuf.Duration
+	22, // 3: roster.v1.MaintenanceSettings.return_timeout:type_name -> google.protobuf.Duration
 	2,  // 4: roster.v1.MaintenanceNode.phase:type_name -> roster.v1.MaintenancePhase
-	22, // 5: roster.v1.MaintenanceNode.change_time:type_name -> google.protobuf.Timestamp
-	22, // 6: roster.v1.MaintenanceNode.deadline_time:type_name -> google.protobuf.Timestamp
-	22, // 7: roster.v1.MaintenanceNode.ready_time:type_name -> google.protobuf.Timestamp
-	23, // 8: roster.v1.MaintenanceNode.failure:type_name -> roster.v1.Reason
-	23, // 9: roster.v1.MaintenanceNode.waiting:type_name -> roster.v1.Reason
+	23, // 5: roster.v1.MaintenanceNode.change_time:type_name -> google.protobuf.Timestamp
+	23, // 6: roster.v1.MaintenanceNode.deadline_time:type_name -> google.protobuf.Timestamp
+	23, // 7: roster.v1.MaintenanceNode.ready_time:type_name -> google.protobuf.Timestamp
+	24, // 8: roster.v1.MaintenanceNode.failure:type_name -> roster.v1.Reason
+	24, // 9: roster.v1.MaintenanceNode.waiting:type_name -> roster.v1.Reason
 	3,  // 10: roster.v1.MaintenanceNode.outcome:type_name -> roster.v1.MaintenanceOutcome
-	1,  // 11: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
-	4,  // 12: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	5,  // 13: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
-	23, // 14: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
-	22, // 15: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
-	22, // 16: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
-	22, // 17: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
-	4,  // 18: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	4,  // 19: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
-	21, // 20: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
-	23, // 21: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
-	23, // 22: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
-	21, // 23: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
-	4,  // 24: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	6,  // 25: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
-	6,  // 26: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
-	3,  // 27: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
-	7,  // 28: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
-	9,  // 29: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
-	11, // 30: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
-	13, // 31: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
-	15, // 32: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
-	17, // 33: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
-	19, // 34: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
-	8,  // 35: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
-	10, // 36: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
-	12, // 37: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
-	14, // 38: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
-	16, // 39: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
-	18, // 40: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
-	20, // 41: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
-	35, // [35:42] is the sub-list for method output_type
-	28, // [28:35] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	21, // 11: roster.v1.MaintenanceNode.accepted_grades:type_name -> roster.v1.MaintenanceNode.AcceptedGradesEntry
+	1,  // 12: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
+	4,  // 13: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	5,  // 14: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
+	24, // 15: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
+	23, // 16: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
+	23, // 17: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
+	23, // 18: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
+	4,  // 19: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	4,  // 20: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
+	22, // 21: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
+	24, // 22: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
+	24, // 23: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
+	22, // 24: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
+	4,  // 25: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	6,  // 26: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
+	6,  // 27: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
+	3,  // 28: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
+	25, // 29: roster.v1.MaintenanceNode.AcceptedGradesEntry.value:type_name -> roster.v1.Grade
+	7,  // 30: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
+	9,  // 31: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
+	11, // 32: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
+	13, // 33: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
+	15, // 34: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
+	17, // 35: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
+	19, // 36: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
+	8,  // 37: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
+	10, // 38: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
+	12, // 39: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
+	14, // 40: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
+	16, // 41: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
+	18, // 42: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
+	20, // 43: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
+	37, // [37:44] is the sub-list for method output_type
+	30, // [30:37] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_maintenance_proto_init() }
@@ -1753,6 +1771,7 @@ func file_roster_v1_maintenance_proto_init() {
 	if File_roster_v1_maintenance_proto != nil {
 		return
 	}
+	file_roster_v1_health_proto_init()
 	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1760,7 +1779,7 @@ func file_roster_v1_maintenance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_maintenance_proto_rawDesc), len(file_roster_v1_maintenance_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1418,9 +1418,11 @@ func (x *GetNodeRequest) GetStale() bool {
 
 // The node at one index.
 type GetNodeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          *Node                  `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  *Node                  `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Index uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// The health of each service that the node has or can run, sorted by service.
+	Health        []*ServiceHealth `protobuf:"bytes,3,rep,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1467,6 +1469,13 @@ func (x *GetNodeResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *GetNodeResponse) GetHealth() []*ServiceHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 // Where the watch begins or resumes.
@@ -3330,7 +3339,7 @@ var File_roster_v1_node_proto protoreflect.FileDescriptor
 
 const file_roster_v1_node_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xe7\x02\n" +
+	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x16roster/v1/health.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xe7\x02\n" +
 	"\fServiceClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\vchange_mode\x18\x02 \x01(\x0e2\x15.roster.v1.ChangeModeR\n" +
@@ -3468,10 +3477,11 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"6\n" +
 	"\x0eGetNodeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05stale\x18\x02 \x01(\bR\x05stale\"L\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\"~\n" +
 	"\x0fGetNodeResponse\x12#\n" +
 	"\x04node\x18\x01 \x01(\v2\x0f.roster.v1.NodeR\x04node\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"J\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x120\n" +
+	"\x06health\x18\x03 \x03(\v2\x18.roster.v1.ServiceHealthR\x06health\"J\n" +
 	"\x11WatchNodesRequest\x12\x1f\n" +
 	"\vafter_index\x18\x01 \x01(\x04R\n" +
 	"afterIndex\x12\x14\n" +
@@ -3762,7 +3772,8 @@ var file_roster_v1_node_proto_goTypes = []any{
 	(*ServiceReport)(nil),          // 53: roster.v1.ServiceReport
 	(*DaemonReport)(nil),           // 54: roster.v1.DaemonReport
 	(*QueueMove)(nil),              // 55: roster.v1.QueueMove
-	(*durationpb.Duration)(nil),    // 56: google.protobuf.Duration
+	(*ServiceHealth)(nil),          // 56: roster.v1.ServiceHealth
+	(*durationpb.Duration)(nil),    // 57: google.protobuf.Duration
 }
 var file_roster_v1_node_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.ServiceClaim.change_mode:type_name -> roster.v1.ChangeMode
@@ -3797,53 +3808,54 @@ var file_roster_v1_node_proto_depIdxs = []int32{
 	55, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
 	10, // 30: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
 	10, // 31: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
-	10, // 32: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
-	47, // 33: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
-	17, // 34: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
-	21, // 35: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
-	56, // 36: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
-	51, // 37: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
-	51, // 38: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
-	51, // 39: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	48, // 40: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	51, // 41: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
-	11, // 42: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 43: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 44: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 45: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 46: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 47: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 48: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 49: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 50: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 51: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 52: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 53: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 54: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 55: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 56: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 57: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 58: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 59: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 60: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 61: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 62: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 63: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 64: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 65: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 66: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 67: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 68: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 69: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 70: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 71: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 72: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 73: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	58, // [58:74] is the sub-list for method output_type
-	42, // [42:58] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	56, // 32: roster.v1.GetNodeResponse.health:type_name -> roster.v1.ServiceHealth
+	10, // 33: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
+	47, // 34: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
+	17, // 35: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
+	21, // 36: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
+	57, // 37: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
+	51, // 38: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
+	51, // 39: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
+	51, // 40: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	48, // 41: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	51, // 42: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	11, // 43: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	13, // 44: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	15, // 45: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	17, // 46: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	19, // 47: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	22, // 48: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	24, // 49: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	42, // 50: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	26, // 51: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	28, // 52: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	30, // 53: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	32, // 54: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	34, // 55: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	36, // 56: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	38, // 57: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	40, // 58: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	12, // 59: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	14, // 60: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	16, // 61: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	18, // 62: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	20, // 63: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	23, // 64: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	25, // 65: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	43, // 66: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	27, // 67: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	29, // 68: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	31, // 69: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	33, // 70: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	35, // 71: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	37, // 72: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	39, // 73: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	41, // 74: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	59, // [59:75] is the sub-list for method output_type
+	43, // [43:59] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }
@@ -3854,6 +3866,7 @@ func file_roster_v1_node_proto_init() {
 	file_roster_v1_assignment_proto_init()
 	file_roster_v1_daemon_proto_init()
 	file_roster_v1_endpoint_proto_init()
+	file_roster_v1_health_proto_init()
 	file_roster_v1_queue_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_node_proto_msgTypes[2].OneofWrappers = []any{}

@@ -2,6 +2,8 @@
 // has the comparisons of reports that agents and members share, and must not know any rule of either.
 package rosterv1
 
+import "slices"
+
 // Refused reports whether clients refuse such a certificate.
 func (x Validity) Refused() bool { return x >= Validity_VALIDITY_NOT_YET_VALID }
 
@@ -13,5 +15,14 @@ func (x *ServiceReport) SameState(y *ServiceReport) bool {
 	flags := func(r *ServiceReport) [8]bool {
 		return [...]bool{r.GetDaemonStopped(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked()}
 	}
-	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y)
+	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y) &&
+		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult)
+}
+
+// sameResult reports whether two signals differ at most in their details and the times of their change.
+func sameResult(x, y *Signal) bool {
+	return x.GetName() == y.GetName() && x.GetValue() == y.GetValue() &&
+		x.GetPassed() == y.GetPassed() && x.GetPassedElsewhere() == y.GetPassedElsewhere() &&
+		x.GetConfig() == y.GetConfig() && x.GetEdited() == y.GetEdited() &&
+		x.GetKnownFailureTime().AsTime().Equal(y.GetKnownFailureTime().AsTime())
 }

@@ -163,7 +163,9 @@ type Canary struct {
 	// yet.
 	PromoteTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=promote_time,json=promoteTime,proto3" json:"promote_time,omitempty"`
 	// Why the canary failed. Empty if it did not fail.
-	Failure       *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	// When its rollout began; the leader's time. Null before schema 4.
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -222,6 +224,13 @@ func (x *Canary) GetPromoteTime() *timestamppb.Timestamp {
 func (x *Canary) GetFailure() *Reason {
 	if x != nil {
 		return x.Failure
+	}
+	return nil
+}
+
+func (x *Canary) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
 	}
 	return nil
 }
@@ -770,12 +779,14 @@ const file_roster_v1_rollout_proto_rawDesc = "" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12;\n" +
 	"\vcreate_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12)\n" +
-	"\x06reason\x18\x03 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xc9\x01\n" +
+	"\x06reason\x18\x03 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x84\x02\n" +
 	"\x06Canary\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12=\n" +
 	"\fhealthy_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\vhealthyTime\x12=\n" +
 	"\fpromote_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\vpromoteTime\x12+\n" +
-	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\"\x98\x03\n" +
+	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\x129\n" +
+	"\n" +
+	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\"\x98\x03\n" +
 	"\aRollout\x12-\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x17.roster.v1.RolloutStateR\x05state\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x14\n" +
@@ -863,25 +874,26 @@ var file_roster_v1_rollout_proto_depIdxs = []int32{
 	12, // 2: roster.v1.Canary.healthy_time:type_name -> google.protobuf.Timestamp
 	12, // 3: roster.v1.Canary.promote_time:type_name -> google.protobuf.Timestamp
 	13, // 4: roster.v1.Canary.failure:type_name -> roster.v1.Reason
-	0,  // 5: roster.v1.Rollout.state:type_name -> roster.v1.RolloutState
-	1,  // 6: roster.v1.Rollout.pause:type_name -> roster.v1.Pause
-	2,  // 7: roster.v1.Rollout.canary:type_name -> roster.v1.Canary
-	13, // 8: roster.v1.Rollout.waiting:type_name -> roster.v1.Reason
-	13, // 9: roster.v1.Rollout.reverted:type_name -> roster.v1.Reason
-	3,  // 10: roster.v1.GetRolloutResponse.rollout:type_name -> roster.v1.Rollout
-	4,  // 11: roster.v1.RolloutService.GetRollout:input_type -> roster.v1.GetRolloutRequest
-	6,  // 12: roster.v1.RolloutService.PauseRollout:input_type -> roster.v1.PauseRolloutRequest
-	8,  // 13: roster.v1.RolloutService.ResumeRollout:input_type -> roster.v1.ResumeRolloutRequest
-	10, // 14: roster.v1.RolloutService.AbortRollout:input_type -> roster.v1.AbortRolloutRequest
-	5,  // 15: roster.v1.RolloutService.GetRollout:output_type -> roster.v1.GetRolloutResponse
-	7,  // 16: roster.v1.RolloutService.PauseRollout:output_type -> roster.v1.PauseRolloutResponse
-	9,  // 17: roster.v1.RolloutService.ResumeRollout:output_type -> roster.v1.ResumeRolloutResponse
-	11, // 18: roster.v1.RolloutService.AbortRollout:output_type -> roster.v1.AbortRolloutResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	12, // 5: roster.v1.Canary.start_time:type_name -> google.protobuf.Timestamp
+	0,  // 6: roster.v1.Rollout.state:type_name -> roster.v1.RolloutState
+	1,  // 7: roster.v1.Rollout.pause:type_name -> roster.v1.Pause
+	2,  // 8: roster.v1.Rollout.canary:type_name -> roster.v1.Canary
+	13, // 9: roster.v1.Rollout.waiting:type_name -> roster.v1.Reason
+	13, // 10: roster.v1.Rollout.reverted:type_name -> roster.v1.Reason
+	3,  // 11: roster.v1.GetRolloutResponse.rollout:type_name -> roster.v1.Rollout
+	4,  // 12: roster.v1.RolloutService.GetRollout:input_type -> roster.v1.GetRolloutRequest
+	6,  // 13: roster.v1.RolloutService.PauseRollout:input_type -> roster.v1.PauseRolloutRequest
+	8,  // 14: roster.v1.RolloutService.ResumeRollout:input_type -> roster.v1.ResumeRolloutRequest
+	10, // 15: roster.v1.RolloutService.AbortRollout:input_type -> roster.v1.AbortRolloutRequest
+	5,  // 16: roster.v1.RolloutService.GetRollout:output_type -> roster.v1.GetRolloutResponse
+	7,  // 17: roster.v1.RolloutService.PauseRollout:output_type -> roster.v1.PauseRolloutResponse
+	9,  // 18: roster.v1.RolloutService.ResumeRollout:output_type -> roster.v1.ResumeRolloutResponse
+	11, // 19: roster.v1.RolloutService.AbortRollout:output_type -> roster.v1.AbortRolloutResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_rollout_proto_init() }

@@ -689,7 +689,9 @@ type SurviveResponse struct {
 	LeftOut []*Reason `protobuf:"bytes,5,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	// Losses after which the remaining nodes of a pool with `scale` would be above
 	// their target, at the present load.
-	Warnings      []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The spares, sorted by node.
+	Spares        []*Spare `protobuf:"bytes,7,rep,name=spares,proto3" json:"spares,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -762,6 +764,13 @@ func (x *SurviveResponse) GetLeftOut() []*Reason {
 func (x *SurviveResponse) GetWarnings() []*Reason {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *SurviveResponse) GetSpares() []*Spare {
+	if x != nil {
+		return x.Spares
 	}
 	return nil
 }
@@ -958,7 +967,7 @@ var File_roster_v1_whatif_proto protoreflect.FileDescriptor
 
 const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/whatif.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\"\x9d\x01\n" +
+	"\x16roster/v1/whatif.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x16roster/v1/health.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\"\x9d\x01\n" +
 	"\vServiceLoss\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05ready\x18\x02 \x01(\rR\x05ready\x12\x1c\n" +
@@ -1002,14 +1011,15 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12#\n" +
 	"\rwithout_pairs\x18\x03 \x01(\bR\fwithoutPairs\x12\x14\n" +
 	"\x05stale\x18\x04 \x01(\bR\x05stale\x12\x14\n" +
-	"\x05nodes\x18\x05 \x03(\tR\x05nodes\"\x9e\x02\n" +
+	"\x05nodes\x18\x05 \x03(\tR\x05nodes\"\xc8\x02\n" +
 	"\x0fSurviveResponse\x12'\n" +
 	"\x06losses\x18\x01 \x03(\v2\x0f.roster.v1.LossR\x06losses\x123\n" +
 	"\rfatal_at_once\x18\x02 \x03(\v2\x0f.roster.v1.LossR\vfatalAtOnce\x12%\n" +
 	"\x05fatal\x18\x03 \x03(\v2\x0f.roster.v1.LossR\x05fatal\x12)\n" +
 	"\x06unkept\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12,\n" +
 	"\bleft_out\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\aleftOut\x12-\n" +
-	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\"\x9d\x01\n" +
+	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\x12(\n" +
+	"\x06spares\x18\a \x03(\v2\x10.roster.v1.SpareR\x06spares\"\x9d\x01\n" +
 	"\x0eExplainRequest\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -1066,6 +1076,7 @@ var file_roster_v1_whatif_proto_goTypes = []any{
 	(*Reason)(nil),              // 11: roster.v1.Reason
 	(*durationpb.Duration)(nil), // 12: google.protobuf.Duration
 	(*Wave)(nil),                // 13: roster.v1.Wave
+	(*Spare)(nil),               // 14: roster.v1.Spare
 }
 var file_roster_v1_whatif_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Loss.kind:type_name -> roster.v1.LossKind
@@ -1089,21 +1100,22 @@ var file_roster_v1_whatif_proto_depIdxs = []int32{
 	11, // 18: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
 	11, // 19: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
 	11, // 20: roster.v1.SurviveResponse.warnings:type_name -> roster.v1.Reason
-	11, // 21: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
-	11, // 22: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
-	4,  // 23: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
-	11, // 24: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
-	5,  // 25: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
-	7,  // 26: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
-	9,  // 27: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
-	6,  // 28: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
-	8,  // 29: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
-	10, // 30: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
-	28, // [28:31] is the sub-list for method output_type
-	25, // [25:28] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	14, // 21: roster.v1.SurviveResponse.spares:type_name -> roster.v1.Spare
+	11, // 22: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
+	11, // 23: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
+	4,  // 24: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
+	11, // 25: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
+	5,  // 26: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
+	7,  // 27: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
+	9,  // 28: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
+	6,  // 29: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
+	8,  // 30: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
+	10, // 31: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
+	29, // [29:32] is the sub-list for method output_type
+	26, // [26:29] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_whatif_proto_init() }
@@ -1111,6 +1123,7 @@ func file_roster_v1_whatif_proto_init() {
 	if File_roster_v1_whatif_proto != nil {
 		return
 	}
+	file_roster_v1_health_proto_init()
 	file_roster_v1_plan_proto_init()
 	file_roster_v1_reason_proto_init()
 	type x struct{}

@@ -4768,9 +4768,11 @@ type StartMaintenance struct {
 	Settings *v1.MaintenanceSettings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
 	Reason   string                  `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// As in roster.v1.PlanMaintenanceResponse.
-	Outages       []string `protobuf:"bytes,4,rep,name=outages,proto3" json:"outages,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Outages []string `protobuf:"bytes,4,rep,name=outages,proto3" json:"outages,omitempty"`
+	// See MaintenanceNode.accepted_grades.
+	AcceptedGrades []*v1.ServiceGrade `protobuf:"bytes,5,rep,name=accepted_grades,json=acceptedGrades,proto3" json:"accepted_grades,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StartMaintenance) Reset() {
@@ -4827,6 +4829,13 @@ func (x *StartMaintenance) GetReason() string {
 func (x *StartMaintenance) GetOutages() []string {
 	if x != nil {
 		return x.Outages
+	}
+	return nil
+}
+
+func (x *StartMaintenance) GetAcceptedGrades() []*v1.ServiceGrade {
+	if x != nil {
+		return x.AcceptedGrades
 	}
 	return nil
 }
@@ -5352,7 +5361,7 @@ var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -5727,12 +5736,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"S\n" +
 	"\x0fNoteCertificate\x12@\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x1e.roster.v1.ExpiringCertificateR\vcertificate\"\x17\n" +
-	"\x15NoteAuthorityExported\"\x96\x01\n" +
+	"\x15NoteAuthorityExported\"\xd8\x01\n" +
 	"\x10StartMaintenance\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
-	"\aoutages\x18\x04 \x03(\tR\aoutages\"8\n" +
+	"\aoutages\x18\x04 \x03(\tR\aoutages\x12@\n" +
+	"\x0faccepted_grades\x18\x05 \x03(\v2\x17.roster.v1.ServiceGradeR\x0eacceptedGrades\"8\n" +
 	"\x0eAskMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
 	"\x05leave\x18\x02 \x01(\bR\x05leave\"\xd0\x03\n" +
@@ -5880,10 +5890,11 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(v1.TokenKind)(0),              // 91: roster.v1.TokenKind
 	(*v1.ExpiringCertificate)(nil), // 92: roster.v1.ExpiringCertificate
 	(*v1.MaintenanceSettings)(nil), // 93: roster.v1.MaintenanceSettings
-	(v1.MaintenancePhase)(0),       // 94: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 95: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 96: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 97: roster.v1.LabelValues
+	(*v1.ServiceGrade)(nil),        // 94: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 95: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 96: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 97: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 98: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
@@ -5992,21 +6003,22 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	81,  // 103: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
 	92,  // 104: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
 	93,  // 105: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	94,  // 106: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	94,  // 107: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	71,  // 108: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	71,  // 109: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	81,  // 110: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	81,  // 111: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	63,  // 112: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	95,  // 113: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	96,  // 114: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	97,  // 115: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	116, // [116:116] is the sub-list for method output_type
-	116, // [116:116] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	94,  // 106: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	95,  // 107: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	95,  // 108: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	71,  // 109: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	71,  // 110: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	81,  // 111: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	81,  // 112: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	63,  // 113: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	96,  // 114: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	97,  // 115: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	98,  // 116: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	117, // [117:117] is the sub-list for method output_type
+	117, // [117:117] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }

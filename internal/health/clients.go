@@ -1,0 +1,75 @@
+package health
+
+import (
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/lookup"
+	v1 "roster/proto/roster/v1"
+)
+
+// The DNS zone follows from this file, and members of two releases must compute the same zone. So a
+// change of Refuses needs a schema.
+
+// halfReady reports whether at least half of the peers are ready. With fewer, sick nodes take clients,
+// so that a wrong check or an overload never closes every node.
+func (t tally) halfReady() bool { return t.ready > 0 && t.ready >= t.lost }
+
+// HalfReady reports whether at least half of the peers of a service on a node are ready.
+func (p Peers) HalfReady(n *v1.Node, service string) bool { return p.of(n, service).halfReady() }
+
+// AnyReady reports whether a peer of a service on a node is ready.
+func (p Peers) AnyReady(n *v1.Node, service string) bool { return p.of(n, service).ready > 0 }
+
+// AnyListens reports whether a peer of a service on a node is ready or sick.
+func (p Peers) AnyListens(n *v1.Node, service string) bool {
+	t := p.of(n, service)
+	return t.ready+t.sick > 0
+}
+
+// Refuses reports whether an impaired service must leave its new clients to its peers.
+func (p Peers) Refuses(n *v1.Node, service string) bool {
+	s, t := subjectOf(n, service), p.of(n, service)
+	switch {
+	case readCertificate(s).counts() && t.valid > 0:
+		return true // no doubt is left, so one valid certificate is enough
+	case !lookup.Live(n) || !Fails(s.report):
+		return false
+	case !WasReady(n, service):
+		return t.ready > 0 // it has no clients that could overload the others
+	}
+	return t.halfReady()
+}
+
+// FailsSince returns since when a sick service counts as failing, by the leader's clock. It is nil for
+// a start that never worked.
+func FailsSince(a *v1.Assignment) *timestamppb.Timestamp {
+	if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
+		return a.GetChangeTime()
+	}
+	return a.GetUnreadyTime()
+}
+
+// Confirmed reports whether the failure of a sick service is known to be its own, so that its sessions
+// may end and its users may move. After a failed check, a peer must have passed a check that began
+// later. Otherwise the whole store may be down, and the peers have yet to notice it. Peers without a
+// check, or with an older agent, cannot show that.
+func (p Peers) Confirmed(n *v1.Node, service string) bool {
+	t, since := p.of(n, service), FailsSince(lookup.Assignment(n, service))
+	if !lookup.Report(n, service).GetCheckFailed() || t.checked == 0 || since == nil {
+		return true
+	}
+	return !t.knownFailure.Before(since.AsTime())
+}
+
+// FailedChecks returns the number of failed checks in the groups of a node, and when the last of them
+// began to fail. That time is nil if there is none.
+func (p Peers) FailedChecks(n *v1.Node) (count uint32, last *timestamppb.Timestamp) {
+	for _, a := range n.GetAssignments() {
+		t := p.of(n, a.GetService())
+		count += uint32(t.failedChecks)
+		if t.lastFailure.After(last.AsTime()) {
+			last = timestamppb.New(t.lastFailure)
+		}
+	}
+	return count, last
+}

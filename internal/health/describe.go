@@ -1,0 +1,47 @@
+package health
+
+import (
+	"roster/internal/lookup"
+	"roster/internal/slice"
+	"roster/proto/enum"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Describe returns the health of a service on a node with all signals that apply, as the API shows it.
+func Describe(n *v1.Node, service string) *v1.ServiceHealth {
+	s := subjectOf(n, service)
+	h := s.health()
+	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: lookup.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	for i := range signals {
+		kind := &signals[i]
+		r, reported := kind.readFrom(s), Reported(s.report, kind.name)
+		if r.value == NotApplicable {
+			continue
+		}
+		if r.since == nil && r.value == reported.GetValue() {
+			r.since = reported.GetChangeTime()
+		}
+		out.Signals = append(out.Signals, &v1.Signal{
+			Name: kind.name, Value: r.value, ChangeTime: r.since, Detail: r.detail,
+			Passed: passedHere(s.report, kind.name), PassedElsewhere: reported.GetPassedElsewhere(),
+		})
+	}
+	return out
+}
+
+// Worst returns the signal that gives a service its grade. It returns nil if the grade is good.
+func Worst(n *v1.Node, service string) *v1.Signal {
+	return slice.Find(Describe(n, service).GetSignals(), (*v1.Signal).GetName, Of(n, service).Cause)
+}
+
+// Why returns the grade of a service with its cause, as a reason. It returns nil if the grade is good.
+func Why(n *v1.Node, service string) *v1.Reason {
+	worst := Worst(n, service)
+	if worst == nil {
+		return nil
+	}
+	why := reasons.New(reasons.ServiceHasGrade, "service", service, "node", n.GetId(),
+		"grade", enum.Word(Of(n, service).Grade), "signal", worst.GetName(), "result", enum.Word(worst.GetValue()))
+	return reasons.With(why, reasons.Quote(worst.GetDetail()))
+}

@@ -1,0 +1,112 @@
+// Package health turns reports into health. Agents and members both use it, and no decider reads the
+// flags of a report.
+//
+// A service on a node has signals. The table in signals.go gives each of them a grade, and the worst
+// one counts. The nodes that are assigned one service on one store are peers. The rules compare peers,
+// so a fault that all of them share closes and moves nothing.
+//
+//	who is preferred?      Health.Outlook
+//	who gets clients?      Peers.Refuses
+//	may it leave?          Departure.Holds
+//	replace it?            Health.Sick
+//	did the change work?   Peers.Expected
+//	is a loss survived?    Peers.Reliable
+//
+// The package is pure, and must not know pools, moves or who asks. Begin reading at [Of].
+package health
+
+import (
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/lookup"
+	v1 "roster/proto/roster/v1"
+)
+
+// Grade says how well a service works. A greater grade is worse, so max returns the worse one.
+type Grade = v1.Grade
+
+// The grades, best first.
+const (
+	Good     = v1.Grade_GRADE_GOOD
+	Unknown  = v1.Grade_GRADE_UNKNOWN
+	Impaired = v1.Grade_GRADE_IMPAIRED
+	Gone     = v1.Grade_GRADE_GONE
+)
+
+// The values of a signal.
+const (
+	NotApplicable = v1.SignalValue_SIGNAL_VALUE_UNSPECIFIED
+	True          = v1.SignalValue_SIGNAL_VALUE_TRUE
+	NoResult      = v1.SignalValue_SIGNAL_VALUE_UNKNOWN
+	False         = v1.SignalValue_SIGNAL_VALUE_FALSE
+)
+
+// Health is what follows from the signals of a service on a node.
+type Health struct {
+	// Grade is the worst grade among the signals.
+	Grade Grade
+	// Outlook is the grade that the service will probably have while it serves and its node is heard.
+	// Starts, drains and restarts of the agent do not change it, so it compares nodes for a choice.
+	Outlook Grade
+	// Cause names the first signal that has Grade. It is empty if that is good.
+	Cause string
+	// Sick means that a signal is false which may end sessions and cause a replacement.
+	Sick bool
+	// MayLoseClients means that a signal is false for which better peers get the new clients.
+	MayLoseClients bool
+	// KnownToWork means that the grade is good, and that the last check has passed.
+	KnownToWork bool
+}
+
+// Of returns the health of a service on a node. The service need not be assigned there.
+func Of(n *v1.Node, service string) Health { return subjectOf(n, service).health() }
+
+// OfReport is like Of, for an agent's own report on a service that should serve.
+func OfReport(r *v1.ServiceReport) Health {
+	return subject{service: r.GetService(), report: r, shouldServe: true}.health()
+}
+
+// subject is a service on a node. node is nil if only the report is known.
+type subject struct {
+	node        *v1.Node
+	service     string
+	report      *v1.ServiceReport
+	shouldServe bool
+}
+
+func subjectOf(n *v1.Node, service string) subject {
+	return subject{n, service, lookup.Report(n, service), lookup.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING}
+}
+
+func (s subject) health() Health {
+	h, checked := Health{Grade: Good, Outlook: Good}, false
+	for i := range signals {
+		kind := &signals[i]
+		r := kind.readFrom(s)
+		grade := kind.gradeOf(r)
+		if grade > h.Grade {
+			h.Grade, h.Cause = grade, kind.name
+		}
+		if !r.temporary {
+			h.Outlook = max(h.Outlook, grade)
+		}
+		if r.counts() {
+			h.Sick = h.Sick || kind.effect == replaces
+			h.MayLoseClients = h.MayLoseClients || kind.effect >= takesClients
+		}
+		if r.value == True && kind.isCheck() {
+			checked = true
+		}
+	}
+	h.KnownToWork = checked && h.Grade == Good
+	return h
+}
+
+// Forecast returns the report that a plan expects after a start or a drain. last may be nil.
+func Forecast(last *v1.ServiceReport, service string, state v1.ServiceState, since *timestamppb.Timestamp) *v1.ServiceReport {
+	r := &v1.ServiceReport{Service: service, State: state, ChangeTime: since, Certificate: last.GetCertificate(), Signals: last.GetSignals()}
+	if notice := healthNotice(last); notice != nil {
+		r.Notices = []*v1.Notice{notice}
+	}
+	return r
+}

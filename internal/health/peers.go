@@ -1,0 +1,143 @@
+package health
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/lookup"
+	v1 "roster/proto/roster/v1"
+)
+
+// Peers counts the health of all groups in one state of a cluster. It never changes.
+type Peers struct{ groups map[Group]*tally }
+
+// tally counts the peers of one group.
+type tally struct {
+	// ready counts the nodes that count for floors, and sick those that listen and are not ready.
+	ready, sick int
+	// lost counts the nodes that were ready and are not now. A start that never worked is not
+	// among them, and neither is a restart that Roster has ordered.
+	lost int
+	// valid and expired count the ready nodes whose certificates clients accept and refuse.
+	valid, expired int
+	// outlooks counts the ready nodes by Health.Outlook.
+	outlooks byGrade
+	// failedChecks counts the sick nodes that answer. The last of them failed at lastFailure.
+	failedChecks int
+	lastFailure  time.Time
+	// checked counts the ready nodes that report the results of a check. One of them has passed a check
+	// that began after knownFailure.
+	checked      int
+	knownFailure time.Time
+}
+
+// byGrade has a number of nodes for each grade.
+type byGrade [Gone + 1]int
+
+// atLeast returns the number of nodes with a grade or a better one.
+func (b byGrade) atLeast(grade Grade) (sum int) {
+	for _, count := range b[:grade+1] {
+		sum += count
+	}
+	return sum
+}
+
+// best returns the best grade that a node has, or Gone.
+func (b byGrade) best() Grade {
+	for grade := Good; grade < Gone; grade++ {
+		if b[grade] > 0 {
+			return grade
+		}
+	}
+	return Gone
+}
+
+// Count returns the peers among some nodes.
+func Count(nodes []*v1.Node) Peers {
+	p := Peers{map[Group]*tally{}}
+	for _, n := range nodes {
+		for _, a := range n.GetAssignments() {
+			if isPeer(n, a) {
+				p.at(GroupOf(n, a.GetService())).add(n, a, 1)
+			}
+			if r := lookup.Report(n, a.GetService()); r.GetCheckFailed() && lookup.Live(n) {
+				t := p.at(GroupOf(n, a.GetService()))
+				t.lastFailure = later(t.lastFailure, FailsSince(a))
+			}
+		}
+	}
+	return p
+}
+
+// at returns the tally of a group, for a change.
+func (p Peers) at(g Group) *tally {
+	if p.groups[g] == nil {
+		p.groups[g] = new(tally)
+	}
+	return p.groups[g]
+}
+
+func (p Peers) of(n *v1.Node, service string) tally {
+	if t := p.groups[GroupOf(n, service)]; t != nil {
+		return *t
+	}
+	return tally{}
+}
+
+// add counts a peer. With by = -1, it takes the counts back.
+func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
+	s := subject{n, a.GetService(), lookup.Report(n, a.GetService()), true}
+	if lookup.Live(n) && Serves(s.report) {
+		t.addReady(s, by)
+		return
+	}
+	if a.GetUnreadyTime() != nil && !restarts(n, a) {
+		t.lost += by
+	}
+	if lookup.Live(n) && s.listens() {
+		t.sick += by
+		if CheckFailed(s.report) {
+			t.failedChecks += by
+		}
+	}
+}
+
+func (t *tally) addReady(s subject, by int) {
+	t.ready += by
+	t.outlooks[s.health().Outlook] += by
+	switch readCertificate(s).value {
+	case True:
+		t.valid += by
+	case False:
+		t.expired += by
+	}
+	if check := Reported(s.report, Works); check.GetValue() != NotApplicable {
+		t.checked += by
+		t.knownFailure = later(t.knownFailure, check.GetKnownFailureTime())
+	}
+}
+
+func later(a time.Time, b *timestamppb.Timestamp) time.Time {
+	if b != nil && b.AsTime().After(a) {
+		return b.AsTime()
+	}
+	return a
+}
+
+// restarts reports whether a service is not ready only because a move restarts its daemon.
+func restarts(n *v1.Node, a *v1.Assignment) bool {
+	starts := lookup.Live(n) && lookup.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STARTING
+	return starts && a.GetRestartTime() != nil && !a.GetRestartTime().AsTime().Before(a.GetUnreadyTime().AsTime())
+}
+
+// Expected returns the grade that a new service on a node must reach: that of its best ready peer.
+// Without one, it is Gone, which every grade reaches.
+func (p Peers) Expected(n *v1.Node, service string) Grade { return p.of(n, service).outlooks.best() }
+
+// Reliable reports whether a service on a node would make up for the loss of its best peer. n may be
+// from a forecast.
+func (p Peers) Reliable(n *v1.Node, service string) bool {
+	s := subjectOf(n, service)
+	return readHeard(s).value == True && s.health().Outlook <= p.Expected(n, service)
+}

@@ -1,0 +1,143 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"roster/internal/lookup"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// This file derives signals from the fields that released agents send too.
+
+func readHeard(s subject) reading {
+	r := reading{value: True, since: s.node.GetStateChangeTime(), temporary: true}
+	switch {
+	case s.node == nil:
+		return reading{}
+	case !lookup.Live(s.node):
+		r.value, r.detail = False, "the node is down"
+	case s.node.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
+		r.value, r.detail = NoResult, "its heartbeats are late"
+	case s.node.GetUnconfirmed():
+		r.value, r.detail = NoResult, "its agent has not reported since the restore"
+	}
+	return r
+}
+
+func readListens(s subject) reading {
+	switch {
+	case !s.shouldServe:
+		return reading{}
+	case s.listens():
+		return reading{value: True, since: s.report.GetChangeTime()}
+	}
+	return reading{value: False, since: s.report.GetChangeTime(), detail: cmp.Or(s.report.GetDetail(), "it has not started"), temporary: true}
+}
+
+func (s subject) listens() bool {
+	switch state := s.report.GetState(); {
+	case state != v1.ServiceState_SERVICE_STATE_FAILING:
+		return state == v1.ServiceState_SERVICE_STATE_SERVING
+	case s.node == nil:
+		return !s.report.GetGone()
+	}
+	return !Closed(s.node, s.service)
+}
+
+func readAnswers(s subject) reading {
+	switch s.report.GetState() {
+	case v1.ServiceState_SERVICE_STATE_SERVING:
+		return reading{value: True, since: s.report.GetChangeTime()}
+	case v1.ServiceState_SERVICE_STATE_FAILING:
+		return reading{value: False, since: s.report.GetChangeTime(), detail: s.report.GetDetail()}
+	}
+	return reading{}
+}
+
+func readWorks(s subject) reading {
+	r, notice := readingOf(Reported(s.report, Works)), healthNotice(s.report)
+	switch {
+	case s.report.GetCheckFailed():
+		return reading{value: False, since: r.since, detail: cmp.Or(r.detail, s.report.GetDetail())}
+	case r.value == False, r.value == NoResult:
+		return r
+	case notice.GetCode() == reasons.CheckNeverPassed:
+		return reading{value: False, detail: notice.GetText(), neverPassed: true}
+	case notice != nil:
+		return reading{value: NoResult, detail: notice.GetText()}
+	case s.report.GetUnchecked():
+		return reading{value: NoResult, detail: "no check has ended since its agent started", temporary: true}
+	}
+	return r
+}
+
+// healthNotice returns the notice that a check or a probe gave no clear result, or nil.
+func healthNotice(r *v1.ServiceReport) *v1.Notice {
+	for _, n := range r.GetNotices() {
+		if n.GetUnknown() == v1.Observed_OBSERVED_HEALTH {
+			return n
+		}
+	}
+	return nil
+}
+
+func readCertificate(s subject) reading {
+	switch is := s.report.GetCertificate(); {
+	case is.Accepted():
+		return reading{value: True}
+	case is == v1.Validity_VALIDITY_NOT_YET_VALID:
+		return reading{value: False, detail: "it is not valid yet"}
+	case is.Refused():
+		return reading{value: False, detail: "it has expired"}
+	}
+	return reading{}
+}
+
+func readSender(s subject) reading {
+	sender := lookup.Sender(s.node)
+	if len(sender.GetDomains()) == 0 || !lookup.Sends(s.node, s.service) {
+		return reading{}
+	}
+	if fault := RefusedSender(sender, sender.GetDomains()); fault != nil {
+		return reading{value: False, detail: "receivers refuse its mail; fix: " + fault.GetFix()}
+	}
+	if sender.GetUnknown() != "" {
+		return reading{value: NoResult, detail: sender.GetUnknown()}
+	}
+	return reading{value: True}
+}
+
+// SenderFaults returns the failed checks of a sender that matter for some domains.
+func SenderFaults(s *v1.Sender, domains []string) []*v1.SenderFault {
+	if len(domains) == 0 {
+		return nil
+	}
+	return slice.Filter(s.GetFaults(), func(f *v1.SenderFault) bool {
+		return f.GetCheck() != v1.SenderCheck_SENDER_CHECK_SPF || slices.Contains(domains, f.GetName())
+	})
+}
+
+// RefusedSender returns a fault for which receivers refuse the mail of a sender, or nil.
+func RefusedSender(s *v1.Sender, domains []string) *v1.SenderFault {
+	for _, f := range SenderFaults(s, domains) {
+		if f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO {
+			return f
+		}
+	}
+	return nil
+}
+
+func readGuard(s subject) reading {
+	by := lookup.Users(s.node).GetGrouping()
+	if !usergroup.On(by) || !lookup.HasUsers(s.node, s.service) {
+		return reading{}
+	}
+	if fault := lookup.GuardFault(s.node, by); fault != "" {
+		return reading{value: False, detail: fault}
+	}
+	return reading{value: True}
+}

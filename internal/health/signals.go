@@ -1,0 +1,116 @@
+package health
+
+import (
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// The names of the signals.
+const (
+	// Heard: the members hear the node's agent.
+	Heard = "heard"
+	// Listens: the service has started, and its ports accept connections.
+	Listens = "listens"
+	// Answers: its probe passes.
+	Answers = "answers"
+	// Works: the check of its daemon passes.
+	Works = "works"
+	// IdleCheck: that check passes while the daemon is stopped. Many checks cannot do that.
+	IdleCheck = "idle-check"
+	// Certificate: clients accept its certificate.
+	Certificate = "certificate"
+	// Sender: receivers accept mail from its node.
+	Sender = "sender"
+	// Guard: its Dovecot opens only its own users.
+	Guard = "guard"
+)
+
+// signals is the table of all signals. One that is true or does not apply has the grade good, and one
+// without a result has the grade unknown. docs/concepts/health.md shows this table.
+var signals = []signal{
+	{name: Heard, ifFalse: Gone, read: readHeard},
+	{name: Listens, ifFalse: Gone, read: readListens},
+	{name: Answers, ifFalse: Impaired, effect: replaces, read: readAnswers},
+	{name: Works, ifFalse: Impaired, ifNeverPassed: Unknown, effect: replaces, read: readWorks},
+	{name: IdleCheck, ifFalse: Impaired, ifNeverPassed: Good},
+	{name: Certificate, ifFalse: Impaired, effect: takesClients, read: readCertificate},
+	{name: Sender, ifFalse: Impaired, read: readSender},
+	{name: Guard, ifFalse: Impaired, read: readGuard},
+}
+
+// signal is a row of the table.
+type signal struct {
+	name    string
+	ifFalse Grade
+	// ifNeverPassed is set for a check. It replaces ifFalse while the check has passed on no node of the
+	// group, since the check itself may be wrong.
+	ifNeverPassed Grade
+	effect        effect
+	// read derives the signal from fields that released agents send. If it is nil, the signal is the
+	// entry with this name in ServiceReport.signals.
+	read func(subject) reading
+}
+
+// effect says what a false signal may do to a service that answers. Each includes those before it.
+type effect uint8
+
+const (
+	_ effect = iota // it only lowers the grade
+	takesClients
+	replaces // and ends sessions
+)
+
+// reading is the value of a signal for one subject.
+type reading struct {
+	value  v1.SignalValue
+	since  *timestamppb.Timestamp
+	detail string
+	// neverPassed means that the check has passed neither on this node nor on another of its group.
+	neverPassed bool
+	// temporary means that the value says nothing about Health.Outlook.
+	temporary bool
+}
+
+// counts reports whether the reading is a failure that counts against the node.
+func (r reading) counts() bool { return r.value == False && !r.neverPassed }
+
+func (k *signal) isCheck() bool { return k.ifNeverPassed != v1.Grade_GRADE_UNSPECIFIED }
+
+func (k *signal) readFrom(s subject) reading {
+	if k.read != nil {
+		return k.read(s)
+	}
+	r := readingOf(Reported(s.report, k.name))
+	r.neverPassed = r.neverPassed && k.isCheck()
+	return r
+}
+
+func (k *signal) gradeOf(r reading) Grade {
+	switch {
+	case r.value == NotApplicable, r.value == True:
+		return Good
+	case r.neverPassed:
+		return k.ifNeverPassed
+	case r.value == False:
+		return k.ifFalse
+	}
+	return Unknown
+}
+
+// Reported returns the entry of a signal in a report, or nil.
+func Reported(r *v1.ServiceReport, name string) *v1.Signal {
+	for _, s := range r.GetSignals() {
+		if s.GetName() == name {
+			return s
+		}
+	}
+	return nil
+}
+
+func readingOf(s *v1.Signal) reading {
+	if s == nil {
+		return reading{}
+	}
+	return reading{value: s.GetValue(), since: s.GetChangeTime(), detail: s.GetDetail(), neverPassed: !s.GetPassed() && !s.GetPassedElsewhere()}
+}
