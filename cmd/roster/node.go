@@ -41,7 +41,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, request)
-		return show(sh, response, err, view.Node, response.GetNode())
+		return show(sh, response, err, view.Node, response)
 	})
 }
 

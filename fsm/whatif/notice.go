@@ -9,6 +9,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/background"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -57,7 +58,7 @@ func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason)
 	}
 	add(reasons.NodeDown, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_DOWN })
 	add(reasons.CheckNeverPassed, func(n *v1.Node) bool {
-		return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.NeverPassed(n, r.GetService()) })
+		return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return health.NeverPassed(r) && record.Ready(n, r.GetService()) })
 	})
 	return notices
 }
@@ -67,7 +68,7 @@ func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason)
 func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, record.Outbound)
 	if len(out.GetDomains()) > 0 {
-		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return record.SenderRefused(n, out.GetDomains()) != nil })
+		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return health.RefusedSender(record.Sender(n), out.GetDomains()) != nil })
 		if len(refused) > 0 {
 			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
 		}

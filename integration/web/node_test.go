@@ -146,6 +146,7 @@ func TestAnOperatorActsOnANodeAfterSeeingTheEffectAndAViewerCannot(t *testing.T)
 		}
 		c.File("broken", "")
 		b.shows("#errors", markup("check"))
+		b.shows("#endpoints", `"works" is false`)
 		act("Retry", "smtp-outbound", "node.retried")
 		if err := os.Remove(broken); err != nil {
 			t.Fatal(err)

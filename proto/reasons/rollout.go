@@ -124,7 +124,7 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
-	ServiceHasGrade: `{{.service}} on {{.node}} has the grade {{.grade}}, since its signal "{{.signal}}" is {{.result}}`,
+	ServiceHasGrade: `{{list .service}} on {{list .node}} {{if several .service}}have{{else}}has{{end}} the grade {{.grade}}, since the signal "{{.signal}}" is {{.result}}`,
 	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
 	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since the check has never passed on {{list .others}}; ` +
 		`repair that or drain {{list .others}} first, or drain {{.node}} with --allow-stop`,

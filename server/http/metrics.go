@@ -16,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"google.golang.org/grpc/metadata"
 
+	"roster/internal/health"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status"
@@ -98,6 +100,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 		g.put("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", float64(row.GetFloorInForce()), "service", name)
 		g.put("service_stand_in_nodes", "Nodes that stand in for others with it.", float64(len(row.GetStandIns())), "service", name)
 	}
+	g.serviceHealth(s)
 	nodes, drained, stranded, uncounted := map[string]int{}, 0.0, 0.0, 0.0
 	for _, n := range s.GetNodes() {
 		nodes[enum.Word(n.GetState())]++
@@ -184,6 +187,31 @@ var raftSeries = sync.OnceValue(func() *prometheus.Registry {
 	}
 	return registry
 })
+
+// serviceHealth counts the nodes that should serve each service, by grade and by the signal that gives it.
+func (g gauges) serviceHealth(s *v1.Status) {
+	type series struct {
+		service, signal string
+		grade           v1.Grade
+	}
+	counts := map[series]float64{}
+	for name := range s.GetServices() {
+		counts[series{service: name, grade: health.Good}] = 0
+	}
+	for _, n := range s.GetNodes() {
+		for _, name := range n.GetServices() {
+			key := series{service: name, grade: health.Good}
+			if h := slice.Find(n.GetHealth(), (*v1.ServiceHealth).GetService, name); h != nil {
+				key.grade, key.signal = h.GetGrade(), cmp.Or(h.GetSignals()...).GetName()
+			}
+			counts[key]++
+		}
+	}
+	for key, count := range counts {
+		g.put("service_health_nodes", "Nodes that should serve a service, by grade and by the signal that gives it.", count,
+			"service", key.service, "grade", enum.Word(key.grade), "signal", key.signal)
+	}
+}
 
 // plannedWork adds the series that tell drains and a maintenance from failures.
 func (g gauges) plannedWork(s *v1.Status) {

@@ -12,6 +12,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/backends"
@@ -140,8 +141,7 @@ func (d *doubtfulNodes) changed(state *fsm.State) (nodes []*v1.Node) {
 	for _, n := range state.Nodes() {
 		differs := false
 		for _, a := range n.GetAssignments() {
-			verdict := record.Verdict(n, a.GetService())
-			if verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_SILENT || record.CertificateRefused(record.Report(n, a.GetService())) {
+			if health.Of(n, a.GetService()).MayLoseClients || record.Verdict(n, a.GetService()) == v1.Verdict_VERDICT_SILENT {
 				key := [2]string{n.GetId(), a.GetService()}
 				d.told[key] = d.rule.GetsClients(n, a.GetService())
 				was, known := told[key]

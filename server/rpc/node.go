@@ -16,6 +16,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
+	"roster/server/internal/grades"
 	"roster/server/internal/values"
 	"roster/server/problem"
 )
@@ -47,7 +48,7 @@ func (n *Nodes) GetNode(ctx context.Context, r *v1.GetNodeRequest) (*v1.GetNodeR
 	if node == nil {
 		return nil, unknownNode(r.GetId())
 	}
-	return &v1.GetNodeResponse{Node: node, Index: state.Index()}, nil
+	return &v1.GetNodeResponse{Node: node, Index: state.Index(), Health: grades.OfNode(node)}, nil
 }
 
 // UpdateNode implements NodeService.

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
 	"roster/server/internal/fixture"
 )
 
@@ -170,5 +170,15 @@ func TestAnUpdateMayHaveSeveralScripts(t *testing.T) {
 	}
 	if _, err := l.nodes().UpdateNode(t.Context(), update); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestANodeComesWithTheHealthOfAllItsServices(t *testing.T) {
+	l := asks(t)
+	answer, err := l.nodes().GetNode(t.Context(), &v1.GetNodeRequest{Id: "n-1"})
+	l.must(err)
+	all := answer.GetHealth()
+	if len(all) != 2 || all[0].GetGrade() != health.Good || len(all[0].GetSignals()) != 3 || !all[1].GetIdle() {
+		t.Error(all)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/grades"
 	"roster/server/internal/scale"
 	"roster/server/problem"
 )
@@ -137,6 +138,12 @@ func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.Simul
 func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.SurviveResponse, error) {
 	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SurviveResponse, error) {
 		answer := c.Survive(whatif.SurviveOptions{Pairs: !r.GetWithoutPairs(), Stop: func() bool { return ctx.Err() != nil }})
+		if ctx.Err() != nil { // the answer may be nil
+			return nil, toStatus(ctx.Err())
+		}
+		if len(r.GetNodes()) == 0 { // named nodes lose their reports
+			answer.Spares = grades.Spares(c)
+		}
 		if len(r.GetSource()) == 0 && len(r.GetNodes()) == 0 { // figures exist only for the cluster as it is
 			answer.Warnings = scale.LossWarnings(c.Topology, c.Nodes, w.figuresFor(ctx, c.Sizes))
 		}

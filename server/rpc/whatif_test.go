@@ -242,3 +242,14 @@ func until(t *testing.T, done func() bool) {
 	t.Helper()
 	await.True(t, time.Minute, "the condition", done)
 }
+
+func TestSurviveNamesTheSparesOnlyOfRealNodes(t *testing.T) {
+	l := asks(t)
+	live, err := l.whatIf().Survive(t.Context(), &v1.SurviveRequest{})
+	l.must(err)
+	named, err := l.whatIf().Survive(t.Context(), &v1.SurviveRequest{Nodes: []string{"n-1", "n-2", "n-3"}})
+	l.must(err)
+	if len(live.GetSpares()) != 1 || live.GetSpares()[0].GetNode() != "n-3" || len(named.GetSpares()) > 0 {
+		t.Errorf("the spares are %v, and of named nodes %v", live.GetSpares(), named.GetSpares())
+	}
+}

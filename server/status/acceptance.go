@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/zone"
 	"roster/proto/reasons"
@@ -39,7 +40,7 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.Daemon
 				certificates = append(certificates, reasons.New(reasons.MailCertificateName, "nodes", n.GetId(), "daemon", d.GetName(), "names", reasons.List(names)))
 			}
 		}
-		for _, f := range record.SenderFaults(n, domains) {
+		for _, f := range health.SenderFaults(record.Sender(n), domains) {
 			senders = append(senders, reasons.OfSenderFault(f, n.GetId()))
 		}
 		if record.SenderUnknown(n, domains) {
@@ -53,13 +54,14 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.Daemon
 // isRefused reports whether a node has an expired certificate, or sends although receivers refuse it. After
 // a renewal, the reports of its services follow that of the certificate a moment later.
 func isRefused(n *v1.Node, domains []string) bool {
-	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) && len(record.CertificateProblems(n)) > 0 || record.SendsAlthoughRefused(n, domains) != nil
+	expired := len(record.CertificateProblems(n)) > 0 && len(failingFor(n, health.Certificate)) > 0
+	return expired || record.SendsAlthoughRefused(n, domains) != nil
 }
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
-	for _, r := range slice.Filter(n.GetReports(), record.CertificateRefused) {
-		if record.Ready(n, r.GetService()) && !rule.GetsClients(n, r.GetService()) {
-			all = append(all, reasons.New(reasons.GetsNoClients, "service", r.GetService(), "node", n.GetId(), "certificate", "true"))
+	for _, service := range failingFor(n, health.Certificate) {
+		if record.Ready(n, service) && !rule.GetsClients(n, service) {
+			all = append(all, reasons.New(reasons.GetsNoClients, "service", service, "node", n.GetId(), "certificate", "true"))
 		}
 	}
 	return all

@@ -12,6 +12,7 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/backends"
+	"roster/server/internal/grades"
 )
 
 // Cache stores the placement of the last state, which is the expensive part of a
@@ -37,6 +38,7 @@ type cachedPlacement struct {
 	shortUndrained bool
 	// withoutNode is the result of usersWithoutNode.
 	withoutNode []*v1.Reason
+	spares      []*v1.Spare
 	plans       []*v1.ProposedPlan
 	err         error
 }
@@ -55,6 +57,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 			c.last.refilled, c.last.shortUndrained = refilled(view, c.last.target), shortUndrained(view, c.last.target)
 			c.last.poolsWithSpares = poolsWithSpares(view, c.last.target)
 			c.last.withoutNode = usersWithoutNode(cluster)
+			c.last.spares = grades.Spares(cluster)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
 			c.last.plans = cluster.Proposed(c.last.target)

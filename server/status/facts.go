@@ -9,6 +9,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,6 +51,8 @@ type facts struct {
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
 	failing []serviceFailure
+	// impaired is the result of impairedServices.
+	impaired []*v1.Reason
 	// notices are those of the nodes that are not down.
 	notices []record.Notice
 	// claimedTwice describes the endpoints that several nodes claim.
@@ -84,7 +87,7 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 				continue
 			}
 			r := record.Report(n, a.GetService())
-			if record.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
+			if health.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
 				out = append(out, serviceFailure{a.GetService(), n.GetId(), r})
 			}
 		}
@@ -100,7 +103,7 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		return
 	}
 	countSlots(s, in.effective(), at.target)
-	s.Shortages, s.Plans = at.target.Shortages, at.plans
+	s.Shortages, s.Plans, s.Spares = at.target.Shortages, at.plans, at.spares
 	f.short, f.floorShort = map[string]bool{}, map[string]*v1.Reason{}
 	for _, short := range s.GetShortages() {
 		f.short[short.GetPool()] = true

@@ -39,47 +39,6 @@ func (s *site) neverPasses(id string) {
 	})
 }
 
-func TestANewNodeWhoseCheckFailsAlikeBelongsToTheLoss(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t, "stalwart", dovecotHosts)
-		s.fail("mail-1", true, lostStore)
-		s.fail("mail-2", true, lostStore)
-		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
-		s.neverPasses("mail-3")
-		found := s.findings()
-		if len(found) != 1 || found[0].GetCause().GetArgs()["nodes"] != "mail-1,mail-2,mail-3" || found[0].GetEffects()[0].GetCode() != reasons.EffectUnserved ||
-			!slices.Contains(reasons.Keys(found[0].GetActions()), reasons.CheckNeverPassed+" nodes=mail-3") {
-			t.Errorf("the findings are %v", found)
-		}
-	})
-}
-
-func TestStandInsWhoseChecksNeverPassedDoNotRestoreAFloor(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t, "stalwart", dovecotHosts)
-		want := func(when string, state v1.StatusState, ready uint32) {
-			t.Helper()
-			if got := s.status(); got.GetState() != state || got.GetServices()["imap"].GetReady() != ready {
-				t.Errorf("%s: %v with %v", when, got.GetState(), got.GetServices()["imap"])
-			}
-		}
-		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
-		s.neverPasses("mail-3")
-		want("while the other checks pass", v1.StatusState_STATUS_STATE_DEGRADED, 3)
-		s.fail("mail-1", true, lostStore)
-		s.fail("mail-2", true, lostStore)
-		want("while the others are sick", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
-		time.Sleep(10 * time.Minute)
-		s.Move("mail-1", v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
-		s.Move("mail-2", v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
-		s.Obey("mail-1")
-		s.Obey("mail-2")
-		want("after they lost their slots", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
-		s.Obey("mail-3")
-		want("after the check has passed", v1.StatusState_STATUS_STATE_OK, 1)
-	})
-}
-
 func TestNoStopReliesOnACheckThatNeverPassed(t *testing.T) {
 	for _, c := range []struct {
 		name, stops, store string

@@ -5,14 +5,12 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
-	v1 "roster/proto/roster/v1"
 )
 
 // poolsWithSpares returns the pools in which a further node gets a slot, if the services that fail now
 // still do so after replace_after.
 func poolsWithSpares(view placement.View, now *placement.Target) map[string]bool {
-	fails := func(n *v1.Node) bool { return record.Live(n) && slices.ContainsFunc(n.GetReports(), record.Fails) }
-	if !slices.ContainsFunc(view.Nodes, fails) {
+	if !slices.ContainsFunc(view.Nodes, hasSickService) {
 		return nil
 	}
 	// A start and a failed check have their own time, also if replace_after is shorter.

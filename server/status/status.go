@@ -14,6 +14,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
 	"roster/server/internal/finding"
+	"roster/server/internal/grades"
 )
 
 // Compute returns the status.
@@ -45,12 +46,14 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	s.SafeMode, s.ScaledPools = in.State.SafeMode(), in.State.PoolSizes()
 	s.Freezes = freezesInForce(in.State.Freezes(), in.Now)
 	s.Nodes = nodeRows(nodes, s.GetFreezes(), in.Now)
+	for i, n := range nodes {
+		s.Nodes[i].Health = grades.NotGood(n)
+	}
 	s.Endpoints = countEndpoints(nodes)
 	s.Members = memberRows(in)
 	s.Survival = survival(s.GetMembers(), in)
 	s.ExpiringCertificates = expiry.Soon(in.State, in.Now)
-	counted := record.WithSharedFailures(nodes)
-	countServices(s, in.State.Effective(), counted)
+	countServices(s, in.State.Effective(), nodes)
 	for name, floor := range in.State.Floors() {
 		if s.Services[name] != nil {
 			s.Services[name].FloorInForce = floor.GetFloor()
@@ -59,7 +62,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	markOutages(s, in)
 	found := facts{
 		away: map[string]bool{},
-		now:  in.Now, nodes: nodes, failing: failing(counted, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
+		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
+		impaired:     impairedServices(nodes),
 		claimedTwice: claimedTwice(nodes),
 		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
 		renderers:    rendererProblems(in.State, in.Now),
@@ -131,7 +135,7 @@ func worstState(s *v1.Status, in Input, f facts) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f facts) bool {
-	return f.impossible != nil || len(f.failing)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
+	return f.impossible != nil || len(f.failing)+len(f.impaired)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }

@@ -12,6 +12,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
@@ -63,8 +64,9 @@ func assigned(node *v1.Node) string {
 }
 
 // Node returns all details of one node.
-func Node(look Look, node *v1.Node) string {
+func Node(look Look, answer *v1.GetNodeResponse) string {
 	var out strings.Builder
+	node := answer.GetNode()
 	settings := cmp.Or(node.GetSettings(), &v1.NodeSettings{}) // nil until an operator changes them
 
 	fmt.Fprintf(&out, "%s  %s since %s\n", look.Paint.Bold(node.GetId()),
@@ -86,6 +88,7 @@ func Node(look Look, node *v1.Node) string {
 		section(&out, nodeServiceTable(look, node).Drop("DRIVER", "ENDPOINTS"))
 		section(&out, nodeServiceTable(look, node).Drop("WANTED", "POOL", "REPORTS", "SESSIONS", "QUEUED", "DETAIL"))
 	}
+	nodeHealth(&out, look, answer.GetHealth())
 	section(&out, daemonTable(look, node))
 	section(&out, certificateTable(look, node.GetDaemons()...))
 	section(&out, backoffTable(look, node))
@@ -202,7 +205,7 @@ func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 // reported returns the state that an agent reports.
 func reported(r *v1.ServiceReport) string {
 	state := word.Of(r.GetState())
-	if record.CheckFailed(r) {
+	if health.CheckFailed(r) {
 		state = "check fails"
 	}
 	if r.GetStandby() {

@@ -31,6 +31,7 @@ func Status(look Look, s *v1.Status, all bool) string {
 	if line := survival(look, s); line != "" && s.GetState() == v1.StatusState_STATUS_STATE_OK {
 		fmt.Fprintf(&rest, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
 	}
+	spares(&rest, look, s.GetSpares(), all)
 	if !all {
 		fmt.Fprintf(&rest, "%s: `roster status --all`\n", hostCounts(s))
 		room := cmp.Or(look.Lines, usualLines) - 1 - look.height(head.String()+rest.String())

@@ -36,6 +36,7 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 	if n, known := toleratedMembers(r.GetLosses()); known {
 		fmt.Fprintf(&out, "Without a quorum, nodes keep serving, and nothing is repaired.\nThe quorum survives the loss of %s.\n", english.Count(n, "member"))
 	}
+	spares(&out, look, r.GetSpares(), true)
 	look.sentences(&out, "", reasons.Texts(r.GetLeftOut()))
 	losses(&out, look, "Out until failover: a service has no ready node until another one has started it", r.GetFatalAtOnce(), true)
 	losses(&out, look, "Stays broken: even after failover, a service is below its floor or mailboxes have no node", r.GetFatal(), false)

@@ -36,10 +36,11 @@ func (l Look) table(columns ...string) *table.Table {
 func (l Look) StateStyle(state protoreflect.Enum) func(string) string {
 	switch state {
 	case v1.StatusState_STATUS_STATE_OK, v1.NodeState_NODE_STATE_UP, v1.EndpointState_ENDPOINT_STATE_READY,
-		v1.ServiceState_SERVICE_STATE_SERVING, v1.PlanState_PLAN_STATE_APPROVED:
+		v1.ServiceState_SERVICE_STATE_SERVING, v1.PlanState_PLAN_STATE_APPROVED, v1.Grade_GRADE_GOOD:
 		return l.Paint.Good
 	case v1.StatusState_STATUS_STATE_FLOOR_BROKEN, v1.StatusState_STATUS_STATE_NO_QUORUM, v1.NodeState_NODE_STATE_DOWN,
-		v1.NodeState_NODE_STATE_UNSPECIFIED, v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.ServiceState_SERVICE_STATE_FAILING:
+		v1.NodeState_NODE_STATE_UNSPECIFIED, v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.ServiceState_SERVICE_STATE_FAILING,
+		v1.Grade_GRADE_IMPAIRED, v1.Grade_GRADE_GONE:
 		return l.Paint.Bad
 	case v1.ServiceState_SERVICE_STATE_UNSPECIFIED, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_DRAINED,
 		v1.PlanState_PLAN_STATE_UNSPECIFIED, v1.PlanState_PLAN_STATE_REJECTED, v1.PlanState_PLAN_STATE_OFF:

@@ -122,6 +122,7 @@ export function notes(node) {
     node.state !== "up" && (node.planned_outage ? `${node.state} as planned` : node.state),
     (node.drained && "drained") || (node.being_drained && "draining") || (node.cordoned && "cordoned"),
     node.mode === "observe" && "observes", node.frozen && "frozen",
+    node.health?.some((service) => service.grade === "impaired") && "impaired",
   ].filter(Boolean);
 }
 

@@ -3,6 +3,7 @@
 import { actions } from "./actions.js";
 import { call } from "./api.js";
 import { h } from "./dom.js";
+import { health } from "./health.js";
 import { log } from "./history.js";
 import { notes, userShare } from "./matrix.js";
 import { polled } from "./poll.js";
@@ -28,7 +29,7 @@ export function node(state, draw, id) {
       h("div", { class: "columns even" },
         h("div", null,
           part("errors", "Last errors", errors(n)),
-          services(n),
+          services(n, record.value.health),
           part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.")),
         h("div", null,
           part("queue", "Queue", queues(n, row), "Nothing waits only on this node."),
@@ -50,9 +51,9 @@ function part(id, title, pairs, none, more) {
 const list = (pairs) => h("dl", { class: "pairs" }, pairs.map(([name, ...content]) => [h("dt", null, name), h("dd", null, content)]));
 
 // services lists those that are assigned or run anyway. The others open with a click.
-function services(n) {
+function services(n, grades) {
   const inUse = ({ name }) => n.assignments.some((one) => one.service === name) || n.reports.some((one) => one.service === name && one.state === "serving");
-  const rows = (used) => n.claims.services.filter((claim) => inUse(claim) === used).map((claim) => service(n, claim));
+  const rows = (used) => n.claims.services.filter((claim) => inUse(claim) === used).map((claim) => service(n, claim, grades));
   const others = rows(false);
   return part("endpoints", "Services and endpoints", rows(true), "No service is assigned.",
     others.length > 0 && h("details", null, h("summary", { class: "dim" }, `${others.length} not assigned`), list(others)));
@@ -60,12 +61,13 @@ function services(n) {
 
 const line = (text, colour) => text && h("div", null, h("span", { class: colour }, text));
 
-function service(n, claim) {
+function service(n, claim, grades) {
   const assignment = n.assignments.find((one) => one.service === claim.name);
   const report = n.reports.find((one) => one.service === claim.name);
   const [word, colour] = stateOf(n, assignment, report);
   const address = ({ host, port, path, tls }) => `${host.includes(":") ? `[${host}]` : host}:${port}${path}${["starttls", "implicit"].includes(tls) ? `, TLS ${tls}` : ""}`;
   return [claim.name, h("span", { class: colour }, word), assignment?.pool && h("span", { class: "dim" }, assignment.stand_in ? `, stands in for pool ${assignment.pool}` : `, pool ${assignment.pool}`),
+    health(grades.find((one) => one.service === claim.name)),
     claim.endpoints.map((endpoint) => line(address(endpoint), "dim"))];
 }
 

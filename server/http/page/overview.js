@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js";
 import { findings } from "./findings.js";
+import { spares } from "./health.js";
 import { scaledPools, withSessions } from "./load.js";
 import { maintenance } from "./maintenance.js";
 import { matrix } from "./matrix.js";
@@ -18,6 +19,7 @@ export function overview({ headline, status, events, may }, draw) {
       h("section", { class: "wide" }, h("h2", null, "Services and nodes"), matrix(withSessions(status, draw), draw)),
       h("div", null,
         survival(status.survival),
+        spares(status.spares),
         h("section", null, h("h2", null, "Members"), members(status.members)),
         h("section", null, h("h2", null, "Events"), recent(events)))),
   ];

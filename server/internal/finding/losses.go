@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -163,11 +164,8 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 	for _, r := range failures {
 		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], r.GetArgs()["service"])
 	}
-	// A check that has never passed also gives an unknown health, with the same message.
-	unproven := g.take(is(reasons.ObservationUnknown), l.named, func(r *v1.Reason) bool { return faultOf(r) == faultOf(first) })
-	if len(unproven) > 0 {
-		l.Actions = append(l.Actions, reasons.New(reasons.CheckNeverPassed, "nodes", reasons.List(nodesOf(unproven...))))
-	}
+	// A service that fails may also report an unknown health, with the same message.
+	g.take(isUnknownHealth, l.named, func(r *v1.Reason) bool { return faultOf(r) == faultOf(first) })
 	return l
 }
 
@@ -199,7 +197,8 @@ func faultOf(failure *v1.Reason) string {
 func (g *grouping) standIns(l loss) []*v1.Reason {
 	all := g.take(is(reasons.StandInServes), has(l.named))
 	nodes := slice.Filter(values(all, "node"), func(id string) bool {
-		return !l.has(id) && !slices.ContainsFunc(g.Node(id).GetReports(), record.Fails) // its own finding says that it fails
+		sick := func(a *v1.Assignment) bool { return health.Of(g.Node(id), a.GetService()).Sick }
+		return !l.has(id) && !slices.ContainsFunc(g.Node(id).GetAssignments(), sick) // its own finding says that it fails
 	})
 	if len(nodes) == 0 {
 		return nil

@@ -59,6 +59,7 @@ var kinds = map[string]kind{
 	reasons.DNSSecondaryUnknown: {effect: reasons.EffectMayFail},
 	reasons.AgentWarns:          {effect: reasons.EffectMayFail, command: agentCheck},
 	reasons.ObservationUnknown:  {effect: reasons.EffectMayFail, command: agentCheck},
+	reasons.ServiceHasGrade:     {effect: reasons.EffectMayFail, command: getNode},
 	reasons.NodeSuspect:         {effect: reasons.EffectUnknown, command: "roster status --watch"},
 	reasons.NodeUnconfirmed:     {effect: reasons.EffectUnknown, command: getNode},
 	reasons.SafeModeOn:          {effect: reasons.EffectUnknown, command: "roster safe-mode status", with: []string{reasons.SafeModeLimits, reasons.SafeModeEnds}},
@@ -104,7 +105,8 @@ var kinds = map[string]kind{
 
 // others makes a finding of each sentence that is left.
 func (g *grouping) others() (all []*v1.Finding) {
-	g.Sentences = append(g.Sentences, g.notices()...)
+	merged := slices.Concat(g.sharedFaults(), g.notices())
+	g.Sentences = append(g.Sentences, merged...)
 	g.Sentences = reasons.Folded(g.Sentences)
 	for len(g.Sentences) > 0 {
 		r := g.Sentences[0]

@@ -62,3 +62,21 @@ func TestAPoolKeepsItsCapacityInSafeModeOrWithUnreliableFigures(t *testing.T) {
 		})
 	}
 }
+
+func TestANodeThatLeavesItsClientsToItsPeersIsNoCapacity(t *testing.T) {
+	const valid, expired = v1.Validity_VALIDITY_VALID, v1.Validity_VALIDITY_EXPIRED
+	pool := &v1.Pool{Name: "web", Size: &v1.Pool_Scale{Scale: &v1.Scale{Metric: "sessions", Target: 100}}}
+	for peer, want := range map[v1.Validity]uint32{valid: 1, expired: 2} {
+		var nodes []*v1.Node
+		for id, certificate := range map[string]v1.Validity{"a": expired, "b": peer} {
+			nodes = append(nodes, &v1.Node{
+				Id: id, State: v1.NodeState_NODE_STATE_UP,
+				Assignments: []*v1.Assignment{{Service: "imap", Pool: "web", Wanted: v1.Wanted_WANTED_SERVING}},
+				Reports:     []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, Certificate: certificate}},
+			})
+		}
+		if got := DemandOf(pool, nodes, func(string) []*v1.Figure { return sessions("imap", 50) }); got.Ready != want {
+			t.Errorf("beside a peer with %v, %d nodes count", peer, got.Ready)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/metric"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -75,11 +76,34 @@ func weightOf(n *v1.Node) float64 { return float64(max(1, n.GetCapacity())) / 10
 // DemandOf adds up the figures of a pool's ready nodes, stand-ins included.
 func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 	target := pool.GetScale().GetTarget()
-	d := collect(pool, nodes, figures, record.Ready).sum(target)
+	d := collect(pool, nodes, figures, takesClients(nodes)).sum(target)
 	if d.Ready == 0 {
-		d.Sick = new(collect(pool, nodes, figures, record.MayWork).sum(target))
+		d.Sick = new(collect(pool, nodes, figures, mayWork).sum(target))
 	}
 	return d
+}
+
+// takesClients returns a function that reports whether a service is ready, and does not leave its clients
+// to better peers. The low load of such a node says nothing about the demand.
+func takesClients(nodes []*v1.Node) func(*v1.Node, string) bool {
+	var peers *health.Peers // a healthy pool never needs them
+	return func(n *v1.Node, service string) bool {
+		if !record.Ready(n, service) {
+			return false
+		}
+		if !health.Of(n, service).MayLoseClients {
+			return true
+		}
+		if peers == nil {
+			peers = new(health.Count(nodes))
+		}
+		return !peers.Refuses(n, service)
+	}
+}
+
+// mayWork reports whether a service was ready, and still listens.
+func mayWork(n *v1.Node, service string) bool {
+	return health.WasReady(n, service) && health.Of(n, service).Grade < health.Gone
 }
 
 func (got collected) sum(target float64) Demand {

@@ -1,0 +1,41 @@
+package status
+
+import (
+	"slices"
+
+	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// ownSentences has the signals that leave a service ready, and for which status has better sentences
+// than the general one.
+var ownSentences = []string{health.Certificate, health.Sender, health.Guard}
+
+// impairedServices names the ready services that any other signal impairs. So a new signal shows in
+// status without a sentence of its own. The function failing has the services that are not ready.
+func impairedServices(nodes []*v1.Node) (all []*v1.Reason) {
+	for n, a := range health.Assigned(nodes) {
+		h := health.Of(n, a.GetService())
+		if h.Grade >= health.Impaired && record.Ready(n, a.GetService()) && !slices.Contains(ownSentences, h.Cause) {
+			all = append(all, health.Why(n, a.GetService()))
+		}
+	}
+	return all
+}
+
+// hasSickService reports whether an assigned service of a live node is sick.
+func hasSickService(n *v1.Node) bool {
+	return record.Live(n) && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Of(n, a.GetService()).Sick })
+}
+
+// failingFor returns the services of a node, assigned or not, for which a signal is false.
+func failingFor(n *v1.Node, signal string) (services []string) {
+	for _, r := range n.GetReports() {
+		if slice.Find(health.Describe(n, r.GetService()).GetSignals(), (*v1.Signal).GetName, signal).GetValue() == health.False {
+			services = append(services, r.GetService())
+		}
+	}
+	return services
+}
