@@ -5,7 +5,7 @@
 // imports server or fsm.
 //
 // Begin reading at Agent.Run. It starts all goroutines and waits for them. They share
-// heldSet, reports and membership, each with its own lock. The files form six groups:
+// heldSet, the monitor and membership, each with its own lock. The files form five groups:
 //
 //   - config*.go read and validate the config, and derive the node's claims from it.
 //   - session*.go connect to a member, receive sets and send heartbeats.
@@ -13,8 +13,6 @@
 //     set_version.go knows how epochs and generations are ordered.
 //   - worker*.go bring one daemon to the state that its task asks for. Each step
 //     observes, lets package decide choose, and acts. probe*.go probe one service.
-//   - report.go, verdict.go, health.go, gatekeeper.go and balancer.go turn probes and checks
-//     into reports, and keep clients from a service that is not ready.
 //   - figures*.go measure the load of each daemon, for the heartbeats.
 package agent
 
@@ -34,6 +32,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
+	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/monitor"
 	"roster/client"
 	"roster/internal/filelock"
 	filev1 "roster/proto/roster/file/v1"
@@ -65,7 +65,7 @@ type Agent struct {
 	// servingInterval is the pause between probes of a service that answers.
 	servingInterval time.Duration
 	held            *heldSet
-	reports         *reports
+	monitor         *monitor.Monitor
 	daemons         map[string]*daemonState // by name
 	meters          map[string]*meter       // by service
 	inbox           inbox
@@ -113,7 +113,7 @@ func New(cfg Config) (*Agent, error) {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
 	a.modes, a.claims = modes, cfg.claims(modes)
-	a.reports = newReports(a.claims.GetServices())
+	a.monitor = monitor.New(a.claims.GetServices())
 	a.held = newHeldSet(a.claims.GetServices(), a.observes())
 	a.daemons = a.newDaemonStates(cfg.Daemons)
 	a.membership = &membership{
@@ -158,8 +158,8 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		}
 		a.workers = append(a.workers, w)
 	}
-	verdicts := readStored[verdict](filepath.Join(a.cfg.Dir, verdictsFile), a.log)
-	a.reports.recall(verdicts.values, a.held, a.daemons)
+	saved := jsonfile.ReadMap[monitor.Saved](filepath.Join(a.cfg.Dir, monitor.File), a.log)
+	a.monitor.Recall(saved.Values, a.held.newest())
 	answerBalancers, err := a.openBalancerPort()
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
@@ -168,7 +168,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	var wait sync.WaitGroup
 	wait.Go(func() { answerBalancers(ctx) })
-	wait.Go(func() { a.reports.keepVerdicts(ctx, verdicts) })
+	wait.Go(func() { a.monitor.Save(ctx, saved) })
 	for _, w := range a.workers {
 		w.start(ctx, &wait)
 	}
@@ -190,7 +190,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 func (a *Agent) awaitFirstProbes(ctx context.Context) {
 	select {
-	case <-a.reports.seen:
+	case <-a.monitor.Probed():
 	case <-time.After(firstProbeWait):
 	case <-ctx.Done():
 	}
@@ -229,15 +229,18 @@ func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 
 // hear passes on a member's acknowledgement.
 func (a *Agent) hear(ack *v1.HeartbeatAck) {
-	before := a.reports.confirm(ack)
+	a.monitor.Hear(ack)
 	for _, w := range a.workers {
-		w.hear(ack, before)
+		w.watch.hear(ack)
 	}
 }
 
 // Held returns the epoch and generation of the newest set that the agent has
 // begun to apply.
 func (a *Agent) Held() (epoch, generation uint64) {
-	h := a.reports.peek()
+	h := a.monitor.Heartbeat()
 	return h.GetEpoch(), h.GetGeneration()
 }
+
+// stateOf returns the state in which the worker last found a service.
+func (a *Agent) stateOf(service string) v1.ServiceState { return a.monitor.Service(service).State() }

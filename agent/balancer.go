@@ -1,15 +1,12 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
-	"time"
 
 	"roster/agent/internal/balancer"
-	"roster/agent/internal/decide"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -17,9 +14,6 @@ import (
 
 // usualBalancerPort is where a discovered config answers balancers.
 const usualBalancerPort = ":7410"
-
-// fullWeightAfter is how long a service that has become ready takes to get its full weight.
-const fullWeightAfter = 30 * time.Second
 
 // balancer checks the config of the port for load balancers.
 func (c *checker) balancer() {
@@ -74,16 +68,5 @@ func (a *Agent) answer(service string) balancer.Answer {
 		return balancer.Answer{}
 	}
 	t, _ := a.held.taskOf(claim.GetDaemon())
-	switch answer, is := a.reports.admit(t.Task, service); {
-	case answer.Admission == decide.Leaves, answer.Admission == decide.Refused:
-		return balancer.Answer{State: balancer.Drain}
-	case answer.Admission == decide.Takes && !is.mayRefuse(): // the gate opens first
-		full := time.Duration(cmp.Or(a.reports.weight(service), 100))
-		if is.daemon.stalled() { // if all nodes stall, their shares stay equal
-			full = 1
-		}
-		ready := min(time.Since(is.ready), fullWeightAfter)
-		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))}
-	}
-	return balancer.Answer{State: balancer.Down}
+	return a.monitor.Service(service).AnswerBalancer(t.Task)
 }

@@ -82,6 +82,7 @@ type SimulatedHost struct {
 	// Listen opens the port for load balancers.
 	Listen func(address string) (net.Listener, error)
 	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.
+	// With an entry "NAME/idle", the check counts as a command. That entry runs while the daemon is stopped.
 	Checks map[string]func(context.Context) error
 }
 

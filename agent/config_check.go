@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"roster/agent/check"
@@ -14,9 +15,9 @@ import (
 // selfChecker is a driver that has its own check.
 type selfChecker interface{ HealthCheck() check.Config }
 
-// openCheck returns the check that the config has for a daemon, or else the driver's own check.
-// It returns nil if there is neither.
-func (c Config) openCheck(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (*check.Check, error) {
+// checkConfig returns the check that the config has for a daemon, or else the driver's own check.
+// It reports false if there is neither.
+func (c Config) checkConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (check.Config, bool) {
 	var cfg check.Config
 	if c.Host != nil {
 		cfg = check.Config{Func: c.Host.Checks[spec.Name], Interval: 2 * time.Second, StallAfter: check.QuickStall}
@@ -25,14 +26,26 @@ func (c Config) openCheck(d *filev1.DaemonConfig, spec daemon.Spec, driver daemo
 	}
 	written := d.GetCheck()
 	if written == nil && cfg.Func == nil {
-		return nil, nil
+		return cfg, false
 	}
 	if len(written.GetCommand()) > 0 || written.GetUser() != "" {
 		cfg = check.Config{Command: written.GetCommand(), User: written.GetUser(), PasswordFile: written.GetPasswordFile(), WithoutLogin: cfg.WithoutLogin}
 	}
-	cfg.Interval = cmp.Or(written.GetInterval().AsDuration(), cfg.Interval)
+	cfg.Interval = cmp.Or(written.GetInterval().AsDuration(), cfg.Interval, check.DefaultInterval)
 	cfg.Record, cfg.Prober = checkRecord(spec.Dir), newProber(d)
-	return check.New(cfg, spec.Services)
+	return cfg, true
+}
+
+// idleCheckConfig returns the check for a daemon that is stopped. It reports false if there is none:
+// a login needs the daemon, and so does the command of the preset dovecot.
+func (c Config) idleCheckConfig(d *filev1.DaemonConfig) (check.Config, bool) {
+	command := d.GetCheck().GetCommand()
+	if len(command) == 0 && c.Host != nil {
+		simulated := c.Host.Checks[nameOf(d)+"/idle"]
+		return check.Config{Func: simulated}, simulated != nil
+	}
+	asksDovecot := d.GetPreset() == "dovecot" && strings.Contains(strings.Join(command, " "), "user roster-check")
+	return check.Config{Command: command}, len(command) > 0 && !asksDovecot
 }
 
 // checkRecord returns the path of the check's record in a daemon's folder.

@@ -32,7 +32,8 @@ func TestTheDriversPartWithoutALoginRunsBesideAnOperatorsLogin(t *testing.T) {
 		}}
 		spec := daemon.Spec{Dir: t.TempDir(), Services: []*v1.ServiceClaim{{Name: "imap", Endpoints: []*v1.Endpoint{{}}}}}
 		d := &filev1.DaemonConfig{Check: &filev1.CheckConfig{User: "ann", PasswordFile: filepath.Join(spec.Dir, "missing")}}
-		c, err := Config{}.openCheck(d, spec, driver)
+		cfg, _ := Config{}.checkConfig(d, spec, driver)
+		c, err := check.New(cfg, spec.Services)
 		if err != nil {
 			t.Fatal(err)
 		}

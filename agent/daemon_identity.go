@@ -15,6 +15,7 @@ import (
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/sender"
 	"roster/agent/probe"
+	"roster/internal/health"
 	traits "roster/internal/service"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -41,10 +42,10 @@ func senderConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver
 func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, driver daemon.Driver) {
 	c := w.a.certificateConfig(d, w.spec, driver)
 	c.MayReload = w.mayReload
-	c.Report = func(all []*v1.MailCertificate) { w.a.reports.putCertificates(w.spec, all) }
+	c.Report = w.putCertificates
 	w.certificates = mailcert.New(c)
 	if c, sends := senderConfig(d, w.spec, driver); sends {
-		c.Report = func(s *v1.Sender) { w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Sender = s }) }
+		c.Report = w.putSender
 		w.sender = sender.New(c)
 	}
 }
@@ -67,33 +68,30 @@ func (w *daemonWatch) mayReload() error {
 	if !t.Known || slices.ContainsFunc(w.spec.Names(), func(name string) bool { return t.Services[name].Blocked.Forbids(v1.Wanted_WANTED_SERVING) }) {
 		return errors.New("the agent only observes, or is frozen; fix: reload the daemon yourself")
 	}
-	r := w.a.reports
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	changed, shared := r.daemons[w.spec.Name].GetChangedConfig(), w.permit != nil
+	ack, acked := w.a.monitor.LastAck()
+	changed, shared := w.health.Report().GetChangedConfig(), w.permit != nil
 	switch {
 	case changed != "":
 		return fmt.Errorf("a reload would also apply the changes in %s; fix: reload the daemon yourself", changed)
-	case shared && (!r.ack.GetGuardsReloads() || time.Since(r.acked) > decide.ConfirmedFor):
+	case shared && (!ack.GetGuardsReloads() || time.Since(acked) > decide.ConfirmedFor):
 		return errors.New("a reload reaches all nodes of the store, and no leader with schema 3 confirms that their files are valid")
-	case shared && len(r.ack.GetReloadHarms()) > 0:
-		return fmt.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(r.ack.GetReloadHarms(), ", "))
+	case shared && len(ack.GetReloadHarms()) > 0:
+		return fmt.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(ack.GetReloadHarms(), ", "))
 	}
 	return nil
 }
 
-// putCertificates replaces the certificates of a daemon, and the validity in the reports of its services.
-func (r *reports) putCertificates(spec daemon.Spec, all []*v1.MailCertificate) {
-	r.putDaemon(spec.Name, func(d *v1.DaemonReport) { d.Certificates = all })
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, claim := range spec.Services {
-		s, is := r.services[claim.GetName()], mailcert.OfService(claim, all)
-		if is != s.certificate && (s.seen || is != v1.Validity_VALIDITY_UNSPECIFIED) {
-			s.certificate = is
-			r.replace(s, s.probed)
-		}
+// putCertificates replaces the certificates of the daemon, and the validity in the reports of its services.
+func (w *daemonWatch) putCertificates(all []*v1.MailCertificate) {
+	w.health.PutReport(func(d *v1.DaemonReport) { d.Certificates = all })
+	for _, claim := range w.spec.Services {
+		w.a.monitor.Service(claim.GetName()).PutCertificate(mailcert.OfService(claim, all))
 	}
+}
+
+func (w *daemonWatch) putSender(s *v1.Sender) {
+	w.health.PutReport(func(d *v1.DaemonReport) { d.Sender = s })
+	w.putDerivedSignal(health.Sender)
 }
 
 // inspectIdentity adds the findings about certificates and sending to those of `roster agent check`.

@@ -11,11 +11,12 @@ import (
 	"slices"
 	"strings"
 
-	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/dovecot"
+	"roster/agent/internal/report"
 	"roster/agent/internal/users"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	"roster/proto/hostport"
@@ -67,7 +68,7 @@ type simulatedUsers interface {
 
 // beginUsers prepares the keeper of the daemon's users, if it needs one.
 func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
-	a, state := w.a, w.a.daemons[w.spec.Name]
+	a := w.a
 	simulated, isSimulated := driver.(simulatedUsers)
 	if !isSimulated && !a.cfg.keepsUsers(d) {
 		return
@@ -75,8 +76,8 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	own := a.dovecotConfig(d, w.spec)
 	c := users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
-		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: state.putUsers, Logger: a.log.With("daemon", w.spec.Name),
-		Set: a.held.newest, Unproven: state.unproven, CheckFails: func() bool { return state.leaves() && state.health().Status == check.Fails },
+		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
+		Set: a.held.newest, Unproven: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
 	}
 	if isSimulated {
 		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
@@ -115,53 +116,26 @@ func (h *heldSet) mayEndUsers() bool {
 }
 
 // putUsers takes a report of the keeper.
-func (d *daemonState) putUsers(r *v1.UserReport, closed error, needed bool) {
-	var instead *v1.ServiceReport
+func (w *daemonWatch) putUsers(r *v1.UserReport, closed error, needed bool) {
+	var block report.Block
 	if errors.Is(closed, users.ErrNotYet) {
-		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: closed.Error()}
+		block = report.Block{Daemon: w.spec.Name, Why: closed.Error()}
 	} else if closed != nil {
-		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_FAILING, Gone: true, Detail: "it may open the users of other nodes"}
+		block = report.Block{Daemon: w.spec.Name, Why: "it may open the users of other nodes", Gone: true}
 	}
-	if d.closed.Swap(instead).GetState() != instead.GetState() {
-		d.a.reports.refresh()
-		signal(d.changed)
+	if w.health.PutUsers(needed, block) {
+		wake(w.a.daemons[w.spec.Name].changed)
 	}
-	if d.hasUsers.Swap(needed) != needed {
-		d.a.reports.refresh() // its check may have to begin or end
-		signal(d.changed)
-	}
-	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })
-}
-
-// unproven reports whether the daemon has users, and none of its services passes a probe.
-func (d *daemonState) unproven() bool {
-	return d.hasUsers.Load() && !d.a.reports.any(d.name, (*serviceReport).answers)
-}
-
-// leaves reports whether the daemon has users, and all its services drain or have stopped.
-func (d *daemonState) leaves() bool {
-	ended := []v1.ServiceState{v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED, v1.ServiceState_SERVICE_STATE_STOPPED}
-	return d.hasUsers.Load() && !d.down.Load() && !d.a.reports.any(d.name, func(s *serviceReport) bool {
-		return !s.seen || !slices.Contains(ended, s.probed.GetState())
-	})
+	w.health.PutReport(func(d *v1.DaemonReport) { d.Users = r })
+	w.putDerivedSignal(health.Guard)
 }
 
 // unsafe returns the value of decide.Daemon.Unsafe.
 func (d *daemonState) unsafe() string {
-	if instead := d.closed.Load(); instead.GetGone() {
-		return instead.GetDetail()
+	if _, block := d.health.Users(); block.Gone {
+		return block.Why
 	}
 	return ""
-}
-
-// closeForUsers keeps a service from being ready while its daemon, or one that it needs, must get no clients.
-func (d *daemonState) closeForUsers(r *v1.ServiceReport) {
-	for _, other := range append([]*daemonState{d}, d.needs...) {
-		answers := r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING && !r.GetGone()
-		if instead := other.closed.Load(); instead != nil && answers {
-			r.State, r.Gone, r.CheckFailed, r.Detail = instead.GetState(), instead.GetGone(), false, "daemon "+other.name+": "+instead.GetDetail()
-		}
-	}
 }
 
 // inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.

@@ -13,11 +13,14 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
 	"roster/agent/internal/mailcert"
+	"roster/agent/internal/monitor"
 	"roster/agent/internal/pidwatch"
 	"roster/agent/internal/queue"
 	"roster/agent/internal/sender"
 	"roster/agent/internal/users"
 	"roster/agent/internal/versions"
+	"roster/internal/health"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,6 +30,7 @@ import (
 type daemonWatch struct {
 	a        *Agent
 	spec     daemon.Spec
+	health   *monitor.Daemon
 	versions *versions.Watch
 	// ports finds the process if the driver does not know it.
 	ports    pidwatch.Search
@@ -69,11 +73,11 @@ func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
 			store = d.GetStorage()
 		}
 		w.permit = versions.NewPermit(w.spec.Dir, store, func(use *v1.StoreUse) {
-			w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.StoreUse = use })
+			w.health.PutReport(func(r *v1.DaemonReport) { r.StoreUse = use })
 		})
 	}
 	w.beginQueue(queue.Config{Runner: runner, Flush: d.GetFlushQueue(), List: d.GetListQueue(), Move: d.GetMoveQueue(), Postfix: preset.PostfixFolder(d)})
-	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Software = cmp.Or(software.Name, d.GetPreset(), w.spec.Name) })
+	w.health.PutReport(func(r *v1.DaemonReport) { r.Software = cmp.Or(software.Name, d.GetPreset(), w.spec.Name) })
 }
 
 // beginSimulated prepares only the reports on the queue, for a driver that simulates a Postfix.
@@ -87,13 +91,13 @@ func (w *daemonWatch) beginQueue(c queue.Config) {
 	}
 	c.Logger = w.a.log.With("daemon", w.spec.Name)
 	c.Report = func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
-		w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
+		w.health.PutReport(func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
 	}
 	c.ReportEntry = func(h *v1.QueueHandover) {
-		w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Handover = h })
+		w.health.PutReport(func(r *v1.DaemonReport) { r.Handover = h })
 	}
 	w.queue = queue.New(c)
-	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.MovesQueue = w.queue.Moves() })
+	w.health.PutReport(func(r *v1.DaemonReport) { r.MovesQueue = w.queue.Moves() })
 }
 
 func hasLocalQueue(spec daemon.Spec) bool {
@@ -167,7 +171,7 @@ func (w *daemonWatch) look(ctx context.Context, seen daemon.Observation) (permit
 		return false
 	}
 	moves = moves || w.queue != nil && w.queue.Changing()
-	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
+	w.health.PutReport(func(r *v1.DaemonReport) {
 		r.Running, r.Version, r.VersionError, r.DiskVersion = is.GetRunning(), is.GetVersion(), is.GetVersionError(), is.GetDiskVersion()
 		r.Push = seen.Push
 		if r.ProgramChanged = is.GetProgramChanged(); !moves {
@@ -213,6 +217,16 @@ func (w *daemonWatch) tellQueue(d decide.Daemon, all decide.Choices) {
 	}
 	s.Drains = s.Drains && !s.Serves
 	w.queue.Observe(s)
+}
+
+// putDerivedSignal reports a signal that members derive from the report on the daemon. The entry only
+// tells them since when it has its value.
+func (w *daemonWatch) putDerivedSignal(name string) {
+	node := &v1.Node{Claims: w.a.claims, Daemons: []*v1.DaemonReport{w.health.Report()}}
+	for _, service := range w.spec.Names() {
+		is := slice.Find(health.Describe(node, service).GetSignals(), (*v1.Signal).GetName, name)
+		w.a.monitor.Service(service).PutSignal(name, is.GetValue(), "")
+	}
 }
 
 // hear passes an acknowledgement to the parts that need it.

@@ -58,7 +58,7 @@ func (m *meter) run(ctx context.Context) {
 func (m *meter) repeat(ctx context.Context, interval time.Duration, services []string, do func(serving []string)) {
 	for wait := time.Duration(0); pause.For(ctx, wait); {
 		serving := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
-			return m.a.reports.state(name) != v1.ServiceState_SERVICE_STATE_SERVING
+			return m.a.stateOf(name) != v1.ServiceState_SERVICE_STATE_SERVING
 		})
 		if wait = time.Second; len(serving) > 0 {
 			began := time.Now()

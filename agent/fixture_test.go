@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/daemon"
 	filev1 "roster/proto/roster/file/v1"
@@ -68,7 +69,8 @@ type member struct {
 	heartbeat time.Duration
 	// revoked is in each acknowledgement, with members.
 	revoked []*v1.Revocation
-	// refused is in each acknowledgement too.
+	// failure and refused are in each acknowledgement too.
+	failure *timestamppb.Timestamp
 	refused []*v1.RefusedService
 	// refuse, if set, is the answer to a Hello.
 	refuse error
@@ -142,7 +144,7 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 		}
 		m.mu.Lock()
 		m.heartbeats = append(m.heartbeats, r.GetHeartbeat())
-		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused}
+		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused, FailureTime: m.failure}
 		if len(m.revoked) > 0 {
 			ack.Members, ack.RevokedMembers = m.members, m.revoked
 		}
@@ -310,7 +312,7 @@ func same(x, y proto.Message) bool { return proto.Equal(x, y) }
 
 // Reports returns the current reports, sorted by service. They must not be
 // changed.
-func (a *Agent) Reports() []*v1.ServiceReport { return a.reports.peek().GetReports() }
+func (a *Agent) Reports() []*v1.ServiceReport { return a.monitor.Heartbeat().GetReports() }
 
 // startServing starts an agent and its member, and waits until imap serves with set 7.
 func startServing(t *testing.T) (*fixture, *member) {

@@ -35,7 +35,7 @@ func (a *Agent) refreshFreeze() {
 	a.freezing.Lock()
 	defer a.freezing.Unlock()
 	why := cmp.Or(readFreeze(a.cfg.FreezeFile), a.withoutRights())
-	a.reports.putHost(func(h *v1.Heartbeat) { h.HostFreeze = why })
+	a.monitor.PutHost(func(h *v1.Heartbeat) { h.HostFreeze = why })
 	over, changed := a.held.updateFreezes(why, time.Now())
 	for _, f := range over {
 		a.log.Info("freeze has ended", "scope", f.GetScope(), "services", f.GetServices())

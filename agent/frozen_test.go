@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"roster/agent/internal/jsonfile"
 	"roster/internal/frozen"
 )
 
@@ -30,16 +31,11 @@ func TestTheSetAndTheDrainsOfEachReleaseAreReadWhole(t *testing.T) {
 			if err := os.WriteFile(path, []byte(was), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			read := readStored[drainStart](path, slog.New(slog.DiscardHandler))
-			now, err := json.Marshal(read.values)
+			read := jsonfile.ReadMap[drainStart](path, slog.New(slog.DiscardHandler))
+			now, err := json.Marshal(read.Values)
 			if lost := frozen.Keeps(was, string(now)); err != nil || lost != nil {
 				t.Error(err, lost)
 			}
 		}
 	}
-}
-
-func TestTheVerdictsOfEachReleaseAreReadWhole(t *testing.T) {
-	sinceSchema3 := frozen.Schemas(t, "..")[2:]
-	frozen.ReadsWhole[map[string]verdict](t, sinceSchema3, "/var/lib/roster/agent/verdicts")
 }

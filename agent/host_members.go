@@ -33,7 +33,7 @@ type hostMembers struct {
 
 // watch updates the agent's report until ctx ends. It closes first after the first update.
 func (h *hostMembers) watch(ctx context.Context, first chan<- struct{}) {
-	report := func(found []string) { h.a.reports.putHost(func(b *v1.Heartbeat) { b.HostMembers = found }) }
+	report := func(found []string) { h.a.monitor.PutHost(func(b *v1.Heartbeat) { b.HostMembers = found }) }
 	if host := h.a.cfg.Host; host != nil {
 		report(host.Members)
 	}

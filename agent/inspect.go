@@ -19,6 +19,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/measure"
+	"roster/agent/internal/report"
 	"roster/agent/probe"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
@@ -137,7 +138,11 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 
 // inspectHealth runs the check of a daemon once, if the daemon runs.
 func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
-	health, err := a.cfg.openCheck(c.GetConfig(), spec, driver)
+	cfg, has := a.cfg.checkConfig(c.GetConfig(), spec, driver)
+	if !has {
+		return nil
+	}
+	health, err := check.New(cfg, spec.Services)
 	if err != nil {
 		return fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -145,7 +150,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 	answers := slices.ContainsFunc(c.GetServices(), func(s *filev1.ServiceCheck) bool {
 		return slices.ContainsFunc(s.GetEndpoints(), (*filev1.EndpointCheck).GetAnswers)
 	})
-	if health == nil || !c.GetRunning() && !answers {
+	if !c.GetRunning() && !answers {
 		return nil
 	}
 	switch err := health.Once(ctx); {
@@ -158,7 +163,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 	case errors.Is(err, check.ErrUnhealthy):
 		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+reasons.CheckMessage(err.Error()))
 	default:
-		c.Notices = append(c.Notices, unknownHealth(err))
+		c.Notices = append(c.Notices, report.UnknownHealth(err))
 	}
 	return nil
 }

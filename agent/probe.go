@@ -11,6 +11,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/monitor"
+	"roster/agent/internal/report"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,6 +23,7 @@ type service struct {
 	prober *probe.Prober
 	claim  *v1.ServiceClaim
 	name   string
+	health *monitor.Service
 	probes decide.Probes
 	// next is when the service is probed again.
 	next time.Time
@@ -48,24 +51,24 @@ func probeNow(services []*service) {
 
 // serves reports whether the service passes its probes.
 func (s *service) serves() bool {
-	return s.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING
+	return s.health.State() == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
 // count adds the service's process, its sessions, its queue and its notices to a report, and returns it.
-func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) *v1.ServiceReport {
-	report.Service, report.Pid, report.Sessions = s.name, seen.PID, seen.Services[s.name].Sessions
+func (s *service) count(r *v1.ServiceReport, seen daemon.Observation) *v1.ServiceReport {
+	r.Service, r.Pid, r.Sessions = s.name, seen.PID, seen.Services[s.name].Sessions
 	if s.claim.GetLocalQueue() {
-		report.QueuedMessages = seen.Queued
+		r.QueuedMessages = seen.Queued
 	}
 	for _, n := range seen.Notices {
-		if n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS && report.Sessions != nil {
+		if n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS && r.Sessions != nil {
 			continue // the driver has another way to count them
 		}
 		if n.Service == s.name || n.Service == "" && (n.GetUnknown() != v1.Observed_OBSERVED_QUEUE || s.claim.GetLocalQueue()) {
-			report.Notices = append(report.Notices, n.Notice)
+			r.Notices = append(r.Notices, n.Notice)
 		}
 	}
-	return report
+	return r
 }
 
 // probe tests the endpoints of the service if that is due. It returns the new report, or nil if the
@@ -74,7 +77,7 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	if time.Now().Before(s.next) {
 		return nil, time.Until(s.next)
 	}
-	p := decide.Probe{Began: time.Now(), Was: s.a.reports.last(s.name).GetState(), KeepsBans: keepsBans}
+	p := decide.Probe{Began: time.Now(), Was: s.health.LastProbe().GetState(), KeepsBans: keepsBans}
 	switch runs := d.Seen.Running || d.Seen.Adoptable; {
 	case s.early != nil:
 		p.Began, p.Err = s.early.began, s.early.wait()
@@ -132,10 +135,8 @@ func (s *service) acceptsBeside(ctx context.Context, refused *v1.Endpoint) bool 
 	})
 }
 
-// answersNow reports whether all endpoints pass a probe within quickCheck.
+// answersNow reports whether all endpoints pass a probe.
 func (s *service) answersNow(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, quickCheck)
-	defer cancel()
 	return !slices.ContainsFunc(s.claim.GetEndpoints(), func(e *v1.Endpoint) bool { return s.probeOnce(ctx, e) != nil })
 }
 
@@ -162,5 +163,5 @@ func unclearProbe(err error) *v1.Notice {
 	if !strings.Contains(err.Error(), "fix: ") {
 		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
 	}
-	return unknownHealth(err)
+	return report.UnknownHealth(err)
 }

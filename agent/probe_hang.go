@@ -150,7 +150,7 @@ func (s *service) probeTwice(ctx context.Context, e *v1.Endpoint) error {
 
 func (s *service) reportSilent(e *v1.Endpoint, since time.Time) {
 	detail := fmt.Sprintf("probe %s at port %d: %v; fix: read the log of the daemon", s.name, e.GetPort(), probe.ErrTimeout)
-	if s.a.reports.putSilent(s.name, since, detail) {
+	if s.health.PutSilent(since, detail) {
 		s.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail)
 	}
 }

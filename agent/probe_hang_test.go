@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	"roster/integration/await"
 	v1 "roster/proto/roster/v1"
@@ -109,8 +110,9 @@ func TestASlowDaemonOrOneLostProbeIsNoFailure(t *testing.T) {
 // servingService returns a service that serves, with the real prober.
 func servingService(e *v1.Endpoint) *service {
 	s := &service{name: e.GetService(), managed: true, prober: new(probe.Prober), claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
-	s.a = &Agent{reports: newReports([]*v1.ServiceClaim{s.claim}), log: slog.New(slog.DiscardHandler)}
-	s.a.reports.put(task{serial: 1}, &v1.ServiceReport{Service: s.name, State: isServing})
+	s.a = &Agent{log: slog.New(slog.DiscardHandler)}
+	s.health = monitor.New([]*v1.ServiceClaim{s.claim}).Service(s.name)
+	s.health.PutProbe(1, &v1.ServiceReport{Service: s.name, State: isServing})
 	return s
 }
 

@@ -64,7 +64,7 @@ type session struct {
 func (s *session) run(ctx context.Context) (*session, error) {
 	defer s.close()
 	if s.behind {
-		s.a.reports.putHost(func(h *v1.Heartbeat) { h.Ahead = true })
+		s.a.monitor.PutHost(func(h *v1.Heartbeat) { h.Ahead = true })
 	}
 	var next *session
 	group, groupCtx := errgroup.WithContext(ctx)
@@ -128,7 +128,11 @@ func (s *session) keepAck(ack *v1.HeartbeatAck) {
 
 // send sends one heartbeat.
 func (s *session) send() {
-	h := s.a.reports.heartbeat()
+	select {
+	case <-s.a.monitor.Due(): // this heartbeat has that change
+	default:
+	}
+	h := s.a.monitor.Heartbeat()
 	s.sequence++
 	h.Sequence = s.sequence
 	if time.Since(s.figuresTime) >= figuresEvery*s.heartbeat {
@@ -145,7 +149,7 @@ func (s *session) sendHeartbeats(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(s.heartbeat):
-		case <-s.a.reports.changed:
+		case <-s.a.monitor.Due():
 		}
 	}
 	return ctx.Err()

@@ -27,7 +27,8 @@ import (
 //	1: the agent sends its capability, and ignores unknown fields in its cached set.
 //	2: the agent reports the members on its host.
 //	3: the agent knows drain_idle.
-const Capability = 3
+//	4: the agent reports signals, checks spares, and follows a refusal for a check that has never passed.
+const Capability = 4
 
 // open opens a session with a member. Agents of 0.1.0 used the proxy in https_proxy. So an
 // agent tries that proxy too, until it has once reached a member directly.
@@ -157,7 +158,7 @@ func (a *Agent) claimMode(daemon string, mode v1.ChangeMode) {
 	if !a.held.setMode(daemon, mode) {
 		return
 	}
-	signal(a.claimsChanged)
+	wake(a.claimsChanged)
 }
 
 // claimsNow returns the claims with the current change modes.

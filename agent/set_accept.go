@@ -48,7 +48,7 @@ func (a *Agent) acceptSets(ctx context.Context) {
 			}
 		case set := <-a.inbox:
 			err := a.accept(set, true)
-			a.reports.putHost(func(h *v1.Heartbeat) { h.Ahead = errors.Is(err, errOlder) })
+			a.monitor.PutHost(func(h *v1.Heartbeat) { h.Ahead = errors.Is(err, errOlder) })
 			if err != nil && !errors.Is(err, errHeld) {
 				a.log.Warn("ignoring a set", "set", versionOf(set), "error", err)
 			}
@@ -73,7 +73,7 @@ func (a *Agent) accept(set *v1.AssignmentSet, keep bool) error {
 	}
 	r := limitsOf(set, now)
 	restarts, serial := a.held.restarts(set, r)
-	a.reports.begin(set, restarts, serial)
+	a.monitor.Begin(set, restarts, serial)
 	a.held.replace(set, r)
 	return nil
 }

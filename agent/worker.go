@@ -15,6 +15,8 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
+	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -50,9 +52,12 @@ type worker struct {
 	meter    *meter
 	watch    *daemonWatch
 	state    *daemonState
-	gate     *gatekeeper
+	health   *monitor.Daemon
+	gate     *monitor.Gatekeeper
+	// stepWanted asks for a step with new probes. The worker calls the function after that step.
+	stepWanted chan func()
 	// drains has the start of each drain, so that a restarted agent continues them.
-	drains *stored[drainStart]
+	drains *jsonfile.Map[drainStart]
 	// unmanaged is set if the daemon last ran without Roster.
 	unmanaged mark
 
@@ -80,17 +85,18 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	w := &worker{
 		a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode, state: a.daemons[spec.Name],
-		watch: &daemonWatch{a: a, spec: spec}, unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
+		health: a.monitor.Daemon(spec.Name), stepWanted: make(chan func()), unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
 	}
+	w.watch = &daemonWatch{a: a, spec: spec, health: w.health}
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
-	w.drains = readStored[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
+	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
 	watched := w.driver == nil && d.GetDriver() != DriverBuiltin // the others are parts of the agent's own program
 	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.isPlaced; w.driver == nil {
 		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}
 	}
-	if w.state.check, err = a.cfg.openCheck(d, spec, w.driver); err != nil {
+	if err := w.openCheck(d, spec); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -109,9 +115,14 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)
 	}
-	w.gate = &gatekeeper{a: a, spec: spec, driver: w.driver}
+	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: a.cfg.Balancer != nil, Logger: a.log}
+	w.gate.Gate, _ = w.driver.(gate.Refuser)
+	w.gate.Goal = func() (decide.Task, context.Context) {
+		t, current := a.held.taskOf(w.name)
+		return t.Task, current
+	}
 	for _, c := range spec.Services {
-		w.services = append(w.services, &service{a: a, prober: w.prober, claim: c, name: c.GetName()})
+		w.services = append(w.services, &service{a: a, prober: w.prober, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
 	}
 	return w, nil
 }
@@ -119,19 +130,29 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 // start starts the goroutines of the daemon. They end with ctx.
 func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 	for _, s := range w.services {
-		last := w.a.reports.last(s.name)
+		last := s.health.LastProbe()
 		// An observer's new service has no clients to keep, and a pool may take it once it is ready.
 		isNew := w.a.observes() && last.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED
 		s.resetProbes(decide.HadAnswered(last) && !isNew)
 		wait.Go(func() { w.endSickSessions(ctx, s) })
 	}
-	for _, run := range []func(context.Context){w.run, w.meter.run, w.state.runCheck, w.gate.run, w.watch.run, w.watch.runCertificates, w.watch.runSender, w.watch.runUsers} {
+	for _, run := range []func(context.Context){
+		w.run,
+		w.meter.run,
+		w.health.RunChecks,
+		w.gate.Run,
+		w.watch.run,
+		w.watch.runCertificates,
+		w.watch.runSender,
+		w.watch.runUsers,
+	} {
 		wait.Go(func() { run(ctx) })
 	}
 }
 
 // run calls step repeatedly until ctx ends.
 func (w *worker) run(ctx context.Context) {
+	var afterStep func()
 	for ctx.Err() == nil {
 		t, current := w.a.held.taskOf(w.name)
 		stepCtx, cancel := context.WithCancelCause(ctx)
@@ -139,6 +160,9 @@ func (w *worker) run(ctx context.Context) {
 		pause := w.step(stepCtx, t)
 		stop()
 		cancel(nil)
+		if afterStep != nil {
+			afterStep()
+		}
 		if t.WantsNothing() && hasLocalQueue(w.watch.spec) || w.watch.permit != nil && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
@@ -147,7 +171,7 @@ func (w *worker) run(ctx context.Context) {
 		if since := time.Since(w.endTime); w.process.runs && since < followEndFor {
 			pause = min(pause, max(decide.QuickProbe, since/4))
 		}
-		w.sleep(ctx, current, max(pause, shortestPause))
+		afterStep = w.sleep(ctx, current, max(pause, shortestPause))
 	}
 }
 
@@ -158,9 +182,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 	}
 	facts := w.observe(ctx, t.Task)
 	plan := decide.Step(facts)
-	w.state.putLingers(slices.ContainsFunc(facts.Services, func(s decide.Service) bool {
-		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open
-	}))
+	w.health.PutActivity(activityOf(facts, plan))
 	return w.act(ctx, t, facts, plan)
 }
 
@@ -173,7 +195,8 @@ func (w *worker) warnIfSlow(phase string) (done func() bool) {
 }
 
 // sleep waits for the pause, or for a reason to take the next step sooner. current ends with the task.
-func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
+// It returns the function from stepWanted, or nil.
+func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (afterStep func()) {
 	over := time.After(pause)
 	var look <-chan time.Time
 	var signs hangSigns
@@ -187,6 +210,8 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
 		case <-current.Done():
 		case <-w.state.changed:
 		case <-over:
+		case afterStep = <-w.stepWanted:
+			probeNow(w.services)
 		case <-w.end:
 			w.end, w.endTime = nil, time.Now()
 			probeNow(w.services)
@@ -196,15 +221,6 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
 			}
 			probeNow(w.services)
 		}
-		return
+		return afterStep
 	}
-}
-
-// hear passes on the parts of an acknowledgement that are about the whole daemon.
-func (w *worker) hear(ack, before *v1.HeartbeatAck) {
-	// If the shared store has failed, all nodes must find out before one ends sessions.
-	if ack.GetFailedChecks() > 0 && before.GetFailedChecks() == 0 && w.state.health().Err == nil {
-		w.state.hurry()
-	}
-	w.watch.hear(ack)
 }

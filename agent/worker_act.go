@@ -55,7 +55,7 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 // nothing else would show it.
 func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 	// An external daemon is kept only because the agent cannot stop it.
-	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.state.users) == 0
+	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.state.dependents) == 0
 	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
 		return nil
 	}
@@ -88,10 +88,10 @@ func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide
 			if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
 				s.resetProbes(false)
 			}
-			w.a.reports.put(t, s.count(r, d.Seen))
+			s.health.PutProbe(t.serial, s.count(r, d.Seen))
 		}
 	}
-	w.gate.update(ctx) // a service that starts gets no clients yet
+	w.gate.Update(ctx) // a service that starts gets no clients yet
 	if !w.process.runs && want.Runs() && w.state.awaitNeeds(ctx) && !w.stillHolds(t) {
 		return
 	}
@@ -126,7 +126,7 @@ func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide
 				r, pause = s.probe(ctx, d, d.Services[i], all[s.name], w.software.KeepsBans)
 			}
 			if s.probes.Answered && !answered {
-				w.state.awaitCheck(s.name)
+				s.health.AwaitCheck()
 			}
 			if pauses[i] = pause; r == nil || ctx.Err() != nil {
 				return
@@ -134,10 +134,10 @@ func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide
 			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
 			r.Unplaced = d.Services[i].Asked.Unplaced
 			r.DaemonStopped, r.Detail = t.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
-			if w.a.reports.state(s.name) != r.GetState() {
+			if s.health.State() != r.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
 			}
-			w.a.reports.put(t, s.count(r, d.Seen))
+			s.health.PutProbe(t.serial, s.count(r, d.Seen))
 		})
 	}
 	wait.Wait()

@@ -51,7 +51,7 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 	}
 	for _, s := range w.services {
 		d.Services = append(d.Services, decide.Service{
-			Name: s.name, Claim: s.claim, Asked: t.Services[s.name], Is: seen.Services[s.name], State: w.a.reports.state(s.name), Drain: s.drain.Drain,
+			Name: s.name, Claim: s.claim, Asked: t.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
 		})
 	}
 	return d
@@ -61,7 +61,7 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 // is empty only after two counts of 0 in a row, because one count can miss a message that moves
 // between two folders. A stopped daemon moves no messages.
 func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
-	if open, many := w.meter.clients.Load().Crowd(); many && w.task.Rests(w.watch.spec.Names(), w.a.reports.state) {
+	if open, many := w.meter.clients.Load().Crowd(); many && w.task.Rests(w.watch.spec.Names(), w.a.stateOf) {
 		ctx = command.WithSessions(ctx, open)
 	}
 	seen, err := w.driver.Observe(ctx)
@@ -119,7 +119,7 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 	}
 	w.prober.Forget()
 	for _, s := range w.services {
-		s.resetProbes(s.probes.Answered && (is.continues(was, w.mode) || !was.seen && w.a.reports.keepsProcess(s.name, is.pid)))
+		s.resetProbes(s.probes.Answered && (is.continues(was, w.mode) || !was.seen && s.health.KeepsProcess(is.pid)))
 	}
 }
 

@@ -185,20 +185,6 @@ func TestADrainDoesNotDelayOtherServicesOfARestartingDaemon(t *testing.T) {
 	})
 }
 
-func TestAProbeFromBeforeARestartIsIgnored(t *testing.T) {
-	r := newReports([]*v1.ServiceClaim{{Name: "imap"}, {Name: "jmap"}})
-	serves := func() *v1.ServiceReport { return &v1.ServiceReport{Service: "imap", State: isServing} }
-	before := task{serial: 4}
-	r.put(before, serves())
-	r.begin(set(8), []string{"imap", "jmap"}, before.serial)
-	if r.put(before, serves()); r.state("imap") != isStarting {
-		t.Fatal("a probe from before the restart made it serve")
-	}
-	if r.put(task{serial: 5}, serves()); r.state("imap") != isServing {
-		t.Fatal("a probe from after the restart did not make it serve")
-	}
-}
-
 // After a host has booted, one daemon may take minutes to start. Members write an agent's
 // reports only when each service has a state.
 func TestASlowStartDoesNotHideTheOtherServices(t *testing.T) {

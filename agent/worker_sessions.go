@@ -21,6 +21,13 @@ import (
 // warnDrainIdle is the code of the warning that a drain cannot follow drain_idle.
 const warnDrainIdle = "DRAIN_IDLE_IGNORED"
 
+// quickCheck is how long a round that ends sessions waits for a new check. A check that takes longer
+// still waits for its store, so the last result holds.
+const quickCheck = 500 * time.Millisecond
+
+// pausedAfter is a time that this wait takes only on a host that was paused meanwhile.
+const pausedAfter = 3 * time.Second
+
 // drainStart says when a drain began, by this host's clock.
 type drainStart struct {
 	// Since is the leader's time. It identifies the drain.
@@ -47,7 +54,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 	}
 	starts := make(map[string]drainStart)
 	for name, asked := range w.task.Services {
-		switch was, ok := w.drains.values[name]; {
+		switch was, ok := w.drains.Values[name]; {
 		case asked.Wanted != v1.Wanted_WANTED_DRAINING:
 		case asked.Blocked.Forbids(asked.Wanted) && seen.Services[name].Mode == daemon.Open:
 			// The drain begins again after the freeze. The leader needs that delay to cancel it,
@@ -59,7 +66,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 			starts[name] = was
 		}
 	}
-	w.drains.put(starts)
+	w.drains.Put(starts)
 	for _, s := range w.services {
 		w.trackDrain(ctx, s, w.task.Services[s.name], seen.Services[s.name])
 	}
@@ -67,7 +74,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 
 func (w *worker) trackDrain(ctx context.Context, s *service, asked decide.Request, is daemon.Service) {
 	d := &s.drain
-	start, drains := w.drains.values[s.name]
+	start, drains := w.drains.Values[s.name]
 	switch waitsForStop := d.LeftToStop && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED; {
 	case is.Mode == daemon.Absent || !drains && !waitsForStop:
 		*d = drain{}
@@ -141,7 +148,7 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	// The jitter keeps the nodes of a store from checking it at the same moment.
 	for wait := pause.Jitter(decide.CountEvery); pause.For(ctx, wait); {
 		t, _ := w.a.held.taskOf(w.name)
-		all := w.a.reports.standings(w.watch.spec.Names())
+		all := w.health.Standings()
 		is := all[slices.Index(w.services, s)]
 		if wait = decide.CountEvery; !decide.EndsSickSessions(t.Task, is, all, time.Now()) {
 			ender = nil
@@ -167,8 +174,8 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 		}
 		count = len(sockets.Remote(open))
 	}
-	asked := time.Now()
-	if count == 0 || r.GetCheckFailed() && !w.state.failsAgain(ctx, ordered) || !r.GetCheckFailed() && s.answersNow(ctx) {
+	asked, hangs := time.Now(), r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+	if count == 0 || !w.failsAgain(ctx, s, hangs, ordered) {
 		return nil
 	}
 	if time.Since(asked) > pausedAfter {
@@ -176,11 +183,21 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 	}
 	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
 		// A sick daemon may be unable to say goodbye.
-		if answers := r.GetCheckFailed() || simulated; !answers || w.askToEndSessions(ctx, s, most) != nil {
+		if answers := !hangs || simulated; !answers || w.askToEndSessions(ctx, s, most) != nil {
 			return errors.ErrUnsupported
 		}
 		return nil
 	})
+}
+
+// failsAgain repeats the probe of a service that hangs, or else its check.
+func (w *worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered time.Time) bool {
+	ctx, cancel := context.WithTimeout(ctx, quickCheck)
+	defer cancel()
+	if hangs {
+		return !s.answersNow(ctx)
+	}
+	return w.health.FailsAgain(ctx, ordered)
 }
 
 // askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the

@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/jsonfile"
 )
 
 // block puts a folder where a file should be written. As on a full disk, every write
@@ -61,8 +62,8 @@ func TestTheBeginOfADrainThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
 		free()
 		advance(2 * decide.CountEvery)
-		if d := readStored[drainStart](path, r.cfg.Logger); len(d.values) != 1 {
-			t.Errorf("on disk: %v", d.values)
+		if d := jsonfile.ReadMap[drainStart](path, r.cfg.Logger); len(d.Values) != 1 {
+			t.Errorf("on disk: %v", d.Values)
 		}
 	})
 }

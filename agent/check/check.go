@@ -14,11 +14,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"roster/agent/internal/checkrecord"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
 )
@@ -167,11 +167,11 @@ func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 		return nil, errors.New("check: no service of this daemon has an endpoint where users log in; fix: write a command instead of user and password_file")
 	}
 	if cfg.Record != "" {
-		text, err := os.ReadFile(cfg.Record)
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("check: read what it remembers: %w", err)
+		lastPassed, err := checkrecord.Read(cfg.Record)
+		if err != nil {
+			return nil, err
 		}
-		c.passed = string(text) == c.fingerprint()
+		c.passed = lastPassed == c.fingerprint()
 		c.saved = c.passed
 		c.loadRefusal()
 		c.loadFailures()

@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/jsonfile"
 )
 
@@ -47,8 +46,8 @@ func (c *Check) save() error {
 		c.stored = c.history
 	}
 	if c.passed && !c.saved {
-		if err := renameio.WriteFile(c.cfg.Record, []byte(c.fingerprint()), 0o600); err != nil {
-			return fmt.Errorf("remember that the check passed: %w", err)
+		if err := checkrecord.Write(c.cfg.Record, c.fingerprint()); err != nil {
+			return err
 		}
 		c.saved = true
 	}
@@ -57,7 +56,7 @@ func (c *Check) save() error {
 
 // fingerprint returns a hash of the check's config.
 func (c *Check) fingerprint() string {
-	return hash(fmt.Sprintf("%q %q %q", c.cfg.Command, c.cfg.User, c.cfg.PasswordFile))
+	return checkrecord.Fingerprint(c.cfg.Command, c.cfg.User, c.cfg.PasswordFile)
 }
 
 func hash(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

@@ -3,6 +3,7 @@ package decide
 import (
 	"time"
 
+	"roster/internal/health"
 	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,6 +43,10 @@ type Standing struct {
 	// Closed is when an answer last closed its gate. ClosedAlone is the same for the answers that
 	// needed no member. Both are zero if the service has been ready since.
 	Closed, ClosedAlone time.Time
+	// LastRefused is when the last acknowledgement with a leader arrived. It is zero if that had no refusal.
+	LastRefused time.Time
+	// LastFault is when its own report last showed a fault for which it may lose its clients.
+	LastFault time.Time
 	// FailsInDelay means that its check has begun to fail during a drain_delay.
 	FailsInDelay bool
 }
@@ -65,7 +70,7 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 		a.Gate = sickFor
 	case a.Admission == Gone, a.Admission == Leaves && (now.Sub(s.Closed) < handover || s.FailsInDelay): // drain_delay opens no gate
 		a.Gate = ConfirmedFor
-	case a.Admission == Leaves && Fails(s.Report):
+	case a.Admission == Leaves && s.sick():
 		a.Gate = max(0, s.confirmedFor(now))
 	}
 	return a
@@ -89,16 +94,29 @@ func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 		return Leaves
 	case state == starting, s.Report.GetGone():
 		return Gone
-	case confirmed && s.mayBeRefused():
+	case state != serving && state != failing:
+		return NotServed
+	case confirmed && s.Impaired():
 		return Refused
-	case state == serving, state == failing:
-		return Takes
 	}
-	return NotServed
+	return Takes
 }
 
-func (s Standing) mayBeRefused() bool {
-	return Fails(s.Report) || s.Report.GetState() == serving && s.Report.GetCertificate().Refused()
+// Impaired reports whether the service has a fault for which better peers get its clients.
+func (s Standing) Impaired() bool {
+	return health.OfReport(s.Report).MayLoseClients || s.refusedForCheck()
+}
+
+// Ready reports whether the service answers, and nothing is known against it.
+func (s Standing) Ready() bool { return health.Serves(s.Report) && !s.Impaired() }
+
+// sick reports whether the service has a fault for which its sessions may end.
+func (s Standing) sick() bool { return health.OfReport(s.Report).Sick || s.refusedForCheck() }
+
+// refusedForCheck reports whether members count a check that has never passed here. Only they know
+// whether it passes on other nodes. A refusal just after another fault may still be meant for that fault.
+func (s Standing) refusedForCheck() bool {
+	return s.LastRefused.After(s.LastFault.Add(handover)) && health.MayBeRefused(s.Report)
 }
 
 // confirmedFor returns how much longer a member's refusal lasts. It is not positive without one.
@@ -109,14 +127,11 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 	return s.Confirmed.Add(ConfirmedFor).Sub(now)
 }
 
-// Fails reports whether the probe or the check of a service fails.
-func Fails(r *v1.ServiceReport) bool { return r.GetState() == failing || r.GetCheckFailed() }
-
 // EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
 // may follow that. all has the services of its daemon.
 func EndsSickSessions(t Task, s Standing, all []Standing, now time.Time) bool {
 	refused := func(s Standing) bool {
-		return Fails(s.Report) && s.confirmedFor(now) > 0 && Clients(t, s, now).Gate > 0
+		return s.sick() && s.confirmedFor(now) > 0 && Clients(t, s, now).Gate > 0
 	}
 	var keep []*v1.ServiceClaim
 	for _, other := range all {

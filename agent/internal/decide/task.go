@@ -74,6 +74,12 @@ func (t Task) WantsNothing() bool {
 	return !t.asks(func(r Request) bool { return r.Wanted != v1.Wanted_WANTED_UNSPECIFIED })
 }
 
+// IsSpare reports whether the daemon has no service, and the agent could start one.
+func (t Task) IsSpare() bool {
+	blocked := t.asks(func(r Request) bool { return r.Blocked.Forbids(v1.Wanted_WANTED_SERVING) })
+	return t.Known && t.WantsNothing() && !t.StopsDaemon && !blocked
+}
+
 // Rests reports whether each service serves or is stopped, as the task wants it. No decision
 // depends on the number of sessions then, so that number may be some seconds old.
 func (t Task) Rests(services []string, state func(service string) v1.ServiceState) bool {

@@ -1,5 +1,5 @@
 // Package jsonfile reads and writes the small records in an agent's data folder. A missing file is
-// an empty record. The package must not know what the records mean, and holds no state.
+// an empty record. The package must not know what the records mean.
 package jsonfile
 
 import (

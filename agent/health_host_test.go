@@ -55,12 +55,7 @@ func newCheckedHost(t *testing.T, services ...string) *checkedHost {
 	h.cfg.Host = &SimulatedHost{Checks: make(map[string]func(context.Context) error)}
 	for _, name := range services {
 		h.cfg.Drivers[name] = gated{h.cfg.Drivers[name].(fakeDaemon), h}
-		h.cfg.Host.Checks[name] = func(ctx context.Context) (err error) {
-			for h.with(func() { err = h.results[name] }); errors.Is(err, errHangs) && ctx.Err() == nil; h.with(func() { err = h.results[name] }) {
-				time.Sleep(10 * time.Millisecond)
-			}
-			return err
-		}
+		h.addCheck(name)
 	}
 	h.cfg.Probe = func(ctx context.Context, e *v1.Endpoint) (err error) {
 		if err = h.driver.probe(ctx, e); err == nil {
@@ -70,6 +65,18 @@ func newCheckedHost(t *testing.T, services ...string) *checkedHost {
 	}
 	return h
 }
+
+func (h *checkedHost) addCheck(name string) {
+	h.cfg.Host.Checks[name] = func(ctx context.Context) (err error) {
+		for h.with(func() { err = h.results[name] }); errors.Is(err, errHangs) && ctx.Err() == nil; h.with(func() { err = h.results[name] }) {
+			time.Sleep(10 * time.Millisecond)
+		}
+		return err
+	}
+}
+
+// hasCommand makes the check of a daemon count as a command. "NAME/idle" names its idle check.
+func (h *checkedHost) hasCommand(name string) { h.addCheck(name + "/idle") }
 
 func (h *checkedHost) with(do func())                { h.mu.Lock(); defer h.mu.Unlock(); do() }
 func (h *checkedHost) checks(name string, err error) { h.with(func() { h.results[name] = err }) }

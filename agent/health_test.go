@@ -15,6 +15,8 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/monitor"
+	"roster/agent/internal/report"
 	"roster/agent/probe"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -42,7 +44,7 @@ func TestAServiceThatIsGoneGetsNoClientsWithoutAMember(t *testing.T) {
 	})
 }
 
-func TestAVerdictOutlivesARestartOfTheAgent(t *testing.T) {
+func TestHealthOutlivesARestartOfTheAgent(t *testing.T) {
 	for name, c := range map[string]struct {
 		check, probe error
 		want         standing
@@ -68,14 +70,14 @@ func TestAVerdictOutlivesARestartOfTheAgent(t *testing.T) {
 	}
 }
 
-// Releases 0.1.0 and 0.2.0 store no verdicts.
+// Releases 0.1.0 and 0.2.0 save no health.
 func TestAnUpgradedAgentKeepsAReadyServiceReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newCheckedHost(t, "imap")
 		h.serve("imap")
 		h.restart(func() {
 			h.checks("imap", errHangs)
-			if err := os.Remove(filepath.Join(h.cfg.Dir, verdictsFile)); err != nil {
+			if err := os.Remove(filepath.Join(h.cfg.Dir, monitor.File)); err != nil {
 				t.Fatal(err)
 			}
 		})
@@ -151,7 +153,7 @@ func TestSessionsEndOnlyWhileANewCheckFails(t *testing.T) {
 		h.checks("imap", nil)
 		before := left()
 		h.stays("imap", 5*time.Second, sickRefusing)
-		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnFlaps }) {
+		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == report.WarnFlaps }) {
 			t.Fatalf("%d of %d sessions are left; %v", left(), before, h.report("imap"))
 		}
 		h.checks("imap", check.ErrUnhealthy)
@@ -194,7 +196,9 @@ func TestAServiceIsSickWhileADaemonThatItNeedsFails(t *testing.T) {
 		}
 		h.member.sendSet(set(7, "smtp-inbound", serving))
 		h.checks("auth", errHangs)
-		h.begin(func(a *Agent) { a.daemons["lmtp"].checksIdle, a.daemons["auth"].checksIdle = true, true })
+		h.hasCommand("lmtp")
+		h.hasCommand("auth")
+		h.start()
 		h.becomes("smtp-inbound", awaitsCheck)
 		h.stays("smtp-inbound", 5*time.Second, awaitsCheck)
 		h.checks("auth", nil)
@@ -273,13 +277,6 @@ func TestADaemonThatDiesAfterItsDrainIsNotStartedForAnUnknownQueue(t *testing.T)
 	})
 }
 
-func TestAServiceThatNoDaemonServesIsGone(t *testing.T) {
-	r := newReports(nil)
-	if r.begin(set(7, "imap", serving), nil, 0); !r.peek().GetReports()[0].GetGone() {
-		t.Error(r.peek())
-	}
-}
-
 func TestANewObserverWaitsForItsCheckAndItsPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newCheckedHost(t, "imap")
@@ -306,7 +303,7 @@ func TestSlowChecksAreAdviceAndTheServiceStaysReady(t *testing.T) {
 		h := newCheckedHost(t, "imap")
 		h.serve("imap")
 		advised := func() bool {
-			return slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnSlow && n.GetAdvice() })
+			return slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == report.WarnSlow && n.GetAdvice() })
 		}
 		for range 3 * check.DefaultInterval / (12 * time.Second) {
 			h.checks("imap", errHangs)
@@ -321,18 +318,4 @@ func TestSlowChecksAreAdviceAndTheServiceStaysReady(t *testing.T) {
 			t.Errorf("after the last stall: %v", h.report("imap"))
 		}
 	})
-}
-
-func TestAFailedCheckIsLongAfterAMinuteWithoutABreak(t *testing.T) {
-	var s serviceReport
-	began := time.Now()
-	for _, step := range []struct {
-		second      int
-		fails, long bool
-	}{{0, true, false}, {59, true, false}, {60, true, true}, {61, false, false}, {62, true, false}, {122, true, true}} {
-		r := &v1.ServiceReport{CheckFailed: step.fails}
-		if s.markLongFailure(r, began.Add(time.Duration(step.second)*time.Second)); r.GetCheckFailedLong() != step.long {
-			t.Errorf("after %d s: %v", step.second, r)
-		}
-	}
 }
