@@ -64,7 +64,7 @@ func (c combined) addTo(cfg *agent.Config) {
 	}
 	cfg.Daemons = append(cfg.Daemons, config)
 	cfg.Drivers[combinedName] = c
-	cfg.Host.Checks[combinedName] = c[0].check
+	c[0].addChecks(cfg, combinedName)
 }
 
 func (c combined) Set(ctx context.Context, want daemon.Set) (err error) {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent"
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
@@ -213,12 +214,30 @@ func (h *host) config(life context.Context) agent.Config {
 			cfg.Drivers[d.service] = dovecot{driver{d}}
 		}
 		if d.store() != "" {
-			cfg.Host.Checks[d.service] = d.check
+			d.addChecks(&cfg, d.service)
 		} else if w.story.Has(story.MoveQueue) { // a listing in each round makes a story slower
 			cfg.Drivers[d.service] = postfix{driver{d}, life}
 		}
 	}
 	return cfg
+}
+
+// addChecks adds the checks of a daemon with some name to the config of an agent.
+func (d *mailDaemon) addChecks(cfg *agent.Config, name string) {
+	cfg.Host.Checks[name] = d.check
+	if d.h.w.story.Cluster.IdleCheck {
+		cfg.Host.Checks[name+"/idle"] = d.checkIdle
+	}
+}
+
+// checkIdle looks at the store while the daemon is stopped.
+func (d *mailDaemon) checkIdle(context.Context) error {
+	d.h.enter()
+	defer d.h.w.mu.Unlock()
+	if d.checkFails() {
+		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
+	}
+	return nil
 }
 
 func (d *mailDaemon) config() *filev1.DaemonConfig {

@@ -136,7 +136,7 @@ func (s *Story) check(o Options, keys ...string) error {
 
 // expected describes the values of an option, or returns "" if value is one of them.
 func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "users": {"fence", "manual"}}
+	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "idle-check": {"yes"}, "users": {"fence", "manual"}}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":
 		if _, err := time.ParseDuration(value); err != nil {

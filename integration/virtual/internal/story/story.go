@@ -45,6 +45,8 @@ type Cluster struct {
 	Patient bool
 	// Local means that the store of each host is its own disk.
 	Local bool
+	// IdleCheck means that the check of a store also works while its daemon is stopped.
+	IdleCheck bool
 	// Users makes imap a Dovecot on shared files. It is "fence" if the agents have that command, else "manual".
 	Users string
 }
