@@ -6,6 +6,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
@@ -13,12 +14,7 @@ import (
 )
 
 // able reports whether a host can take groups now.
-func (t *table) able(h *host) bool {
-	return t.sound(h) && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		state := record.Report(h.node, a.GetService()).GetState()
-		return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
-	})
-}
+func (t *table) able(h *host) bool { return t.sound(h) && h.server().Answers() }
 
 // completes reports whether a host can open the groups that are routed to it. It does that also after
 // its services have drained or stopped, since other hosts already pass sessions to it.
@@ -29,7 +25,10 @@ func (t *table) completes(h *host) bool {
 
 // sound reports whether the Dovecot of a host runs with its guard, and members and peers reach it.
 func (t *table) sound(h *host) bool {
-	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && t.reached(h)
+	if h.GetSilent() || record.Observes(h.node) {
+		return false
+	}
+	return h.server().Guarded() && t.fault(h, t.GetGrouping()) == nil && t.reached(h)
 }
 
 // fault returns why a host must get no groups under a grouping, or nil.
@@ -37,10 +36,7 @@ func (t *table) fault(h *host, by v1.Grouping) *v1.Reason {
 	if !usergroup.On(by) {
 		return nil
 	}
-	why := reasons.Quote(record.GuardFault(h.node, by))
-	if why == nil && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.Serving(h.node, a.GetService()) }) {
-		why = reasons.Quote(h.report.GetGuard().GetUnknown())
-	}
+	why := reasons.Quote(h.server().GuardFault(by))
 	first := t.hosts[slices.IndexFunc(t.hosts, func(o *host) bool { return o == h || !o.GetSilent() && o.GetAddress() == h.GetAddress() })]
 	if first != h {
 		why = reasons.New(reasons.SamePeerAddress, "node", first.GetNode(), "address", h.GetAddress())
@@ -65,41 +61,57 @@ func (t *table) holds(h *host) *v1.Reason {
 // givesUp reports whether a host is so sick that all its groups move at once. That is when the
 // rule for clients ends its sessions, or when its peers cannot reach it.
 func (t *table) givesUp(h *host, leaves bool) bool {
-	if !h.fails() {
+	server := h.server()
+	switch {
+	case !server.Fails():
 		return t.cutOff(h)
-	}
-	rule, downAfter := traffic.New(t.c.Cluster), t.c.Topology.GetPolicy().GetDownAfter().AsDuration()
-	return leaves || !h.everReady() || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		return a.GetUnreadyTime() != nil && !rule.GetsClients(h.node, a.GetService()) && t.c.Now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
-	})
-}
-
-// assignments returns those of the host's Dovecot.
-func (h *host) assignments() []*v1.Assignment {
-	return slice.Filter(h.node.GetAssignments(), func(a *v1.Assignment) bool { return record.HasUsers(h.node, a.GetService()) })
-}
-
-// fails reports whether the host's Dovecot, or a service of it, has stopped working.
-func (h *host) fails() bool {
-	if h.report.GetFails() && !h.everReady() {
+	case !server.Confirmed(t.clients().Peers):
+		return false
+	case leaves || !server.WasReady():
 		return true
 	}
-	if len(h.assignments()) == 0 { // it runs only for its users
-		failed := slices.ContainsFunc(h.node.GetBackoffs(), func(b *v1.Backoff) bool { return record.HasUsers(h.node, b.GetService()) })
-		return failed || !h.report.GetGuard().GetProven()
+	overdue := server.Overdue(t.c.Now, t.c.Topology.GetPolicy().GetDownAfter().AsDuration(), record.StartDeadline)
+	return slices.ContainsFunc(overdue, func(service string) bool { return !t.clients().GetsClients(h.node, service) })
+}
+
+// clients returns the rule for clients. It counts all nodes, so it is made only when a host fails, and only once.
+func (t *table) clients() *traffic.Rule {
+	if t.rule == nil {
+		t.rule = traffic.New(t.c.Cluster)
 	}
-	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		r := record.Report(h.node, a.GetService())
-		awaited := r.GetChangeTime().AsTime().Equal(h.node.GetReturnTime().AsTime()) // its agent has just returned
-		if record.WasReady(h.node, a.GetService()) {
-			return !record.Serves(r) && (record.Fails(r) || !awaited)
-		}
-		return record.FailsOrDrainsSick(r) && !h.everReady() // the failed start of one more service harms no user
+	return t.rule
+}
+
+// server returns the host's Dovecot.
+func (h *host) server() health.UserServer { return health.UserServerOf(h.node) }
+
+func (h *host) assignments() []*v1.Assignment { return h.server().Assignments }
+
+func (h *host) fails() bool { return h.server().Fails() }
+
+func (h *host) standsInWithoutUsers() bool {
+	return h.routed.Empty() && slices.ContainsFunc(h.assignments(), (*v1.Assignment).GetStandIn)
+}
+
+// recovers reports whether a host has users, and is not ready or has only just become ready. Its
+// stand-in stays for return_after, and then needs a moment to leave.
+func (t *table) recovers(h *host) bool {
+	if h.owned.Empty() {
+		return false
+	}
+	return h.fails() || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		until, recently := record.ReadyRecently(h.node, a.GetService(), t.c.Topology.GetPolicy(), t.c.Now)
+		return recently || t.c.Now.Sub(until).Abs() < returnEvery
 	})
 }
 
-func (h *host) everReady() bool {
-	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.WasReady(h.node, a.GetService()) })
+// bestGraded returns the hosts that have the best grade among them.
+func bestGraded(hosts []*host) []*host {
+	best := health.Gone
+	for _, h := range hosts {
+		best = min(best, h.server().Outlook())
+	}
+	return slice.Filter(hosts, func(h *host) bool { return h.server().Outlook() == best })
 }
 
 // links returns the other guarded hosts, those of them that reach a host, and those that do not.

@@ -2,8 +2,13 @@ package users
 
 import (
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,6 +27,61 @@ func TestAHostStaysSickWhileItsUsersLeave(t *testing.T) {
 			if moving := s.table("nfs").union(incoming).Len(); moving != usergroup.Count/4 {
 				t.Errorf("%d groups move at once", moving)
 			}
+		})
+	}
+}
+
+// becomesUnready gives n0 a report, at a time when its service has not been ready for a while.
+func (s *site) becomesUnready(r *v1.ServiceReport, ago time.Duration) {
+	s.Topology.Policy = &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}
+	r.Service, r.ChangeTime = "imap", timestamppb.New(s.Now)
+	s.Nodes[0].Reports[0], s.Nodes[0].Assignments[0].UnreadyTime = r, timestamppb.New(s.Now.Add(-ago))
+	s.settle()
+}
+
+func TestARestartMovesUsersOnlyOnceItHasFailed(t *testing.T) {
+	for name, fail := range map[string]func(*site){
+		"it does not greet": func(s *site) { s.report(0).Fails = true },
+		"it ends again":     func(s *site) { s.Nodes[0].Reports[0].State = v1.ServiceState_SERVICE_STATE_FAILING },
+		"its time is over":  func(s *site) { s.Now = s.Now.Add(record.StartDeadline) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(byName)
+			s.becomesUnready(&v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING}, 15*time.Second)
+			s.wantShares(t, 64, 64, 64, 64)
+			fail(s)
+			s.settle()
+			s.wantShares(t, 0, 86, 85, 85)
+		})
+	}
+}
+
+func TestUsersMoveForAFailedCheckOnlyAfterAPeerHasPassedALaterOne(t *testing.T) {
+	s := newSite(byName)
+	check := &v1.Signal{Name: health.Works, Value: health.True, Passed: true}
+	s.Nodes[1].Reports[0].Signals = []*v1.Signal{check}
+	s.becomesUnready(&v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: true}, time.Minute)
+	s.wantShares(t, 64, 64, 64, 64)
+	check.KnownFailureTime = s.Nodes[0].Assignments[0].GetUnreadyTime()
+	s.settle()
+	s.wantShares(t, 0, 86, 85, 85)
+}
+
+func TestAWorseHostKeepsItsUsersAndGetsMoreOnlyIfNoneIsBetter(t *testing.T) {
+	for name, worsen := range map[string]func(*v1.ServiceReport){
+		"no result":   func(r *v1.ServiceReport) { r.Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH}} },
+		"certificate": func(r *v1.ServiceReport) { r.Certificate = v1.Validity_VALIDITY_NOT_YET_VALID },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(byName)
+			worsen(s.Nodes[1].Reports[0])
+			s.Nodes[0].Assignments = nil
+			s.settle()
+			s.wantShares(t, 0, 64, 96, 96)
+			wantReasons(t, s.Findings().Moves)
+			s.Nodes[2].Assignments, s.Nodes[3].Assignments = nil, nil
+			s.settle()
+			s.wantShares(t, 0, 256, 0, 0)
 		})
 	}
 }

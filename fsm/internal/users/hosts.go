@@ -37,7 +37,7 @@ func (t *table) admit() {
 		}
 		h.node, h.report = n, r
 		h.UserHost = &v1.UserHost{
-			Node: n.GetId(), Instance: n.GetInstance(), Ticket: r.GetTicket(), Address: r.GetAddress(), Guarded: r.GetGuard().GetProven(), AwaitedVersion: h.GetAwaitedVersion(),
+			Node: n.GetId(), Instance: n.GetInstance(), Ticket: r.GetTicket(), Address: r.GetAddress(), Guarded: h.server().Guarded(), AwaitedVersion: h.GetAwaitedVersion(),
 		}
 	}
 	if outdated {

@@ -72,6 +72,9 @@ func (t *table) batch(m moves) set {
 	}
 	var due set
 	for i, h := range m.to {
+		if h.standsInWithoutUsers() && slices.ContainsFunc(t.hosts, t.recovers) {
+			continue // it will probably leave again
+		}
 		if record.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
 			due = due.Or(m.gains[i])
 		}
@@ -137,14 +140,15 @@ func (m *moves) addLeaving(h *host, groups set, now time.Time) {
 }
 
 // receivers returns the best hosts for groups. Unless they are well, they get only groups without an owner.
+// The other hosts of the pool keep what they have, so a worse grade alone moves no user.
 func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
 	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && t.inPool(h, pools) })
 	ready := slice.Filter(able, func(h *host) bool { return t.holds(h) == nil && !h.fails() })
 	if stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil }); len(stay) > 0 {
-		return stay, true
+		return bestGraded(stay), true
 	}
 	if len(ready) > 0 {
-		return ready, true
+		return bestGraded(ready), true
 	}
 	return able, false
 }

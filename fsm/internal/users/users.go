@@ -86,6 +86,8 @@ type table struct {
 	nodes []*v1.Node
 	// next is the version that a change gets. No agent has seen it.
 	next uint64
+	// rule is nil until clients is called.
+	rule *traffic.Rule
 }
 
 // host is a host of a table, with its sets decoded.
