@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/effect"
 	"roster/fsm/record"
 	"roster/proto/naming"
@@ -99,6 +101,22 @@ func (d *draft) forgetDecisions(void ...string) bool {
 	}
 	d.approvals = left
 	return true
+}
+
+// forgetApprovedMoves takes the moves of a node in a pool out of all approvals. An approval keeps the
+// moves that are done. If a restore undoes one of them, it would otherwise be allowed a second time.
+func (d *draft) forgetApprovedMoves(node, pool string) {
+	var left []*v1.Approval
+	for _, a := range d.approvals {
+		if !a.GetRejected() {
+			a = proto.CloneOf(a)
+			a.Moves = slices.DeleteFunc(a.Moves, func(m *v1.Move) bool { return m.GetNode() == node && m.GetPool() == pool })
+		}
+		if len(a.GetMoves()) > 0 {
+			left = append(left, a)
+		}
+	}
+	d.approvals = left
 }
 
 // pending reports whether a move of a plan is still to be done. It returns true

@@ -87,4 +87,7 @@ func (d *draft) takeSlot(n *v1.Node, pool *v1.Pool) {
 		}
 	}
 	n.Assignments = kept
+	if d.since(schema4) {
+		d.forgetApprovedMoves(n.GetId(), pool.GetName())
+	}
 }

@@ -210,3 +210,22 @@ func (b *testMachine) goldenSizes() {
 	grown.Sizes[0].Limit, grown.Sizes[0].Needed = reasons.New(reasons.PoolAtMax), 5
 	b.mustDo(grown)
 }
+
+func TestAStartThatARestoreUndoesNeedsANewApproval(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	b.register("node-1", claims("imap"))
+	b.register("node-2", claims("imap"))
+	top := scaled(1, 6)
+	top.Policy = &v1.Policy{Rebalance: approve}
+	b.topology(top)
+	b.mustDo(decision("p", v1.Cause_CAUSE_REBALANCE, start("node-1", "imap"), start("node-2", "imap")))
+	b.mustDo(b.wave(start("node-1", "imap")))
+	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+	report := b.reports("node-1", serving, "imap", "jmap") // it is in another pool by now
+	report.Reports[0].State = v1.ServiceState_SERVICE_STATE_STOPPED
+	b.mustDo(report)
+	if moves := b.m.State().Approvals()[0].GetMoves(); len(moves) != 1 || moves[0].GetNode() != "node-2" {
+		t.Errorf("still approved: %v", moves)
+	}
+}
