@@ -91,15 +91,13 @@ func (d *draft) confirm(n *v1.Node) {
 	})
 }
 
-// joinServing adds the services that the agent reports as serving or starting to the node's
+// joinServing adds the services that the agent reports as running to the node's
 // set, without a slot. It also cancels drains of services that still serve. It
 // returns the number of services that it added. The caller increases the
 // generation.
 func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	var set []*v1.Assignment
-	serves := func(service string) bool {
-		return record.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_SERVING
-	}
+	serves := func(service string) bool { return d.belongsInSet(record.Report(n, service)) }
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() != v1.Wanted_WANTED_SERVING && serves(a.GetService()) {
 			back := d.servingAssignment(n, a.GetService(), a.GetPool(), reason)

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -153,5 +154,58 @@ func TestEventsAboutARefusedAgentAreRateLimited(t *testing.T) {
 	b.now = b.now.Add(refusedEventInterval)
 	if r := b.mustDo(note); !r.GetChanged() {
 		t.Fatal("it is never told again")
+	}
+}
+
+func TestASetThatFollowsReportsKeepsWhatRunsWhateverItsHealth(t *testing.T) {
+	for name, c := range map[string]struct {
+		report *v1.ServiceReport
+		kept   bool
+	}{
+		"first check":  {&v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING}, true},
+		"failed check": {&v1.ServiceReport{State: serving, CheckFailed: true}, true},
+		"slow probe":   {&v1.ServiceReport{State: failing}, true},
+		"gone":         {&v1.ServiceReport{State: failing, Gone: true}, false},
+	} {
+		for _, way := range []string{"observe", "adopt", "restore"} {
+			t.Run(name+"/"+way, func(t *testing.T) {
+				b := served(t, claims("imap", "jmap"), "imap")
+				b.mustDo(b.wave(drain("node-1", "imap")))
+				report := b.reports("node-1", serving, "imap", "jmap")
+				for _, r := range report.GetReports() {
+					proto.Merge(r, c.report)
+				}
+				switch way {
+				case "observe":
+					b.register("node-1", observing("imap", "jmap"))
+					b.mustDo(report)
+				case "adopt":
+					report.ReportedGeneration, report.Ahead = 77, &v1.SetVersion{Epoch: 3, Generation: 77}
+					b.mustDo(report)
+					b.mustDo(&storev1.AdoptNode{Id: "node-1"})
+				case "restore":
+					b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+					b.mustDo(report)
+				}
+				for _, service := range []string{"imap", "jmap"} {
+					a := record.Assignment(b.m.State().Node("node-1"), service)
+					if kept := a.GetWanted() == v1.Wanted_WANTED_SERVING; kept != c.kept {
+						t.Errorf("%s has the assignment %v", service, a)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestARestoreEndsTheDrainOfAMaintenanceOnANodeThatWaitsForItsCheck(t *testing.T) {
+	b := served(t, claims("imap"), "imap")
+	settings := &v1.MaintenanceSettings{Work: maintenance.Command}
+	run := b.mustDo(&storev1.StartMaintenance{Nodes: []string{"node-1"}, Settings: settings}).GetIndex()
+	b.mustDo(&storev1.AdvanceMaintenance{Run: run, Node: "node-1", Phase: maintenance.Pending, NextPhase: maintenance.Draining})
+	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+	b.mustDo(b.reports("node-1", v1.ServiceState_SERVICE_STATE_STARTING, "imap"))
+	if drain := b.m.State().Node("node-1").GetSettings().GetDrain(); drain != nil {
+		t.Errorf("it is still drained: %v", drain)
 	}
 }

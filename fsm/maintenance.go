@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -44,9 +45,27 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 	if d.since(schema3) {
 		d.noteUnchecked(m)
 	}
+	if err := copyAcceptedGrades(m, c.GetAcceptedGrades()); err != nil {
+		return invalid(err)
+	}
 	d.maintenance = m
 	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())))})
 	return &storev1.Result{Changed: true}
+}
+
+// copyAcceptedGrades gives the nodes of a new maintenance the grades that its proposer has computed.
+func copyAcceptedGrades(m *v1.Maintenance, grades []*v1.ServiceGrade) error {
+	for _, g := range grades {
+		e := maintenance.Find(m, g.GetNode())
+		if e == nil {
+			return fmt.Errorf("a grade is accepted for %.80q, which is not in the maintenance", g.GetNode())
+		}
+		if e.AcceptedGrades == nil {
+			e.AcceptedGrades = map[string]v1.Grade{}
+		}
+		e.AcceptedGrades[g.GetService()] = g.GetGrade()
+	}
+	return nil
 }
 
 // noteUnchecked sets the unchecked services of a new maintenance's nodes.
@@ -186,7 +205,11 @@ func (d *draft) endRestoredMaintenance() {
 // forgetRestoredDrain removes the drain of a maintenance from a node that serves at its first report
 // after a restore. Its work has ended, or has not begun.
 func (d *draft) forgetRestoredDrain(n *v1.Node) (undrained bool) {
-	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), record.Serves) {
+	serves := record.Serves
+	if d.since(schema4) {
+		serves = health.Runs
+	}
+	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), serves) {
 		n.Settings = copySettings(n.GetSettings())
 		n.Settings.Drain = nil
 		d.emit(&v1.Event{Kind: EventNodeUndrain, Node: n.GetId()})

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -39,7 +40,7 @@ func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.
 }
 
 // mirror makes the assignments of a node in observe mode equal to its agent's
-// reports. It adds services that serve, and removes services that no longer
+// reports. It adds services that run, and removes services that no longer
 // run. So the node counts for floors by the same rule as all other nodes.
 func (d *draft) mirror(n *v1.Node) {
 	var kept []*v1.Assignment
@@ -48,16 +49,15 @@ func (d *draft) mirror(n *v1.Node) {
 		case v1.ServiceState_SERVICE_STATE_UNSPECIFIED, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_DRAINED:
 			d.emitMirrored(n, a, EventAssignmentStop)
 			continue
-		case v1.ServiceState_SERVICE_STATE_SERVING:
-			if a.GetWanted() != v1.Wanted_WANTED_SERVING {
-				a = d.servingAssignment(n, a.GetService(), a.GetPool(), a.GetReason())
-				d.emitMirrored(n, a, EventAssignmentUndrain)
-			}
+		}
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING && d.belongsInSet(record.Report(n, a.GetService())) {
+			a = d.servingAssignment(n, a.GetService(), a.GetPool(), a.GetReason())
+			d.emitMirrored(n, a, EventAssignmentUndrain)
 		}
 		kept = append(kept, a)
 	}
 	for _, r := range n.GetReports() {
-		if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && record.Assignment(n, r.GetService()) == nil {
+		if d.belongsInSet(r) && record.Assignment(n, r.GetService()) == nil {
 			kept = append(kept, d.servingAssignment(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
 		}
 	}
@@ -80,6 +80,15 @@ func (d *draft) mirror(n *v1.Node) {
 	slices.SortFunc(kept, func(a, b *v1.Assignment) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	n.Assignments = kept
 	n.Generation++
+}
+
+// belongsInSet reports whether a set that follows an agent's reports must let a service serve.
+// Otherwise the agent would stop it.
+func (d *draft) belongsInSet(r *v1.ServiceReport) bool {
+	if d.since(schema4) {
+		return health.Runs(r)
+	}
+	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
 func poolNameOf(set []*v1.Assignment) string {

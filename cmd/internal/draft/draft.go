@@ -15,6 +15,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -36,6 +37,10 @@ func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 		services := serves(n)
 		if len(services) == 0 && n.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
 			remarks = append(remarks, n.GetId()+" acts and serves nothing: it is in no pool here, and free for what you add")
+			continue
+		}
+		if len(services) == 0 && health.Unreported(n) {
+			remarks = append(remarks, n.GetId()+" has not reported yet: it is in no pool, so import again")
 			continue
 		}
 		if len(services) == 0 {
@@ -78,8 +83,9 @@ func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 
 // serves returns the services that are assigned to a node. If its agent
 // observes, members assign the services that answer there, and the node keeps
-// them when its agent begins to act.
-func serves(n *v1.Node) (services []string) {
+// them when its agent begins to act. A service counts whatever its health.
+func serves(n *v1.Node) []string {
+	services := health.RunsUnassigned(n)
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 			services = append(services, a.GetService())

@@ -32,6 +32,7 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	free.Mode = v1.AgentMode_AGENT_MODE_ACT
 	silent := observing("mail-8")
 	silent.Claims.Services = []*v1.ServiceClaim{{Name: "imap"}}
+	silent.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED}}
 	half := observing("mail-9", "imap")
 	half.Claims.Services = append(half.Claims.Services, &v1.ServiceClaim{Name: "jmap"})
 	d, err := draft.From("what-runs", &v1.Status{Cluster: "example-mail", Schema: 3}, []*v1.Node{
@@ -117,4 +118,17 @@ func TestPatternsNameExactlyTheIDsThatTheyWereMadeOf(t *testing.T) {
 			t.Fatalf("%v became %v", ids, back)
 		}
 	})
+}
+
+// Members before schema 4 have not assigned it yet.
+func TestAServiceThatWaitsForItsFirstCheckIsImported(t *testing.T) {
+	n := observing("mail-1", "smtp-inbound")
+	n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING}}
+	d, err := draft.From("x", &v1.Status{Schema: 3}, []*v1.Node{n})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if read, err := topology.Parse("draft.yaml", d); err != nil || !slices.Contains(topology.Placed(read), "imap") {
+		t.Errorf("the pools are %v: %v", read.GetPools(), err)
+	}
 }

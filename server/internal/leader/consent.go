@@ -16,6 +16,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -117,6 +118,16 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *storev1.Refusal {
 	if c.GetObserve() || c.GetAllowStop() {
 		return nil
+	}
+	n := state.Node(c.GetId())
+	// Without a topology, its set stays empty, and the agent takes no daemon over.
+	if health.Unreported(n) && state.Effective() != nil {
+		return refuse(problem.NeedsAllowStop, "%s has not reported yet which services run there, so Roster might stop some; "+
+			"fix: try again when `roster node get %[1]s` shows their states, or use --allow-stop", c.GetId())
+	}
+	if early := health.RunsUnassigned(n); len(early) > 0 {
+		return refuse(problem.NeedsAllowStop, "%s runs services that are not ready yet, and Roster would stop them: %s; "+
+			"fix: try again when `roster node get %[1]s` shows them as serving, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
 	}
 	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())
 	if len(stopped) == 0 {

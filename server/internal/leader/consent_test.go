@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm"
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/proto/reasons"
@@ -227,5 +228,26 @@ func TestAConflictIsNamedWithTheLinesOfTheFile(t *testing.T) {
 	plan.Conflicts = nil
 	if got := shortageSentence("mail.yaml", plan); got != "pool imap gets 1 of 3" {
 		t.Errorf("%s", got)
+	}
+}
+
+func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
+	for schema, whileStarting := range map[uint32]problem.Reason{3: problem.NeedsAllowStop, 4: ""} {
+		log, claims := fixture.NewWithSchema(t, schema), fixture.Claims("imap", "jmap")
+		want := func(when string, want problem.Reason) {
+			t.Helper()
+			if got, sentence := check(t, log, fsm.Command(&storev1.ActivateNode{Id: "n-1"})); got != want {
+				t.Errorf("schema %d, %s: got %q, want %q: %s", schema, when, got, want, sentence)
+			}
+		}
+		claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
+		log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
+		log.Apply("name: web\npools: [{name: all, services: [jmap], all: true}]\n")
+		want("before the first report", problem.NeedsAllowStop)
+		reports := []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING}}
+		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
+		want("without a slot", problem.NeedsAllowStop)
+		log.Apply("name: mail\npools: [{name: all, services: [imap], all: true}]\n")
+		want("with a slot", whileStarting)
 	}
 }

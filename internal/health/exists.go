@@ -1,0 +1,40 @@
+package health
+
+import (
+	"roster/internal/lookup"
+	v1 "roster/proto/roster/v1"
+)
+
+// Health and existence are two questions. This file answers the second, for those who decide what may
+// stop. Apply uses it, so a change needs a schema.
+
+// Runs reports whether a service may accept clients, whatever its health. One that starts counts, since
+// agents also report that state for a service that answers and waits for its first check.
+func Runs(r *v1.ServiceReport) bool {
+	switch r.GetState() {
+	case v1.ServiceState_SERVICE_STATE_SERVING, v1.ServiceState_SERVICE_STATE_STARTING:
+		return true
+	case v1.ServiceState_SERVICE_STATE_FAILING:
+		return !r.GetGone() && !r.GetPortClosed() && r.GetRetryTime() == nil
+	}
+	return false
+}
+
+// RunsUnassigned returns the services that run on an observing node, and are not in its set yet.
+// Before schema 4, members add a service only once it serves.
+func RunsUnassigned(n *v1.Node) (services []string) {
+	if !lookup.Observes(n) {
+		return nil
+	}
+	for _, r := range n.GetReports() {
+		if Runs(r) && lookup.Assignment(n, r.GetService()) == nil {
+			services = append(services, r.GetService())
+		}
+	}
+	return services
+}
+
+// Unreported reports whether an observing node has not said yet which of its services run.
+func Unreported(n *v1.Node) bool {
+	return lookup.Observes(n) && len(n.GetReports()) == 0 && len(n.GetClaims().GetServices()) > 0
+}
