@@ -77,7 +77,7 @@ func (s *maintenances) StartMaintenance(ctx context.Context, r *v1.StartMaintena
 	if why := maintenance.AgainstTakeOver(state.Maintenance(), auth.Caller(ctx).URI(), open); why != nil && !r.GetTakeOver() {
 		return nil, precondition(why)
 	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: r.GetReason(), Outages: plan.GetOutages()})
+	result, err := s.Leader.write(ctx, r.GetRequestId(), leader.StartOfMaintenance(state, plan, r.GetReason()))
 	return &v1.StartMaintenanceResponse{Run: result.GetIndex()}, err
 }
 

@@ -42,7 +42,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
-	why = cmp.Or(why, v.unknownHealth(n))
+	why = cmp.Or(why, v.unhealthy(n))
 	for _, notice := range record.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
 			why = cmp.Or(why, notice.Reason())
@@ -94,31 +94,7 @@ func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
 		}
 		first = cmp.Or(first, why)
 	}
-	return cmp.Or(v.unknownDone(), first), false
-}
-
-// unknownDone is like unknownHealth, for the nodes that are done. Such a node keeps its services and
-// gets no backoff, so to give the next node back would only repeat its drain.
-func (v *maintenanceView) unknownDone() *v1.Reason {
-	for _, n := range v.doneNodes() {
-		if why := v.unknownHealth(n); why != nil {
-			return doneButNotReady(n, why.GetArgs()["services"], true)
-		}
-	}
-	return nil
-}
-
-// unknownHealth names a service whose check does not pass, although it counts as ready. The work may
-// have broken its logins, unless that was so before. Older schemas do not record that.
-func (v *maintenanceView) unknownHealth(n *v1.Node) *v1.Reason {
-	for _, notice := range record.Notices(n) {
-		unchecked := maintenance.Find(v.m, n.GetId()).GetUncheckedServices()
-		i := slices.IndexFunc(notice.Services, func(s string) bool { return !slices.Contains(unchecked, s) })
-		if i >= 0 && notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH && v.state.Cluster().GetSchema() >= 3 {
-			return reasons.OfNotice(notice.Notice, n.GetId(), notice.Services[i])
-		}
-	}
-	return nil
+	return cmp.Or(v.unhealthyDone(), first), false
 }
 
 // doneNodes returns the nodes that are done and may get services.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -57,13 +58,13 @@ const (
 )
 
 func TestNewUnknownHealthFailsTheBake(t *testing.T) {
-	inSite(t, 5, 0, withoutASpare, func(s *site) {
-		s.refusingLogins()
-		s.pass(15 * time.Minute)
-		if s.hasWorked("n1"); s.entry("n1").GetFailure().GetCode() != reasons.BakeFailed {
-			t.Fatal(s.story())
-		}
-	})
+	for _, schema := range []uint32{3, fsm.Schema} {
+		inSiteWithSchema(t, schema, 5, 0, withoutASpare, func(s *site) {
+			s.refusingLogins()
+			s.stopsAt("n1", reasons.BakeFailed)
+			s.hasWorked("n1")
+		})
+	}
 }
 
 func TestNewUnknownHealthOfASpareHoldsTheOthers(t *testing.T) {
@@ -110,5 +111,76 @@ func TestAnAcceptedOutageEndsWhileAFinishedNodeHasUnknownHealth(t *testing.T) {
 		if s.hasWorked("n1"); s.answering()["imap"] != 2 {
 			t.Fatal(s.story())
 		}
+	})
+}
+
+var (
+	refusedCertificate = &v1.ServiceReport{Certificate: v1.Validity_VALIDITY_NOT_YET_VALID}
+	failedIdleCheck    = &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.IdleCheck, Value: health.False, Passed: true}}}
+)
+
+// stopsFor waits until the bake of a node fails, and checks which signal is the cause.
+func (s *site) stopsFor(id, signal string) {
+	s.t.Helper()
+	s.stopsAt(id, reasons.BakeFailed)
+	if why := s.entry(id).GetFailure().GetDetails()[0]; why.GetCode() != reasons.ServiceHasGrade || why.GetArgs()["signal"] != signal {
+		s.t.Fatalf("%s has failed for %v", id, why)
+	}
+}
+
+// A spare keeps the slot of n1, so no pool lacks it.
+func TestWorkThatLowersTheGradeOfAnIdleNodeFailsItsBake(t *testing.T) {
+	const senders = "name: t\npools: [{name: mail, services: [imap, smtp-outbound], count: 4}]\nservices: [{name: smtp-outbound, domains: [example.org]}]\n"
+	refused := &v1.Sender{Domains: []string{"example.org"}, Faults: []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_PTR}}}
+	for signal, harm := range map[string]func(*host){
+		health.Certificate: func(h *host) { h.extra = refusedCertificate },
+		health.IdleCheck:   func(h *host) { h.extra = failedIdleCheck },
+		health.Sender: func(h *host) {
+			h.extra, h.daemons = &v1.ServiceReport{}, []*v1.DaemonReport{{Name: "d", Sender: refused}}
+		},
+	} {
+		t.Run(signal, func(t *testing.T) {
+			inSiteServing(t, fsm.Schema, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
+				s.work = func(id string) v1.MaintenanceOutcome {
+					harm(s.hosts[id])
+					return succeeded
+				}
+				s.start(settingsOf(maintenance.Command, 1))
+				s.stopsFor("n1", signal)
+				s.hasWorked("n1")
+			})
+		})
+	}
+}
+
+func TestACertificateThatWasRefusedBeforeHoldsNoMaintenance(t *testing.T) {
+	for _, schema := range []uint32{3, fsm.Schema} {
+		inSiteWithSchema(t, schema, 5, 0, withASpare, func(s *site) {
+			s.leader, s.hosts["n5"].extra = "", refusedCertificate
+			s.pass(time.Second)
+			s.start(settingsOf(maintenance.Reboot, 1))
+			s.awaitState(finished)
+		})
+	}
+}
+
+func TestASpareThatStaysSickIsDoneOnlyIfItIsCordoned(t *testing.T) {
+	inSite(t, 5, 0, "name: t\npools: [{name: mail, services: [imap], count: 3}]\n", func(s *site) {
+		s.leader, s.hosts["n5"].extra = "", failedIdleCheck
+		s.pass(time.Second)
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.stopsFor("n5", health.IdleCheck)
+		s.Must(fsm.Command(&storev1.CordonNode{Id: "n5", Cordoned: true}))
+		s.resume()
+		s.awaitState(finished)
+	})
+}
+
+// The check of the spare needs a running daemon, so it cannot show a repair.
+func TestAnEarlierFailureOfAStoppedDaemonHoldsNoMaintenance(t *testing.T) {
+	inSite(t, 4, 0, "name: t\npools: [{name: mail, services: [imap], count: 1}]\n", func(s *site) {
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.leader, s.hosts["n4"].extra = "", &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.Works, Value: health.NoResult, Passed: true}}}
+		s.awaitState(finished)
 	})
 }

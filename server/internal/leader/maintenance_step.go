@@ -72,7 +72,7 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 		return nil
 	}
 	// The operator has accepted an outage for the work, and not for a wait without an end.
-	goesOn := maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unknownDone() == nil
+	goesOn := maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unhealthyDone() == nil
 	allowStop := e.GetAllowStop() && goesOn
 	// A replacement whose check has never passed gets no backoff, so to give n back would only repeat its drain.
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop, TrustNew: true}) // n is registered

@@ -175,7 +175,7 @@ func (s *site) start(settings *v1.MaintenanceSettings) {
 	if len(plan.GetObstacles()) > 0 {
 		s.t.Fatalf("it cannot start: %v", reasons.Keys(plan.GetObstacles()))
 	}
-	s.run = s.Must(fsm.Command(&storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: settings, Outages: plan.GetOutages()})).GetIndex()
+	s.run = s.Must(fsm.Command(StartOfMaintenance(s.Machine.State(), plan, ""))).GetIndex()
 }
 
 // resume ends the caller, if there is one, and begins a new run.

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -24,6 +26,8 @@ type host struct {
 	broken map[string]bool
 	// unknownHealth is true if its check is refused, or has never passed.
 	unknownHealth bool
+	// extra is added to its report on imap, also while that is stopped. It may be nil.
+	extra *v1.ServiceReport
 	// members run on the host. stopsDaemons is the flag of the set. queued messages wait on it.
 	members      []string
 	stopsDaemons bool
@@ -93,6 +97,12 @@ func (h *host) reports() (reports []*v1.ServiceReport) {
 		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, QueuedMessages: &h.queued})
 	} else if len(reports) == 0 && h.stopsDaemons {
 		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, DaemonStopped: true})
+	}
+	if h.extra != nil {
+		if len(reports) == 0 {
+			reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED})
+		}
+		proto.Merge(slice.Find(reports, (*v1.ServiceReport).GetService, "imap"), h.extra)
 	}
 	slices.SortFunc(reports, func(a, b *v1.ServiceReport) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	return reports

@@ -1,0 +1,80 @@
+package leader
+
+import (
+	"slices"
+
+	"roster/fsm"
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/maintenance"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// recordsHealth is the first schema in which a maintenance knows the health that its nodes had.
+const recordsHealth = 3
+
+// StartOfMaintenance returns the command that starts the maintenance of a plan for this state.
+func StartOfMaintenance(state *fsm.State, plan *v1.PlanMaintenanceResponse, reason string) *storev1.StartMaintenance {
+	c := &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: reason, Outages: plan.GetOutages()}
+	grades, peers := &storev1.StartMaintenance{}, health.Count(state.Nodes())
+	for _, id := range plan.GetNodes() {
+		n := state.Node(id)
+		for i, service := range possibleServices(n, state.Effective()) {
+			// Good is the default. But each node needs one entry, or it looks like one from an older schema.
+			if grade := peers.Accepted(n, service); grade != health.Good || i == 0 {
+				grades.AcceptedGrades = append(grades.AcceptedGrades, &v1.ServiceGrade{Node: id, Service: service, Grade: grade})
+			}
+		}
+	}
+	state.DropNewerFields(grades)
+	c.AcceptedGrades = grades.GetAcceptedGrades()
+	return c
+}
+
+// possibleServices returns the services that a node has, or that a pool may give it, sorted.
+func possibleServices(n *v1.Node, t *v1.Topology) []string {
+	all := slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)
+	claims := func(service string) bool { return record.Claim(n, service) != nil }
+	for _, p := range t.GetPools() {
+		if eligible.Selects(p)(n) {
+			all = append(all, slice.Filter(p.GetServices(), claims)...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// unhealthy names a service of a node that is worse than before the work, or returns nil. A sick
+// service would not become ready, so it counts also if it was sick before, and if it is stopped.
+func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
+	if v.state.Cluster().GetSchema() < recordsHealth {
+		return nil
+	}
+	e := maintenance.Find(v.m, n.GetId())
+	for _, service := range possibleServices(n, v.cluster.Topology) {
+		shouldServe := record.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING
+		if shouldServe && !record.Ready(n, service) {
+			continue // unreadyService judges it
+		}
+		sick := health.FailsACheck(n, service) && !takenOut(n)
+		if sick || health.Worse(n, service, e) {
+			return health.Why(n, service)
+		}
+	}
+	return nil
+}
+
+// unhealthyDone is like unhealthy, for the nodes that are done. Such a node gets no backoff, so to
+// give the next node back would only repeat its drain.
+func (v *maintenanceView) unhealthyDone() *v1.Reason {
+	for _, n := range v.doneNodes() {
+		if why := v.unhealthy(n); why != nil {
+			return reasons.With(doneButNotReady(n, why.GetArgs()["service"], true), why)
+		}
+	}
+	return nil
+}
