@@ -207,7 +207,7 @@ func (d *draft) endRestoredMaintenance() {
 func (d *draft) forgetRestoredDrain(n *v1.Node) (undrained bool) {
 	serves := record.Serves
 	if d.since(schema4) {
-		serves = health.Runs
+		serves = health.Exists
 	}
 	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), serves) {
 		n.Settings = copySettings(n.GetSettings())

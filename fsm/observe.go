@@ -86,7 +86,7 @@ func (d *draft) mirror(n *v1.Node) {
 // Otherwise the agent would stop it.
 func (d *draft) belongsInSet(r *v1.ServiceReport) bool {
 	if d.since(schema4) {
-		return health.Runs(r)
+		return health.Exists(r)
 	}
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
 }

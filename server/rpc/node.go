@@ -11,6 +11,8 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/proto/pause"
 	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -180,10 +182,26 @@ func (n *Nodes) UndrainNode(ctx context.Context, r *v1.UndrainNodeRequest) (*v1.
 
 // ActivateNode implements NodeService.
 func (n *Nodes) ActivateNode(ctx context.Context, r *v1.ActivateNodeRequest) (*v1.ActivateNodeResponse, error) {
+	if !r.GetAllowStop() {
+		n.awaitFirstChecks(ctx, r.GetId())
+	}
 	result, err := n.writeNode(ctx, r, &storev1.ActivateNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, AllowStop: r.GetAllowStop(),
 	})
 	return &v1.ActivateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
+}
+
+// awaitFirstChecks gives an observer 5 s to report the first checks of its services. The leader
+// refuses its activation until then, and a script may be faster than the agent.
+func (n *Nodes) awaitFirstChecks(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for {
+		state, err := n.read(ctx, true)
+		if err != nil || len(health.AwaitedByActivation(state.Node(id))) == 0 || !pause.For(ctx, 50*time.Millisecond) {
+			return
+		}
+	}
 }
 
 // DeactivateNode implements NodeService.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -46,6 +47,11 @@ func TestAnObservingNodeIsHandedOverAndTakenBack(t *testing.T) {
 	claims := fixture.Claims("imap")
 	claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 	l.log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
+	// The activation comes before the agent's first report, and waits for it.
+	time.AfterFunc(100*time.Millisecond, func() {
+		reports := []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}}
+		l.log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
+	})
 	activated, err := l.nodes().ActivateNode(t.Context(), &v1.ActivateNodeRequest{RequestId: l.RequestID(), Id: "n-1"})
 	l.must(err)
 	if n := l.node("n-1"); n.GetMode() != v1.AgentMode_AGENT_MODE_ACT || activated.GetGeneration() != n.GetGeneration() {

@@ -119,15 +119,9 @@ func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 	if c.GetObserve() || c.GetAllowStop() {
 		return nil
 	}
-	n := state.Node(c.GetId())
-	// Without a topology, its set stays empty, and the agent takes no daemon over.
-	if health.Unreported(n) && state.Effective() != nil {
-		return refuse(problem.NeedsAllowStop, "%s has not reported yet which services run there, so Roster might stop some; "+
-			"fix: try again when `roster node get %[1]s` shows their states, or use --allow-stop", c.GetId())
-	}
-	if early := health.RunsUnassigned(n); len(early) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s runs services that are not ready yet, and Roster would stop them: %s; "+
-			"fix: try again when `roster node get %[1]s` shows them as serving, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
+	if early := health.AwaitedByActivation(state.Node(c.GetId())); len(early) > 0 {
+		return refuse(problem.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would turn clients away; "+
+			"fix: try again when `roster node get %[1]s` shows the result, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
 	}
 	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())
 	if len(stopped) == 0 {

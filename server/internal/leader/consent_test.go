@@ -232,7 +232,7 @@ func TestAConflictIsNamedWithTheLinesOfTheFile(t *testing.T) {
 }
 
 func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
-	for schema, whileStarting := range map[uint32]problem.Reason{3: problem.NeedsAllowStop, 4: ""} {
+	for _, schema := range []uint32{3, fsm.Schema} {
 		log, claims := fixture.NewWithSchema(t, schema), fixture.Claims("imap", "jmap")
 		want := func(when string, want problem.Reason) {
 			t.Helper()
@@ -248,6 +248,9 @@ func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
 		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
 		want("without a slot", problem.NeedsAllowStop)
 		log.Apply("name: mail\npools: [{name: all, services: [imap], all: true}]\n")
-		want("with a slot", whileStarting)
+		want("with a slot", problem.NeedsAllowStop)
+		reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: true}}
+		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
+		want("after the check", "")
 	}
 }
