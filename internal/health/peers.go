@@ -21,8 +21,8 @@ type tally struct {
 	lost int
 	// valid and expired count the ready nodes whose certificates clients accept and refuse.
 	valid, expired int
-	// outlooks counts the ready nodes by Health.Outlook.
-	outlooks byGrade
+	// grades counts the ready nodes by subject.dependable.
+	grades byGrade
 	// failedChecks counts the sick nodes that answer. The last of them failed at lastFailure.
 	failedChecks int
 	lastFailure  time.Time
@@ -70,13 +70,19 @@ func Count(nodes []*v1.Node) Peers {
 	return p
 }
 
-// at returns the tally of a group, for a change.
-func (p Peers) at(g Group) *tally {
-	if p.groups[g] == nil {
-		p.groups[g] = new(tally)
+// CountOnce returns a function that calls Count when it is first needed. It is for one goroutine.
+func CountOnce(nodes []*v1.Node) func() Peers {
+	var p Peers
+	return func() Peers {
+		if p.groups == nil {
+			p = Count(nodes)
+		}
+		return p
 	}
-	return p.groups[g]
 }
+
+// at returns the tally of a group, for a change.
+func (p Peers) at(g Group) *tally { return entry(p.groups, g) }
 
 func (p Peers) of(n *v1.Node, service string) tally {
 	if t := p.groups[GroupOf(n, service)]; t != nil {
@@ -105,7 +111,7 @@ func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 
 func (t *tally) addReady(s subject, by int) {
 	t.ready += by
-	t.outlooks[s.health().Outlook] += by
+	t.grades[s.dependable()] += by
 	switch readCertificate(s).value {
 	case True:
 		t.valid += by
@@ -133,11 +139,18 @@ func restarts(n *v1.Node, a *v1.Assignment) bool {
 
 // Expected returns the grade that a new service on a node must reach: that of its best ready peer.
 // Without one, it is Gone, which every grade reaches.
-func (p Peers) Expected(n *v1.Node, service string) Grade { return p.of(n, service).outlooks.best() }
+func (p Peers) Expected(n *v1.Node, service string) Grade { return p.of(n, service).grades.best() }
 
 // Reliable reports whether a service on a node would make up for the loss of its best peer. n may be
 // from a forecast.
 func (p Peers) Reliable(n *v1.Node, service string) bool {
-	s := subjectOf(n, service)
-	return readHeard(s).value == True && s.health().Outlook <= p.Expected(n, service)
+	return subjectOf(n, service).dependable() <= p.Expected(n, service)
+}
+
+// dependable is the outlook, or unknown while the node's heartbeats are late.
+func (s subject) dependable() Grade {
+	if readHeard(s).value != True {
+		return max(s.health().Outlook, Unknown)
+	}
+	return s.health().Outlook
 }

@@ -105,10 +105,13 @@ func readSender(s subject) reading {
 	if fault := RefusedSender(sender, sender.GetDomains()); fault != nil {
 		return reading{value: False, detail: "receivers refuse its mail; fix: " + fault.GetFix()}
 	}
-	if sender.GetUnknown() != "" {
-		return reading{value: NoResult, detail: sender.GetUnknown()}
+	switch {
+	case sender.GetUnknown() == "":
+		return reading{value: True}
+	case len(sender.GetAddresses()) == 0:
+		return reading{} // nothing can be tried without a public address
 	}
-	return reading{value: True}
+	return reading{value: NoResult, detail: sender.GetUnknown()}
 }
 
 // SenderFaults returns the failed checks of a sender that matter for some domains.

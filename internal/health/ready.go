@@ -39,3 +39,17 @@ func Closed(n *v1.Node, service string) bool {
 	// Agents before 0.3.0 do not say `gone`. A start that is retried or never worked shows it too.
 	return r.GetGone() || r.GetPortClosed() || r.GetRetryTime() != nil || !WasReady(n, service)
 }
+
+// Runs reports whether a service has ended its start and answers, whatever its health.
+func Runs(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING }
+
+// Flags has the released fields of a report that say whether a service is ready or lost. Caches compare it.
+type Flags struct {
+	state                                     v1.ServiceState
+	checkFailed, failedLong, gone, portClosed bool
+}
+
+// FlagsOf returns the flags of a report.
+func FlagsOf(r *v1.ServiceReport) Flags {
+	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed()}
+}

@@ -62,6 +62,7 @@ const (
 	NodeNeededElsewhere = "NODE_NEEDED_ELSEWHERE"
 	PoolEmpty           = "POOL_EMPTY"
 	ObserversKeepSlots  = "OBSERVERS_KEEP_SLOTS"
+	BetterGradeFirst    = "BETTER_GRADE_FIRST"
 	HealthyNodesFirst   = "HEALTHY_NODES_FIRST"
 	AbortRestoresSlots  = "ABORT_RESTORES_SLOTS"
 	FloorNeedsOthers    = "FLOOR_NEEDS_OTHERS"
@@ -134,7 +135,8 @@ var placementTexts = map[string]string{
 	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
 		`{{else if .size}}: its count is {{.size}}{{end}}`,
 	ObserversKeepSlots: `nodes that only observe keep their slots`,
-	HealthyNodesFirst:  `nodes that are up, not cordoned, and have no expired certificate come first`,
+	HealthyNodesFirst:  `nodes that are up and not cordoned come first`,
+	BetterGradeFirst:   `nodes with a better grade of health come first`,
 	AbortRestoresSlots: `the aborted rollout gives slots back to the nodes that had them before`,
 	FloorNeedsOthers:   `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
 	SpreadWorse:        `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,

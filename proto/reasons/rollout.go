@@ -43,6 +43,7 @@ const (
 	ServiceStarting    = "SERVICE_STARTING"
 	ServiceUnchecked   = "SERVICE_UNCHECKED"
 	ServiceHasGrade    = "SERVICE_HAS_GRADE"
+	FloorNeedsNode     = "FLOOR_NEEDS_NODE"
 	DrainHeld          = "DRAIN_HELD"
 	OthersUnproven     = "OTHERS_UNPROVEN"
 	ServiceFails       = "SERVICE_FAILS"
@@ -125,8 +126,10 @@ var rolloutTexts = map[string]string{
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
 	ServiceHasGrade: `{{list .service}} on {{list .node}} {{if several .service}}have{{else}}has{{end}} the grade {{.grade}}, since the signal "{{.signal}}" is {{.result}}`,
+	FloorNeedsNode:  `{{.service}} needs {{.node}} for a floor of {{.floor}}`,
 	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
-	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since the check has never passed on {{list .others}}; ` +
+	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since it is not known to work on {{list .others}}` +
+		`{{with .signal}} (see the signal "{{.}}" in roster node get){{end}}; ` +
 		`repair that or drain {{list .others}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
