@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -32,6 +33,7 @@ type serviceFacts struct {
 	assigned presence
 	asMember presence // like assigned, but absent for a stand-in
 	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
+	worse    uint8    // by how many grades its outlook is worse than good
 	expired  bool     // the service is assigned, and has been lost for replace_after
 }
 
@@ -63,6 +65,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	// All nodes share these two allocations.
 	services := slices.Repeat([]serviceFacts{{pool: noPool}}, len(c.services)*len(nodes))
 	flags := make([]bool, 2*len(c.pools)*len(nodes))
+	domains := record.SenderDomains(c.top)
 	for i, msg := range records {
 		nodes[i] = nodeFacts{
 			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
@@ -71,6 +74,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		}
 		c.readDaemons(&nodes[i])
 		c.readAssignments(&nodes[i])
+		c.readHealth(&nodes[i], domains)
 	}
 	return nodes, nil
 }
@@ -94,6 +98,28 @@ func (c *cluster) readDaemons(n *nodeFacts) {
 		}
 		n.services[s].daemon = uint8(slices.Index(names, claim.GetDaemon()) + 1)
 	}
+}
+
+// readHealth records how well each service works on a node, or probably would.
+func (c *cluster) readHealth(n *nodeFacts, domains []string) {
+	for s, service := range c.services {
+		grade := health.Gone
+		if !n.down {
+			grade = health.Of(n.Node, service.GetName()).Outlook
+		}
+		if record.SenderUnknown(n.Node, domains) && record.BeginsToSend(n.Node, service.GetName()) {
+			grade = max(grade, health.Unknown) // a node should begin to send only after its checks
+		}
+		n.services[s].worse = uint8(grade - health.Good)
+	}
+}
+
+// worst returns the highest serviceFacts.worse among some services.
+func (n *nodeFacts) worst(services []int) (worst uint8) {
+	for _, s := range services {
+		worst = max(worst, n.services[s].worse)
+	}
+	return worst
 }
 
 // readAssignments records which services a node serves, and for which pools.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/fsm/solver"
 	"roster/proto/reasons"
 )
@@ -45,11 +44,13 @@ var preferences = arrange(slices.Concat([]*preference{
 	{bits: 17, avoids: isBlocked, against: isNew, reason: reasons.HealthyNodesFirst},
 	{bits: 17, against: differsFromAbort, reason: reasons.AbortRestoresSlots},
 	missingForFloors,
+	{bits: 19, against: worseForStart, reason: reasons.BetterGradeFirst},
 }, unevenSpread, []*preference{
-	{bits: 23, against: starts, reason: reasons.MoreStarts, hasAmount: true},
-	{bits: 23, against: restarts, reason: reasons.MoreRestarts, hasAmount: true},
-	{bits: 23, against: undrains, reason: reasons.MoreUndrains, hasAmount: true},
+	{bits: 21, against: starts, reason: reasons.MoreStarts, hasAmount: true},
+	{bits: 21, against: restarts, reason: reasons.MoreRestarts, hasAmount: true},
+	{bits: 20, against: undrains, reason: reasons.MoreUndrains, hasAmount: true},
 	{bits: 18, against: movesSlot, reason: reasons.MoreSlotsMove, hasAmount: true},
+	{bits: 19, against: worseGrade, reason: reasons.BetterGradeFirst},
 	{bits: 21, against: hadFewSessions, reason: reasons.EmptiestLeaves},
 }))
 
@@ -113,8 +114,8 @@ func (x *choice) signature(b []byte, i int) []byte {
 		}
 	}
 	for s, f := range n.services {
-		b = append(appendNumbers(b, int(f.pool)), byte(f.asMember), f.daemon)
-		b = appendFlags(b, x.gives(i, s))
+		b = append(appendNumbers(b, int(f.pool)), byte(f.asMember), f.daemon, f.worse)
+		b = appendFlags(b, x.gives(i, s), f.worse > 0 && f.assigned == absent)
 	}
 	for _, r := range preferences {
 		if r.avoids != nil {
@@ -145,14 +146,28 @@ func isNewWhileSlotsAreLost(x *choice, i, k int) int64 {
 	return 1 << (2 * max(5-o.level, 0))
 }
 
-// isBlocked reports whether a node is drained, cordoned or not up, or has an expired certificate.
+// isBlocked reports whether a node is drained, cordoned or not up.
 // Some of these nodes can get slots, but other nodes are preferred.
 func isBlocked(n *nodeFacts) bool {
-	return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes || slices.ContainsFunc(n.GetReports(), record.CertificateRefused)
+	return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes
 }
 
 // isNew returns 1 if node i has no slot in pool k, unless other slots give it all services.
 func isNew(x *choice, i, k int) int64 { return oneIf(!x.openings[k].hasSlot[i] && !x.givesAll(i, k)) }
+
+// worseForStart returns the worst grade among the services that a new member would start. So health
+// chooses new members, and takes no slot away.
+func worseForStart(x *choice, i, k int) (worst int64) {
+	for _, s := range x.pools[k].services {
+		if f := x.nodes[i].services[s]; f.assigned == absent && !x.gives(i, s) {
+			worst = max(worst, int64(f.worse))
+		}
+	}
+	return worst * isNew(x, i, k)
+}
+
+// worseGrade decides between nodes that need the same moves, as in a pool that shrinks.
+func worseGrade(x *choice, i, k int) int64 { return int64(x.nodes[i].worst(x.pools[k].services)) }
 
 // differsFromAbort returns 1 if a rollout is being aborted, and node i was not in pool k
 // before that rollout.

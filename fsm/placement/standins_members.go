@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -12,7 +13,7 @@ import (
 // replaceMembers gives every member that has lost services a replacement, which serves only
 // these services. It only uses nodes without an exclusive slot. The replacement gets the slot
 // later if the member does not recover. So it must meet the conditions of the pool, and is
-// chosen first by spread, then by the number of starts, then by rank. The result begins with
+// chosen first by grade, then by spread, then by the number of starts, then by rank. The result begins with
 // kept.
 func (l *losses) replaceMembers(kept, failing []standIn) []standIn {
 	s := l.newStandIns(kept)
@@ -131,19 +132,22 @@ func (s *standIns) idle(k int, failing []standIn) []int {
 			idle = append(idle, i)
 		}
 	}
-	// A last choice is left to the floors, which also consider the nodes of other pools.
-	isLast := func(i int) bool { return s.isLastChoice(i, s.pools[k].services) }
+	// An impaired node is left to the floors, which also consider the nodes of other pools.
+	isImpaired := func(i int) bool { return s.nodes[i].worst(s.pools[k].services) >= uint8(health.Impaired-health.Good) }
 	isBetter := func(i int) bool {
-		return !isLast(i) && s.rules.Start(s.standsInFor(i, s.pools[k].services[0])) == eligible.Yes
+		return !isImpaired(i) && s.rules.Start(s.standsInFor(i, s.pools[k].services[0])) == eligible.Yes
 	}
-	if slices.ContainsFunc(idle, isLast) && slices.ContainsFunc(indexes(len(s.nodes)), isBetter) {
-		return slices.DeleteFunc(idle, isLast)
+	if slices.ContainsFunc(idle, isImpaired) && slices.ContainsFunc(indexes(len(s.nodes)), isBetter) {
+		return slices.DeleteFunc(idle, isImpaired)
 	}
 	return idle
 }
 
 // compareReplacements sorts the better replacement for a lost member first.
 func (s *standIns) compareReplacements(services []int, from, a, b int, c spreadCount) int {
+	if order := cmp.Compare(s.nodes[a].worst(services), s.nodes[b].worst(services)); order != 0 {
+		return order
+	}
 	if order := slices.Compare(c.neighbours(s.nodes[a].Node), c.neighbours(s.nodes[b].Node)); order != 0 {
 		return order
 	}

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -13,9 +14,9 @@ import (
 // first. A new property that comes before otherZone also belongs in rowKey.
 type rank struct {
 	mustWait     bool     // a start would have to wait for a floor, or for a service that must never stop
-	lastChoice   bool     // see isLastChoice
+	worse        uint8    // the worst among the services; see serviceFacts
 	presence     presence // the least among the services: absent needs a start, draining an undrain
-	sick         bool     // a check fails on the node
+	sick         bool     // another service is sick on the node
 	joins        bool     // it already stands in for the sending or the submission of the same pool
 	covers       int      // how many unmet floors it would count for
 	hasSlot      bool     // the node has a slot in some pool
@@ -31,7 +32,7 @@ type rank struct {
 func (a *rank) compare(b *rank) int {
 	return cmp.Or(
 		falseFirst(a.mustWait, b.mustWait),
-		falseFirst(a.lastChoice, b.lastChoice),
+		cmp.Compare(a.worse, b.worse),
 		cmp.Compare(b.presence, a.presence),
 		falseFirst(a.sick, b.sick),
 		falseFirst(b.joins, a.joins),
@@ -53,7 +54,8 @@ func (s *standIns) rank(from, i int, services []int) rank {
 	n := &s.nodes[i]
 	r := rank{presence: serving, hasSlot: len(s.slots[i]) > 0, capacity: capacity(n.Node), id: n.GetId()}
 	r.load = len(n.GetAssignments()) + n.unassigned(s.of[i])
-	r.sick, r.lastChoice = slices.ContainsFunc(n.GetReports(), record.CheckFailed), s.isLastChoice(i, services)
+	r.worse = n.worst(services)
+	r.sick = slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Of(n.Node, a.GetService()).Sick })
 	s.locate(&r, from, i)
 	for at, k := range s.slots[i] {
 		if at == 0 || s.pools[k].GetPriority() > r.priority {
@@ -71,16 +73,6 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		r.mustWait = r.mustWait || claim.GetNeverStop() && f.assigned != serving
 	}
 	return r
-}
-
-// isLastChoice reports whether clients refuse the certificate of one of the services on node i, or
-// receivers may refuse its mail.
-func (s *standIns) isLastChoice(i int, services []int) bool {
-	n := s.nodes[i].Node
-	return slices.ContainsFunc(services, func(service int) bool {
-		name := s.services[service].GetName()
-		return record.CertificateRefused(record.Report(n, name)) || record.SenderUnknown(n, record.SenderDomains(s.top)) && record.Sends(n, name)
-	})
 }
 
 // belongTogether reports whether two services are submission and smtp-outbound, and a pool has both.

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 )
 
@@ -48,8 +49,12 @@ func (s *standIns) sickMembers(service int) (all []lostMember) {
 	for _, k := range s.poolsWith[service] {
 		for _, i := range s.members[k] {
 			n := &s.nodes[i]
-			if !n.host.Ready[service] && !n.hasLost(service) && record.CheckFailed(record.Report(n.Node, s.services[service].GetName())) &&
-				!slices.ContainsFunc(all, func(m lostMember) bool { return m.node == i }) {
+			if n.host.Ready[service] || n.hasLost(service) {
+				continue
+			}
+			name := s.services[service].GetName()
+			sick := health.Runs(record.Report(n.Node, name)) && health.Of(n.Node, name).Sick
+			if sick && !slices.ContainsFunc(all, func(m lostMember) bool { return m.node == i }) {
 				all = append(all, lostMember{i, k})
 			}
 		}
@@ -62,7 +67,7 @@ func (s *standIns) sickMembers(service int) (all []lostMember) {
 func (s *standIns) bestWithoutStart(service int, from lostMember, inFloor func(i int) bool) (best *candidate) {
 	for i := range s.nodes {
 		n := &s.nodes[i]
-		if n.services[service].assigned == absent || record.FailsOrDrainsSick(record.Report(n.Node, s.services[service].GetName())) ||
+		if n.services[service].assigned == absent || health.Of(n.Node, s.services[service].GetName()).Sick ||
 			s.standInRefusal(i, service) != eligible.Yes || !s.reaches(i, from.pool, service) || !inFloor(i) {
 			continue
 		}

@@ -26,10 +26,11 @@ func CheckFailed(r *v1.ServiceReport) bool { return health.CheckFailed(r) }
 // check.
 func Fails(r *v1.ServiceReport) bool { return health.Fails(r) }
 
-// WithSharedFailures returns the nodes as status and stop checks count them. A check that has only
+// WithSharedFailures returns the nodes as status and stop checks of 0.3.0 counted them.
+// A check that has only
 // ever failed may be wrong, so its service is ready. But while a node with the same mailboxes is
 // sick, or has not served since it was, both have probably lost their store. The result then has
-// that service as sick too.
+// that service as sick too. Members now store such a check as failed, so Roster does not call this.
 func WithSharedFailures(nodes []*v1.Node) []*v1.Node {
 	sick := map[Mailboxes]bool{}
 	for _, n := range slice.Filter(nodes, Live) {

@@ -2,7 +2,7 @@
 // whether it is ready, still starting, or lost.
 //
 // The state machine, placement, rollout and what-if all use these functions, so they
-// always agree. The package must not know other nodes, floors or pools. It is pure: it
+// always agree. Signals and grades are in internal/health. The package must not know floors. It is pure: it
 // takes the time as an argument and changes no message. Begin reading at [Ready] and
 // [Lost].
 package record
@@ -17,7 +17,7 @@ import (
 
 // Ready reports whether a node counts for the floor of a service. The service must be
 // assigned to serve there, its last report must pass [Serves], and the node must be up or
-// suspect. The service must not be [Unplaced]. All packages use this definition of ready.
+// suspect. The service must not be [Unplaced]. A ready service may still have a poor grade.
 func Ready(n *v1.Node, service string) bool {
 	return Verdict(n, service) == v1.Verdict_VERDICT_READY && !Unplaced(n, service)
 }

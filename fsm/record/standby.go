@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/internal/background"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -39,15 +40,17 @@ func StandbyTasks(n *v1.Node, senders func() []*v1.Node) []string {
 	return nil
 }
 
-// compareSenders sorts the better sender first: one that is not sick, then the one that will stay.
+// compareSenders sorts the better sender first: the one with the better grade, then the one that will stay.
 func compareSenders(a, b *v1.Node) int {
 	assigned := func(n *v1.Node) *v1.Assignment { return Assignment(n, background.Push) }
-	rank := func(n *v1.Node) int {
+	grade := func(n *v1.Node) health.Grade {
+		if Unplaced(n, background.Push) { // its report must not silence the node of a pool
+			return health.Gone
+		}
+		return health.Of(n, background.Push).Outlook
+	}
+	leaves := func(n *v1.Node) int {
 		switch {
-		case Unplaced(n, background.Push): // its report must not silence the node of a pool
-			return 4
-		case Report(n, background.Push).GetCheckFailed():
-			return 3
 		case drained(n):
 			return 2
 		case assigned(n).GetStandIn():
@@ -56,5 +59,5 @@ func compareSenders(a, b *v1.Node) int {
 		return 0
 	}
 	newerFirst := assigned(b).GetChangeTime().AsTime().Compare(assigned(a).GetChangeTime().AsTime())
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), newerFirst, cmp.Compare(a.GetId(), b.GetId()))
+	return cmp.Or(cmp.Compare(grade(a), grade(b)), cmp.Compare(leaves(a), leaves(b)), newerFirst, cmp.Compare(a.GetId(), b.GetId()))
 }

@@ -61,8 +61,9 @@ func TestAPlanIsApprovedMoveByMoveAndOnce(t *testing.T) {
 	if len(moves) == 0 || len(words[0].GetMoves()) != len(moves) || !proto.Equal(reasons.Filled(words[0].GetMoves()[0]), moves[0]) {
 		t.Errorf("approved are %v, shown were %v", words[0].GetMoves(), moves)
 	}
-	// The plan was carried out, but the reply was lost.
+	// The plan was carried out and the node is back, but the reply was lost.
 	l.log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
+	l.log.SetState("n-1", v1.NodeState_NODE_STATE_UP)
 	again, err := l.decide(true, request, plan.GetId())
 	if err != nil || again != index {
 		t.Errorf("sent again: index %d, %v; it was %d", again, err, index)

@@ -13,6 +13,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -197,15 +198,21 @@ func TestTheDoubtfulNodesGiveTheSameChangesAsAllNodes(t *testing.T) {
 }
 
 func TestAPlacementNoticesEachFieldOfAReportUnlessItIsListed(t *testing.T) {
-	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "pid", "queued_messages", "retry_time", "notices", "refuses_clients", "daemon_stopped"}
+	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "pid", "queued_messages", "retry_time", "refuses_clients", "daemon_stopped"}
 	read := map[string]*v1.ServiceReport{
 		"service": {Service: "imap"}, "state": {State: v1.ServiceState_SERVICE_STATE_FAILING}, "change_time": {ChangeTime: timestamppb.Now()},
 		"check_failed_long": {CheckFailedLong: true},
 		"check_failed":      {CheckFailed: true}, "port_closed": {PortClosed: true}, "gone": {Gone: true}, "certificate": {Certificate: v1.Validity_VALIDITY_EXPIRED},
 	}
+	read["signals"] = &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.IdleCheck, Value: health.False, Passed: true}}}
+	read["notices"] = &v1.ServiceReport{Notices: []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH}}}
+	with := func(r *v1.ServiceReport) *v1.Node {
+		return &v1.Node{Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{}}}, Reports: []*v1.ServiceReport{r}}
+	}
+	ignores := func(r *v1.ServiceReport) bool { return sameHealth(nil, r) && ofGrades(with(nil), with(r)) != newTarget }
 	fields := (&v1.ServiceReport{}).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
-		if name := string(fields.Get(i).Name()); !slices.Contains(unread, name) && sameHealth(&v1.ServiceReport{}, read[name]) {
+		if name := string(fields.Get(i).Name()); !slices.Contains(unread, name) && ignores(read[name]) {
 			t.Errorf("sameHealth ignores %s; fix: compare it there, or list it here if placement does not read it", name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -102,9 +103,9 @@ func (p *placed) ofNode(after *v1.Node, now time.Time) impact {
 		return newTarget
 	}
 	same := slices.EqualFunc(before.GetAssignments(), after.GetAssignments(), equal) && slices.EqualFunc(before.GetReports(), after.GetReports(), sameHealth)
-	switch {
-	case same && atRest(after):
-		return noImpact
+	switch grades := ofGrades(before, after); {
+	case grades == newTarget, same && atRest(after):
+		return grades
 	case same:
 		return newWave
 	case !p.steady(), !p.movedCloser(before, after), placement.Troubled(after, p.view.Topology.GetPolicy(), now):
@@ -129,11 +130,25 @@ func sameHost(a, b *v1.Node) bool {
 	return proto.Equal(rest(a), rest(b))
 }
 
-// sameHealth compares what placement reads of two reports.
+// sameHealth compares what says whether a service is ready or lost.
 func sameHealth(a, b *v1.ServiceReport) bool {
-	return a.GetService() == b.GetService() && a.GetState() == b.GetState() && a.GetCheckFailed() == b.GetCheckFailed() && a.GetPortClosed() == b.GetPortClosed() &&
-		a.GetCheckFailedLong() == b.GetCheckFailedLong() && a.GetGone() == b.GetGone() && a.GetCertificate() == b.GetCertificate() &&
-		(a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime()))
+	sameTime := a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime())
+	return a.GetService() == b.GetService() && health.FlagsOf(a) == health.FlagsOf(b) && sameTime
+}
+
+// ofGrades returns the impact of the health in a node's new record.
+func ofGrades(before, after *v1.Node) impact {
+	most := noImpact
+	for _, c := range after.GetClaims().GetServices() {
+		was, is := health.Of(before, c.GetName()), health.Of(after, c.GetName())
+		if was.Outlook != is.Outlook || was.Sick != is.Sick {
+			return newTarget
+		}
+		if was != is {
+			most = newWave
+		}
+	}
+	return most
 }
 
 // movedCloser reports whether each assignment of a node is as before, or closer to the target.
