@@ -11,6 +11,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -136,11 +137,11 @@ func (r *rules) key(n *v1.Node) string {
 	return b.String()
 }
 
-// identity writes to b whether clients and receivers accept a node, and whether it can have users.
+// identity writes to b the health of a node, and whether it may send and have users.
 func (r *rules) identity(b *strings.Builder, n *v1.Node) {
-	for _, report := range n.GetReports() {
-		if is := report.GetCertificate(); is != v1.Validity_VALIDITY_UNSPECIFIED {
-			fmt.Fprint(b, "\x02", report.GetService(), is.Refused())
+	for _, claim := range n.GetClaims().GetServices() {
+		if is := health.Of(n, claim.GetName()); is.Outlook != health.Good {
+			fmt.Fprint(b, "\x02", claim.GetName(), is.Outlook, is.Cause)
 		}
 	}
 	if u := record.Users(n); u != nil {
@@ -163,7 +164,7 @@ func (r *rules) set(b *strings.Builder, n *v1.Node) {
 		if record.Ready(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.policy.GetReturnAfter().AsDuration())) {
 			continue
 		}
-		fmt.Fprint(b, "\x00", report.GetState(), report.GetPortClosed(), report.GetCheckFailedLong(), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
+		fmt.Fprint(b, "\x00", health.FlagsOf(report), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
 		fmt.Fprint(b, "\x00", a.GetUnreadyTime().AsTime().UnixNano(), a.GetRestartTime().AsTime().UnixNano(), n.GetReturnTime().AsTime().UnixNano())
 		fmt.Fprint(b, "\x00", a.GetDnsWait().AsDuration(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(), report.GetQueuedMessages() > 0, n.GetReportedGeneration() < n.GetGeneration())
 	}

@@ -13,13 +13,14 @@ import (
 
 // lossAnalysis examines the losses of one cluster.
 type lossAnalysis struct {
-	c      *Cluster
-	nodes  []*v1.Node // sorted by id
-	keys   []string   // keys of the floors, sorted
-	floors []uint32
-	serves [][]int  // by node: indexes of the floors for which the node is ready
-	ready  []uint32 // by floor, before anything is lost
-	served map[record.Mailboxes]int
+	c        *Cluster
+	nodes    []*v1.Node // sorted by id
+	keys     []string   // keys of the floors, sorted
+	floors   []uint32
+	serves   [][]int  // by node: indexes of the floors for which the node is ready
+	ready    []uint32 // by floor, before anything is lost
+	reliable reliable
+	served   map[record.Mailboxes]int
 	// shared has the servers that several nodes claim; serversOf is their serversByNode.
 	shared    floor.Shared
 	serversOf map[string][]int
@@ -33,18 +34,18 @@ type lossAnalysis struct {
 }
 
 func (c *Cluster) newLossAnalysis() *lossAnalysis {
-	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys()}
+	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys(), reliable: c.reliable()}
 	slices.SortFunc(s.nodes, func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	s.shared = floor.FindShared(s.nodes)
 	s.serversOf = serversByNode(s.shared)
 	s.group()
-	s.floors = slice.Map(s.keys, func(key string) uint32 { return c.Floors[key].GetFloor() })
-	s.ready, s.served = readyCounts(c.Nodes, c.Floors, s.keys), served(c.Nodes)
+	s.floors = s.reliable.required(c.Nodes)
+	s.ready, s.served = s.reliable.counts(c.Nodes), s.reliable.served(c.Nodes)
 	s.serves = make([][]int, len(s.nodes))
 	for _, members := range s.members {
 		var serves []int // the same for all nodes of the group
-		for key := range floor.Count(s.nodes[members[0]:members[0]+1], c.Floors) {
-			if i, there := slices.BinarySearch(s.keys, key); there {
+		for i, count := range s.reliable.counts(s.nodes[members[0] : members[0]+1]) {
+			if count > 0 {
 				serves = append(serves, i)
 			}
 		}
@@ -82,7 +83,7 @@ func (s *lossAnalysis) group() {
 func (s *lossAnalysis) atOnce(lost []int) []uint32 {
 	if s.sharesServer(lost) {
 		names := s.idsOf(lost)
-		return readyCounts(without(s.hit(names).Nodes, names), s.c.Floors, s.keys)
+		return s.reliable.counts(without(s.hit(names).Nodes, names))
 	}
 	ready := slices.Clone(s.ready)
 	for _, i := range lost {
@@ -120,7 +121,7 @@ func (s *lossAnalysis) simulateLoss(lost []int) (outcome, *Cluster) {
 		// Placement fails only without a topology in force. Then nothing is repaired.
 		return o, nil
 	}
-	o.recovered = readyCounts(after.Nodes, s.c.Floors, s.keys)
+	o.recovered = s.reliable.counts(after.Nodes)
 	for i, key := range s.keys {
 		o.void[i] = after.Floors[key] == nil || s.partGone(key, names)
 	}
@@ -147,6 +148,9 @@ func (s *lossAnalysis) shortages(after *Cluster, broken []int) []*v1.Reason {
 		if short.GetService() != "" && slices.ContainsFunc(broken, func(key int) bool { return s.keys[key] == floor.Key(short.GetService(), short.GetPart()) }) {
 			why = append(why, short.GetReason())
 		}
+	}
+	for _, key := range broken {
+		why = append(why, s.reliable.leftOut(after.Nodes, s.keys[key])...)
 	}
 	return why
 }
@@ -200,10 +204,10 @@ func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
 	}
 	if s.sharesServer(lost) {
 		names := s.idsOf(lost)
-		return missing(s.served, served(without(s.hit(names).Nodes, names)))
+		return missing(s.served, s.reliable.served(without(s.hit(names).Nodes, names)))
 	}
 	var gone []record.Mailboxes
-	for m, count := range served(slice.Map(lost, s.node)) {
+	for m, count := range s.reliable.served(slice.Map(lost, s.node)) {
 		if count == s.served[m] {
 			gone = append(gone, m)
 		}

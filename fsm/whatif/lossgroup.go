@@ -156,7 +156,7 @@ func (s *lossAnalysis) examineOne(g *lossGroup) {
 	g.atOnce, g.after = s.broken(end)
 	g.shortages = s.shortages(after, g.after)
 	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
-		serves := served(after.Nodes)
+		serves := s.reliable.served(after.Nodes)
 		g.gone = slices.DeleteFunc(g.gone, func(m record.Mailboxes) bool { return serves[m] > 0 })
 	}
 }

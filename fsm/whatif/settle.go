@@ -14,6 +14,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -84,7 +85,12 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 				Wanted: v1.Wanted_WANTED_SERVING, Revision: c.Revision,
 			})
 			if record.Live(n) {
-				n.Reports = append(n.Reports, &v1.ServiceReport{Service: service, State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: long})
+				n.Reports = append(n.Reports, health.Forecast(record.Report(old, service), service, v1.ServiceState_SERVICE_STATE_SERVING, long))
+			}
+		}
+		for _, r := range old.GetReports() {
+			if service := r.GetService(); want[service] == "" && health.Of(old, service).Outlook != health.Good {
+				n.Reports = append(n.Reports, health.Forecast(r, service, v1.ServiceState_SERVICE_STATE_STOPPED, long))
 			}
 		}
 		effect.KeepMailboxes(n)

@@ -29,7 +29,7 @@ func (c *Cluster) Simulate(fail []string, withReturn bool) (*v1.SimulateResponse
 	if err != nil {
 		return nil, fmt.Errorf("simulate: %w", err)
 	}
-	run := &simulation{begin: c, subject: s, policy: c.Topology.GetPolicy(), keys: c.floorKeys(), answer: &v1.SimulateResponse{}}
+	run := &simulation{begin: c, subject: s, policy: c.Topology.GetPolicy(), keys: c.floorKeys(), reliable: c.reliable(), answer: &v1.SimulateResponse{}}
 	left, quorum := votersOf(c.Members).without(s.members)
 	run.answer.Loss = &v1.Loss{Kind: s.kind, Lost: s.names(), Alike: 1, Quorum: quorum}
 	run.lose()
@@ -52,15 +52,16 @@ func (c *Cluster) Simulate(fail []string, withReturn bool) (*v1.SimulateResponse
 
 // simulation follows one loss over time.
 type simulation struct {
-	begin   *Cluster
-	hit     *Cluster // begin without the servers that lost nodes share with others
-	now     *Cluster
-	subject lossSet
-	policy  *v1.Policy
-	keys    []string
-	before  []uint32
-	ready   []uint32 // right after the loss
-	answer  *v1.SimulateResponse
+	begin    *Cluster
+	hit      *Cluster // begin without the servers that lost nodes share with others
+	now      *Cluster
+	subject  lossSet
+	policy   *v1.Policy
+	keys     []string
+	reliable reliable
+	before   []uint32
+	ready    []uint32 // right after the loss
+	answer   *v1.SimulateResponse
 }
 
 // lose adds the first stage: the nodes are silent, but not marked down yet.
@@ -68,7 +69,7 @@ func (s *simulation) lose() {
 	s.hit = s.begin.withoutServers(lostServers(floor.FindShared(s.begin.Nodes), s.subject.nodes), s.subject.nodes)
 	gone := *s.hit
 	gone.Nodes = without(gone.Nodes, s.subject.nodes)
-	s.before, s.ready = readyCounts(s.begin.Nodes, s.begin.Floors, s.keys), readyCounts(gone.Nodes, s.begin.Floors, s.keys)
+	s.before, s.ready = s.reliable.counts(s.begin.Nodes), s.reliable.counts(gone.Nodes)
 	var waiting []*v1.Reason
 	if names := slices.SortedFunc(maps.Keys(s.subject.nodes), placement.Compare); len(names) > 0 {
 		waiting = append(waiting, reasons.New(reasons.NodesSilent, "nodes", reasons.List(names), "duration", reasons.Duration(s.policy.GetDownAfter().AsDuration())))
@@ -100,11 +101,11 @@ func (s *simulation) addStagesWithoutQuorum(why *v1.Reason) {
 // conclude adds the summary to the answer: the ready counts right after the loss and after
 // the failover, and the unavailable mailboxes and messages.
 func (s *simulation) conclude() {
-	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
+	recovered := s.reliable.counts(s.now.Nodes)
 	s.answer.Loss.Services = s.begin.serviceLosses(s.keys, s.before, s.ready, recovered)
 	lost := slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return !s.subject.nodes[n.GetId()] })
 	stranded := s.begin.stranded(lost, slices.Collect(maps.Keys(s.subject.members))...)
-	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), stranded, undelivered(lost))
+	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(s.reliable.served(s.begin.Nodes), s.reliable.served(s.now.Nodes))), stranded, undelivered(lost))
 }
 
 // comeBack adds the stage in which the lost nodes return and become stable.
@@ -164,7 +165,7 @@ func (s *simulation) stage(title string, at *Cluster, done actions) {
 	if done.longest > 0 {
 		stage.MaxDuration = durationpb.New(done.longest)
 	}
-	ready := readyCounts(at.Nodes, s.begin.Floors, s.keys)
+	ready := s.reliable.counts(at.Nodes)
 	stage.Services = s.begin.serviceLosses(s.keys, s.before, ready, ready)
 	s.answer.Stages = append(s.answer.Stages, stage)
 }

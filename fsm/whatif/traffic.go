@@ -8,6 +8,7 @@ import (
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -63,7 +64,7 @@ func (c *Cluster) nodesWith(counts func(n *v1.Node, service string) bool) []*v1.
 // asksFor reports whether a topology asks for an unplaced service on this node, and not merely on some
 // node: a pool names the node, or takes all nodes. The latter waits until the service is known to work.
 func asksFor(effective *v1.Topology, n *v1.Node, service string) bool {
-	works := record.Serving(n, service) && !record.IsUnknown(record.Report(n, service), v1.Observed_OBSERVED_HEALTH)
+	works := health.Runs(record.Report(n, service)) && health.Of(n, service).Outlook == health.Good
 	return slices.ContainsFunc(effective.GetPools(), func(p *v1.Pool) bool {
 		return slices.Contains(p.GetServices(), service) && (len(p.GetNodes()) > 0 || p.GetAll() && works) && eligible.Selects(p)(n)
 	})
