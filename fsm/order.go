@@ -38,6 +38,9 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 	// The first topology has no canary, because there is no earlier one to go back to.
 	if d.revision() > 0 && effective.GetPolicy().GetRollout().GetCanary() > 0 {
 		d.order.Canary = &v1.Canary{}
+		if d.since(schema4) {
+			d.order.Canary.StartTime = d.env.GetTime()
+		}
 	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {
 		d.order.FromRevision, d.order.StartSlots = before.GetFromRevision(), before.GetStartSlots()

@@ -1,12 +1,14 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -66,10 +68,13 @@ func (w *wave) canaryFails() *v1.Reason {
 			return reasons.New(reasons.NodeDown, "node", h.GetId())
 		}
 		for _, t := range h.tasks {
+			if since, worse := w.madeWorse(t); worse && !w.Now.Before(since.Add(StartDeadline)) {
+				return health.Why(h.Node, t.service)
+			}
 			if !t.serves() || t.phase == ready {
 				continue
 			}
-			if t.phase == stuck && !record.Fails(t.report) || record.Lost(h.Node, t.service, w.policy, w.Now) {
+			if t.phase == stuck && !health.Of(h.Node, t.service).Sick || record.Lost(h.Node, t.service, w.policy, w.Now) {
 				return record.Failing(h.Node, t.assignment)
 			}
 		}
@@ -100,6 +105,9 @@ func (w *wave) canaryHealthy(was bool) bool {
 			return false
 		}
 		for _, t := range h.tasks {
+			if _, worse := w.madeWorse(t); worse {
+				return false
+			}
 			moves := t.phase == starting || t.phase == draining
 			if inCanary && (moves || t.serves() && t.phase != ready) || !was && moves && !w.repairs(t) {
 				return false
@@ -107,6 +115,24 @@ func (w *wave) canaryHealthy(was bool) bool {
 		}
 	}
 	return true
+}
+
+// madeWorse reports whether a ready service of the canary has a worse grade than its peers, and since when.
+// It does not if the service was like that before the rollout.
+func (w *wave) madeWorse(t *task) (since time.Time, worse bool) {
+	n := t.host.Node
+	if t.phase != ready || !w.isCanary(n.GetId()) || t.host.operatorDrains {
+		return since, false
+	}
+	if grade := health.Of(n, t.service).Outlook; grade == health.Good || grade <= w.peers().Expected(n, t.service) {
+		return since, false
+	}
+	since = t.assignment.GetChangeTime().AsTime()
+	changed := cmp.Or(health.Worst(n, t.service).GetChangeTime(), t.report.GetChangeTime()).AsTime()
+	if changed.After(since) && !changed.After(w.Now) { // the agent's clock may be ahead
+		since = changed
+	}
+	return since, !since.Before(w.Restraints.Canary.GetStartTime().AsTime())
 }
 
 func (w *wave) isCanary(node string) bool {

@@ -17,7 +17,7 @@ func standbyTakesOver(w *wave) rule[change] {
 		})
 	})
 	return rule[change]{check: func(c change) *refusal {
-		if drainsReady(c) && takesOver(c.task.service) {
+		if c.kind == v1.Action_ACTION_DRAIN && len(c.lost) > 0 && takesOver(c.task.service) {
 			return waits
 		}
 		return nil

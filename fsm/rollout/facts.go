@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,6 +18,8 @@ type facts struct {
 	tasks  []*task            // of all hosts, in the same order
 	wanted map[string][]*task // by service: the tasks that the target wants
 	lost   map[poolService]loss
+	// peers counts them at its first call.
+	peers func() health.Peers
 	// The result of orderedPools.
 	ordered map[string]bool
 	// The result of servicesOnTrial.
@@ -30,6 +33,7 @@ type facts struct {
 
 func newFacts(v View) *facts {
 	f := &facts{View: v, policy: v.Topology.GetPolicy(), wanted: map[string][]*task{}, ready: map[string]uint32{}}
+	f.peers = health.CountOnce(v.Nodes)
 	standIns, slots := v.Target.StandInServices(), v.Target.Wanted(v.Topology)
 	f.hosts, f.tasks = newHosts(v, slots, standIns)
 	f.parts = floor.PartFloors(v.Topology, slots, v.Nodes)
@@ -55,5 +59,6 @@ func newFacts(v View) *facts {
 		t.belowFloor = slices.ContainsFunc(t.floors, func(key string) bool { return f.ready[key] < f.floors[key].GetFloor() })
 		t.next = f.nextAction(t)
 	}
+	f.holdUnsafeDrains()
 	return f
 }

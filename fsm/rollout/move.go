@@ -11,7 +11,7 @@ type move struct {
 	*v1.Move
 	*action
 	task *task
-	// An operator's drain or undrain of a node causes the move, so it needs no further approval.
+	// An operator's drain or undrain of a node causes the move, or it holds a drain. It needs no further approval.
 	forDrain bool
 }
 
@@ -27,6 +27,10 @@ func (f *facts) newMove(t *task, c change) move {
 		m.StandIn = t.standIn
 	case v1.Action_ACTION_CHANGE_POOL:
 		m.StandIn = t.standIn || !t.wantedHere()
+	}
+	if c.holdsDrain != nil {
+		m.Reason, m.Cause = c.holdsDrain, v1.Cause_CAUSE_REPAIR
+		return move{Move: m, action: c.action, task: t, forDrain: true}
 	}
 	// An undrained node gets its slot even if that also repairs another loss.
 	returns := t.host.ordered && t.hasSlotIn(m.GetPool())

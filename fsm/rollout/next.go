@@ -5,7 +5,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -16,6 +16,8 @@ type action struct {
 	endsSessions bool
 	// Tasks that are ready and will not be after the action.
 	losses []*task
+	// holdsDrain is the reason of an undrain that holdUnsafeDrains asks for, and nil for other actions.
+	holdsDrain *v1.Reason
 }
 
 // nextAction returns the action that a task needs next, or nil. The action need not be
@@ -67,7 +69,7 @@ func (f *facts) neededKind(t *task) v1.Action {
 // nothingToDrain reports whether a service that is not ready has neither mail nor clients. One
 // whose check fails still answers, and may have clients: the check may be wrong.
 func (t *task) nothingToDrain() bool {
-	return t.report.GetQueuedMessages() == 0 && !record.CheckFailed(t.report)
+	return t.report.GetQueuedMessages() == 0 && !health.Runs(t.report)
 }
 
 // slotTaken reports whether other nodes now hold the slot of a node that is down. The

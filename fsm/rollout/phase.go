@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -53,9 +54,9 @@ func phaseOf(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Polic
 		return nodeDown
 	case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
 		return drainPhase(n, a, r, now)
-	case record.Serves(r):
+	case health.Serves(r):
 		return ready
-	case record.CheckFailed(r):
+	case health.Runs(r):
 		return stuck // its start has ended, so no move need wait for it
 	case record.MayStillStart(n, a, r, policy, now):
 		return starting

@@ -113,7 +113,7 @@ func (s *simulation) commit(moves []*v1.Move) {
 	if c := s.view.Restraints.Canary; c != nil {
 		joined = append(joined, c.GetNodes()...)
 		slices.Sort(joined)
-		s.view.Restraints.Canary = &v1.Canary{Nodes: slices.Compact(joined)}
+		s.view.Restraints.Canary = &v1.Canary{Nodes: slices.Compact(joined), StartTime: c.GetStartTime()}
 	}
 	s.count()
 }

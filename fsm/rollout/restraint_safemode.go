@@ -21,6 +21,7 @@ func inSafeMode(w *wave) rule[move] {
 	return rule[move]{
 		check: func(m move) *refusal {
 			switch nodes := repairing[m.GetPool()]; {
+			case m.holdsDrain != nil:
 			case (m.kind == v1.Action_ACTION_START || m.kind == v1.Action_ACTION_UNDRAIN) && w.floorNeeds(m.task):
 			case !mode.GetSlow() || m.GetCause() != v1.Cause_CAUSE_REPAIR:
 				return &refusal{why: reasons.With(reasons.New(reasons.SafeModeHolds), mode.GetReason()), temporary: true}

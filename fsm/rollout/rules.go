@@ -16,11 +16,8 @@ var conditions = []func(*wave) rule[change]{
 	stateless(belowFloor),
 	noReplacement,
 	stateless(heldRepair),
-	lastOfStore,
+	mayLeave,
 	standbyTakesOver,
-	awaitsFirstCheck,
-	keepsProven,
-	keepsHalf,
 	noSpareNode,
 	maxMoving,
 }

@@ -10,9 +10,9 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
 	"roster/fsm/internal/onlynode"
-	"roster/fsm/internal/traffic"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -34,8 +34,8 @@ type StopCheck struct {
 
 // CheckStop checks whether nodes may stop now, all at once, so that every service
 // keeps its floor in force. Services that are not ready now count as lost
-// already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, or sick
-// nodes would get clients, the nodes may stop only if allowed is true. The only node of a service with
+// already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, or nodes
+// of a worse grade would get clients, the nodes may stop only if allowed is true. The only node of a service with
 // `floor: 0` does not need that. The error is ErrUnknownNode.
 func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string, allowed bool) (StopCheck, error) {
 	unmatched := map[string]bool{}
@@ -59,14 +59,13 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		}
 		return why != nil
 	})
-	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
-	gone := missing(served(nodes), served(left))
-	gone = append(gone, lastSick(nodes, stopping, gone)...)
+	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors, floorsThatNeed(nodes, floors, stopping))
+	gone, others := heldByHealth(nodes, floors, stopping, servers)
 	var givenUp []*v1.Reason
 	if !allowed {
 		gone, givenUp = withoutGivenUp(gone, nodes, floors, stopping)
 	}
-	alone := append(unreachable(append(gone, withoutFloor(nodes, check.Ready, floors, gone)...)), neededBySick(nodes, stopping)...)
+	alone := append(unreachable(gone), others...)
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
 	}
@@ -100,67 +99,47 @@ func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string
 	return rest, []*v1.Reason{reasons.New(reasons.OnlyNodeLeaves, "services", reasons.List(slices.Compact(services)))}
 }
 
-// lastSick returns the mailboxes whose clients go to a sick node that stops, and would then have
-// none. It leaves out those that are among named.
-func lastSick(nodes []*v1.Node, stopping map[string]bool, named []record.Mailboxes) (gone []record.Mailboxes) {
-	for _, n := range nodes {
-		for _, a := range n.GetAssignments() {
-			if !stopping[n.GetId()] || record.Ready(n, a.GetService()) || !record.MayWork(n, a.GetService()) {
-				continue
-			}
-			m := record.MailboxesOf(n, a.GetService())
-			greets := func(o *v1.Node) bool {
-				return record.Report(o, m.Service).GetState() == v1.ServiceState_SERVICE_STATE_SERVING
-			}
-			takes := func(o *v1.Node) bool {
-				return !stopping[o.GetId()] && record.MayWork(o, m.Service) && m.MayBeOn(o) && (greets(o) || !greets(n))
-			}
-			if !slices.Contains(named, m) && !slices.Contains(gone, m) && !slices.ContainsFunc(nodes, takes) {
+// heldByHealth returns the mailboxes that would have no node, and the other reasons for which package
+// health holds the stopping nodes. lost has the shared servers that stop with them.
+func heldByHealth(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool, lost floor.Shared) (gone []record.Mailboxes, others []*v1.Reason) {
+	cluster := health.Cluster{Nodes: nodes, Floors: floors, FloorsOf: floor.PartsAmong(floors).Keys}
+	cluster.Doubts = func(n *v1.Node, service string) bool {
+		return slices.ContainsFunc(lost, func(s *floor.Server) bool { return s.Service == service && slices.Contains(s.Nodes, n) })
+	}
+	for _, hold := range cluster.HoldsTogether(func(n *v1.Node) bool { return stopping[n.GetId()] }) {
+		m := record.Mailboxes(hold.Group)
+		switch hold.Kind {
+		case health.BelowFloor: // checkFloors has the counts
+		case health.LastOfStore:
+			// Without a store, the floor decides about ready nodes, once it has been reached.
+			neverReached := floors[m.Service].GetFloor() == 0 && floors[m.Service].GetTarget() > 0
+			floorDecides := m.Store == "" && hold.Ready && !neverReached
+			if !floorDecides && !slices.Contains(gone, m) {
 				gone = append(gone, m)
 			}
+		default:
+			others = append(others, hold.Why)
 		}
 	}
-	return gone
+	return gone, others
 }
 
-// withoutFloor returns the services that would lose their last node because their floor was never
-// reached. It leaves out those that are among named.
-func withoutFloor(nodes []*v1.Node, left map[string]uint32, floors map[string]*storev1.FloorInForce, named []record.Mailboxes) (gone []record.Mailboxes) {
-	for service, count := range left {
-		if f := floors[service]; count == 0 && f.GetFloor() == 0 && f.GetTarget() > 0 &&
-			slices.ContainsFunc(nodes, func(n *v1.Node) bool { return record.Ready(n, service) }) &&
-			!slices.ContainsFunc(named, func(m record.Mailboxes) bool { return m.Service == service }) {
-			gone = append(gone, record.Mailboxes{Service: service})
-		}
+// floorsThatNeed returns the keys of the floors for which a stopping node may count: it is ready, starts,
+// or is silent. A question that names no node is about all floors.
+func floorsThatNeed(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool) map[string]bool {
+	keys, parts := map[string]bool{}, floor.PartsAmong(floors)
+	for key := range floors {
+		keys[key] = len(stopping) == 0
 	}
-	return gone
-}
-
-// neededBySick returns a reason for each stopping service without which sick nodes get clients.
-func neededBySick(nodes []*v1.Node, stopping map[string]bool) (all []*v1.Reason) {
-	before := traffic.CountHalf(nodes)
-	// The sick nodes that stop too no longer count.
-	half := traffic.CountHalf(slices.DeleteFunc(slices.Clone(nodes), func(n *v1.Node) bool {
-		return stopping[n.GetId()] && !slices.ContainsFunc(n.GetReports(), record.Serves)
-	}))
-	for _, n := range nodes {
-		if !stopping[n.GetId()] {
+	for n, a := range health.Assigned(nodes) {
+		if !stopping[n.GetId()] || health.Of(n, a.GetService()).Sick {
 			continue
 		}
-		for _, a := range n.GetAssignments() {
-			if why := before.NeedsSick(n, a.GetService()); why != nil {
-				all = append(all, why)
-			}
-			if !record.Ready(n, a.GetService()) {
-				continue
-			}
-			if why := half.Needs(n, a.GetService()); why != nil {
-				all = append(all, why)
-			}
-			half.Take(n, a.GetService())
+		for _, key := range parts.Keys(n, a.GetService()) {
+			keys[key] = true
 		}
 	}
-	return all
+	return keys
 }
 
 // maxDoubts limits how many reasons explain why ready nodes were not counted.
@@ -180,7 +159,7 @@ func doubt(n *v1.Node) *v1.Reason {
 	return nil
 }
 
-func checkFloors(before, after map[string]uint32, floors map[string]*storev1.FloorInForce) StopCheck {
+func checkFloors(before, after map[string]uint32, floors map[string]*storev1.FloorInForce, affected map[string]bool) StopCheck {
 	check := StopCheck{OK: true, Ready: map[string]uint32{}}
 	keys := slices.Collect(maps.Keys(floors))
 	for service := range before {
@@ -203,6 +182,8 @@ func checkFloors(before, after map[string]uint32, floors map[string]*storev1.Flo
 		switch {
 		case after[key] >= least:
 			kept = append(kept, reason(reasons.StopKeepsFloor))
+		case !affected[key]:
+			kept = append(kept, reason(reasons.StopUnderFloor, "before", reasons.Number(after[key])))
 		case before[key] < least:
 			broken = append(broken, reason(reasons.StopUnderFloor, "before", reasons.Number(before[key])))
 		default:

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/floor"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -70,6 +71,16 @@ func TestWhatIsDownOrUnknownIsLostAlready(t *testing.T) {
 	check, _ := CheckStop(nodes, floors(map[string]uint32{"imap": 2}), []string{"node-2"}, false)
 	if want := "STOP_UNDER_FLOOR before=1 floor=2 ready=1 service=imap"; check.OK || reasons.Key(check.Reasons[0]) != want {
 		t.Errorf("%v, want %q", check, want)
+	}
+}
+
+func TestAnEmptyNodeMayStopWhileAFloorIsBroken(t *testing.T) {
+	nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2")}
+	for id, want := range map[string]bool{"node-1": false, "node-2": true} {
+		check, err := CheckStop(nodes, floors(map[string]uint32{"imap": 2}), []string{id}, false)
+		if err != nil || check.OK != want || check.Reasons[0].GetCode() != reasons.StopUnderFloor {
+			t.Errorf("%s: %v, %v", id, check, err)
+		}
 	}
 }
 
@@ -141,7 +152,8 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 		of, want := map[string]uint32{}, true
 		for _, s := range services {
 			of[s] = rapid.Uint32Range(0, 4).Draw(t, "floor")
-			want = want && left[s] >= int(of[s]) && (left[s] > 0 || !served[s]) // a floor of 0 is below its target here
+			loses := len(ids) == 0 || slices.ContainsFunc(nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.Id) && record.Assignment(n, s) != nil })
+			want = want && (left[s] >= int(of[s]) || !loses) && (left[s] > 0 || !served[s]) // a floor of 0 is below its target here
 		}
 		before := proto.CloneOf(&v1.ListNodesResponse{Nodes: nodes})
 		check, err := CheckStop(nodes, floors(of), ids, false)

@@ -3,6 +3,8 @@ package whatif
 import (
 	"cmp"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
@@ -76,7 +78,7 @@ func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) roll
 	v.Restraints.Open, v.Restraints.Pause, v.Restraints.Canary, v.Restraints.AllowBelowFloor = true, nil, nil, false
 	v.Restraints.Ordered = nil
 	if c.beginsWithCanary(effective) {
-		v.Restraints.Canary, v.Restraints.From = &v1.Canary{}, cmp.Or(c.Restraints.From, c.Revision)
+		v.Restraints.Canary, v.Restraints.From = &v1.Canary{StartTime: timestamppb.New(c.Now)}, cmp.Or(c.Restraints.From, c.Revision)
 	}
 	return v
 }

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,12 +9,11 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"roster/fsm"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm"
-	"roster/fsm/record"
 	"roster/server/internal/fixture"
 	"roster/server/internal/stop"
 )
@@ -144,12 +144,12 @@ func TestAStopAfterADrainCountsTheCertificateOfTheSpare(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		other, spare v1.Validity
-		ok           bool
+		against      string
 	}{
-		{"the spare brings an expired certificate", v1.Validity_VALIDITY_UNSPECIFIED, expired, false},
-		{"the spare brings a valid certificate", expired, valid, true},
-		{"no other certificate is valid", expired, expired, false},
-		{"a valid certificate stays", valid, expired, true},
+		{"the spare brings an expired certificate", v1.Validity_VALIDITY_UNSPECIFIED, expired, reasons.LastValidCertificate},
+		{"the spare brings a valid certificate", expired, valid, ""},
+		{"no other certificate is valid", expired, expired, reasons.LastValidCertificate},
+		{"one valid certificate stays, for a floor of two", valid, expired, reasons.OthersUnproven},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := serve(t)
@@ -170,8 +170,8 @@ func TestAStopAfterADrainCountsTheCertificateOfTheSpare(t *testing.T) {
 			}
 			answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n-1"}, Drain: true})
 			l.must(err)
-			if last := stop.Only(answer.GetReasons(), reasons.LastValidCertificate); answer.GetOk() != c.ok || (len(last) == 0) != c.ok {
-				t.Errorf("ok %v, want %v: %v", answer.GetOk(), c.ok, reasons.Keys(answer.GetReasons()))
+			if against := cmp.Or(stop.Outages(answer.GetReasons())...).GetCode(); answer.GetOk() != (c.against == "") || against != c.against {
+				t.Errorf("ok %v, want %q: %v", answer.GetOk(), c.against, reasons.Keys(answer.GetReasons()))
 			}
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -47,7 +48,7 @@ func TestNoStopReliesOnACheckThatNeverPassed(t *testing.T) {
 	}{
 		{"a node that works", "mail-1", "main", false, reasons.OthersUnproven},
 		{"the new node itself", "mail-3", "main", false, ""},
-		{"a sick node", "mail-1", "main", true, reasons.StopUnderFloor},
+		{"a sick node", "mail-1", "main", true, ""},
 		{"a sick node of another store", "mail-1", "other", true, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -85,24 +86,21 @@ func (s *site) next() []*v1.Move {
 	return rollout.Next(cluster.Rollout(cluster.Topology, target)).Moves
 }
 
-func TestASickNodeStaysWhileItsFloorDependsOnChecksThatNeverPassed(t *testing.T) {
+func TestASickNodeStaysWhileItsReplacementsNeverPassed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, "stalwart", floorOfTwo)
 		s.fail("mail-1", true, lostStore)
 		s.fail("mail-2", true, lostStore)
 		for _, id := range []string{"mail-3", "mail-4"} {
 			s.Move(id, v1.Action_ACTION_START, "mailbox", "test", "imap")
-			s.neverPasses(id)
+			s.signals(id, onlyFailing(health.Works))
 		}
 		time.Sleep(10 * time.Minute)
 		drains := func() bool {
 			return slices.ContainsFunc(s.next(), func(m *v1.Move) bool { return m.GetNode() == "mail-1" && m.GetAction() == v1.Action_ACTION_DRAIN })
 		}
-		if s.Obey("mail-3"); drains() {
-			t.Error("it drains while one node works, of a floor of two")
-		}
-		if plan, err := s.in.cluster().Plan(nil); err != nil || !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.CheckNeverPassed+" nodes=mail-4") {
-			t.Errorf("the plan is %v, %v", plan, err)
+		if drains() {
+			t.Error("it drains while no node works")
 		}
 		if s.Obey("mail-4"); !drains() {
 			t.Error("it stays while two nodes work")

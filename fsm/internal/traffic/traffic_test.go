@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,8 +10,10 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/floor"
 	"roster/fsm/internal/schema"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -136,9 +139,10 @@ func TestPlannedWorkLeavesTheNodesThatKeepSickOnesClosed(t *testing.T) {
 		"ready@a ready@a sick@b ready@b": 2,
 	} {
 		nodes := nodesOf(words)
-		half, got := CountHalf(nodes), 0
-		for ; record.Ready(nodes[got], "imap") && half.Needs(nodes[got], "imap") == nil; got++ {
-			half.Take(nodes[got], "imap")
+		peers, got := health.Cluster{Nodes: nodes, FloorsOf: floor.Parts{}.Keys}.Departure("imap"), 0
+		forSick := func(h health.Hold) bool { return h.Why.GetCode() == reasons.SickNodesNeedIt }
+		for ; record.Ready(nodes[got], "imap") && !slices.ContainsFunc(peers.Holds(nodes[got]), forSick); got++ {
+			peers.Leave(nodes[got])
 		}
 		if got != want {
 			t.Errorf("%s: %d may go, want %d", words, got, want)
@@ -228,6 +232,25 @@ func TestTheNodesWithTheRarerProxySettingAreNamed(t *testing.T) {
 func TestOnlyNodesOfTheSameStoreHearOfAFailedCheck(t *testing.T) {
 	nodes := nodesOf("sick@a ready@a ready@b")
 	if rule := New(Cluster{Nodes: nodes}); rule.FailedChecks(nodes[1]) != 1 || rule.FailedChecks(nodes[2]) != 0 {
-		t.Errorf("counts %v", rule.half)
+		t.Errorf("counts %v", rule.Peers)
+	}
+}
+
+func TestSessionsEndOnlyAfterAPeerHasPassedALaterCheck(t *testing.T) {
+	for known, want := range map[time.Duration]bool{-time.Second: false, 0: true} {
+		nodes := nodesOf("sick ready")
+		nodes[1].Reports[0].Signals = []*v1.Signal{{Name: health.Works, Value: health.True, Passed: true, KnownFailureTime: timestamppb.New(began.Add(known))}}
+		if got := New(Cluster{Nodes: nodes}).Refused(nodes[0], began.Add(time.Hour)); len(got) != 1 || got[0].GetEndSessions() != want {
+			t.Errorf("the peer knew a failure at %s: %v", known, got)
+		}
+	}
+}
+
+func TestASickNodeThatStaysOpenHasTheLowestWeight(t *testing.T) {
+	for words, want := range map[string]uint32{"sick sick ready": 1, "sick sick sick": 100} {
+		nodes := nodesOf(words)
+		if got := New(Cluster{Nodes: nodes}).Weight(nodes[0], "imap", 0); got != want {
+			t.Errorf("%s: %d, want %d", words, got, want)
+		}
 	}
 }

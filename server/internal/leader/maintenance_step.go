@@ -74,9 +74,10 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	// The operator has accepted an outage for the work, and not for a wait without an end.
 	goesOn := maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unhealthyDone() == nil
 	allowStop := e.GetAllowStop() && goesOn
-	// A replacement whose check has never passed gets no backoff, so to give n back would only repeat its drain.
-	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop, TrustNew: true}) // n is registered
+	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
+	// A replacement of unknown health gets no backoff, so to give n back would only repeat its drain.
+	why = slices.DeleteFunc(why, func(r *v1.Reason) bool { return r.GetCode() == reasons.OthersUnproven })
 	if !goesOn {
 		why = append(why, stop.GivenUp(answer.Warnings)...)
 	}

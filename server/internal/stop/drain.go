@@ -3,10 +3,13 @@ package stop
 import (
 	"slices"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
@@ -23,7 +26,8 @@ func othersDrain(nodes []*v1.Node, ids []string) bool {
 }
 
 // withReplacements returns the nodes and floors after other nodes have started what a drain of ids
-// lets them start. The nodes of ids are as in before, and the other drained nodes are left out.
+// lets them start. The nodes of ids have that order, and still serve as in before. The other drained
+// nodes are left out.
 func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1.Node, map[string]*storev1.FloorInForce) {
 	nodes, floors := c.Nodes, c.Floors
 	if drained, err := c.WithDrains(ids, nil); err == nil && c.Topology != nil {
@@ -36,7 +40,14 @@ func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1
 	}
 	asked := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
 	others := slice.Filter(nodes, func(n *v1.Node) bool { return !asked(n) && !isDrained(n) })
-	return append(others, slice.Filter(before, asked)...), floors
+	for _, n := range slice.Filter(before, asked) {
+		if !isDrained(n) {
+			n = record.Copy(n)
+			n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{CreateTime: timestamppb.New(c.Now)}}
+		}
+		others = append(others, n)
+	}
+	return others, floors
 }
 
 // beforeDrain returns the nodes of a cluster. Those of ids count as ready for what [Unserved] finds.
@@ -75,7 +86,7 @@ func Unserved(c *whatif.Cluster, chosen func(*v1.Node) bool) map[string][]string
 	for _, n := range slice.Filter(c.Nodes, chosen) {
 		for _, claim := range n.GetClaims().GetServices() {
 			m := record.MailboxesOf(n, claim.GetName())
-			if m.Store != "" && !served[m] && !served[record.Mailboxes{Service: m.Service}] && c.Floors[m.Service] != nil && !record.Fails(record.Report(n, m.Service)) {
+			if m.Store != "" && !served[m] && !served[record.Mailboxes{Service: m.Service}] && c.Floors[m.Service] != nil && !health.Of(n, m.Service).Sick {
 				unserved[n.GetId()] = append(unserved[n.GetId()], m.Service)
 			}
 		}

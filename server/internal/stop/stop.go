@@ -9,9 +9,11 @@ package stop
 import (
 	"slices"
 
+	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -47,8 +49,6 @@ type Question struct {
 	Drain bool
 	// AllowStop accepts the outages of the answer.
 	AllowStop bool
-	// TrustNew means that a service whose check has only ever failed always counts as ready.
-	TrustNew bool
 }
 
 // Answer says yes if Against is empty.
@@ -70,7 +70,7 @@ func (s Site) Check(q Question) (Answer, error) {
 	ids := slices.Compact(slices.SortedFunc(slices.Values(q.Nodes), placement.Compare))
 	asked := slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) })
 	nodes, floors := beforeDrain(s.Cluster, ids), s.Cluster.Floors
-	check, err := q.checkFloors(nodes, floors, ids)
+	check, err := whatif.CheckStop(nodes, floors, ids, q.AllowStop)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -78,7 +78,7 @@ func (s Site) Check(q Question) (Answer, error) {
 	hasOutage := len(Outages(check.Reasons)) > 0 || len(GivenUp(check.Reasons)) > 0
 	if q.Drain && (!check.OK || hasOutage || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
 		nodes, floors = withReplacements(s.Cluster, nodes, ids)
-		check, _ = q.checkFloors(nodes, floors, ids) // it has the same nodes
+		check, _ = whatif.CheckStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
@@ -87,7 +87,9 @@ func (s Site) Check(q Question) (Answer, error) {
 			a.Warnings = append(a.Warnings, why)
 			continue
 		}
-		a.add(check.OK || q.AllowStop && maintenance.IsOutage(why), why)
+		accepted := q.AllowStop && maintenance.IsOutage(why)
+		drainWaits := q.Drain && why.GetCode() == reasons.ServiceStays // for the first check of another node
+		a.add(check.OK || accepted || drainWaits, why)
 	}
 	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
 	if !q.HostsStay {
@@ -146,17 +148,15 @@ func (a *Answer) add(ok bool, why ...*v1.Reason) {
 }
 
 // lastInDNS returns a reason for each stopping service whose users would have only nodes that DNS
-// leaves out. A service without a store and a floor may lose all its nodes anyway.
+// leaves out. whatif.CheckStop does not know the zone.
 func lastInDNS(dns *v1.Dns, nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string) (all []*v1.Reason) {
-	stops := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
-	for _, n := range slice.Filter(nodes, stops) {
-		for _, a := range n.GetAssignments() {
-			m := record.MailboxesOf(n, a.GetService())
-			published := func(o *v1.Node) bool { return record.Ready(o, m.Service) && !record.OutOfDNS(dns, o, m.Service) }
-			left := slice.Filter(nodes, func(o *v1.Node) bool { return !stops(o) && record.Ready(o, m.Service) && m.MayBeOn(o) })
-			if (m.Store != "" || floors[m.Service].GetFloor() > 0) && published(n) && len(left) > 0 && !slices.ContainsFunc(left, published) {
-				all = append(all, reasons.New(reasons.LastNodeInDNS, "service", m.Service, "node", n.GetId()))
-			}
+	if dns == nil {
+		return nil
+	}
+	cluster := health.Cluster{Nodes: nodes, DNS: dns, Floors: floors, FloorsOf: floor.PartsAmong(floors).Keys}
+	for _, hold := range cluster.HoldsTogether(func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }) {
+		if hold.Kind == health.LastInDNS {
+			all = append(all, hold.Why)
 		}
 	}
 	return all
