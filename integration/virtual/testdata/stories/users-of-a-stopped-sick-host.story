@@ -1,5 +1,4 @@
 # A repair stops the hung service of a host that still has users. They are offline, and move at once.
-breaks clients/unheard-and-sick/full-weight
 cluster imap jmap webdav smtp-inbound smtp-outbound round-trip=100 seed=1798532651544 users=manual
 host mail-1 region=a store=a zone=a1
 host mail-2 region=b store=a zone=b2

@@ -1,5 +1,4 @@
 # A host loses the network to members and store, and clients still reach it.
-breaks clients/unheard-and-sick/full-weight
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2

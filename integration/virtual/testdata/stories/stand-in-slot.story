@@ -1,5 +1,4 @@
 # A stand-in takes its slot while the move of one of its two services waits.
-breaks clients/no-node/drain-goes-on
 cluster imap smtp-inbound round-trip=200 seed=1847
 host mail-1 region=a store=a zone=a1
 host mail-2 region=b store=b zone=b1

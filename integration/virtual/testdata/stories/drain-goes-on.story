@@ -1,5 +1,4 @@
-# With `repair: approve`, a drain should not close the last node that works after its peer has died.
-breaks clients/no-node/drain-goes-on
+# With `repair: approve`, a drain does not close the last node that works after its peer has died.
 cluster imap smtp-inbound round-trip=100 seed=1798850193157 users=manual
 host mail-1 member=m2 region=c store=a zone=c1
 host mail-2 member=m3 region=b store=a zone=b1
@@ -9,6 +8,7 @@ host mail-3 member=m1 region=a store=a zone=a2
 1m10s apply t3
 expect event assignment.drain mail-2 imap until=10s
 expect event node.down mail-1 until=20s
+expect event assignment.undrain mail-2 imap until=10s
 -- t1 --
 name: t1
 pools:

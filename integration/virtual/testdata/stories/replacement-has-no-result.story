@@ -1,11 +1,10 @@
-# The only spare has never reached the store, so the drains of mail-1 wait. The maintenance must not
+# The check of the only spare has no result, so the drains of mail-1 wait. The maintenance must not
 # take that node again and again.
-breaks clients/never-passed
 cluster imap seed=1
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=a
-1s lose-store mail-3 for=3m
+1s lose-result mail-3 for=3m how=check
 5s drain mail-1 for=30s
 60s maintain mail-1 mail-2 max=1 bake=5s deadline=60s takes=5s
 expect reason OBSERVATION_UNKNOWN mail-3
