@@ -4,15 +4,18 @@
 // folder and the drivers. It must not know how members decide, and never
 // imports server or fsm.
 //
-// Begin reading at Agent.Run. It starts all goroutines and waits for them. They share
-// heldSet, the monitor and membership, each with its own lock. The files form five groups:
+// Begin reading at Agent.Run. It starts all goroutines and waits for them. This package connects three
+// packages below internal/, which do not import each other:
 //
-//   - config*.go read and validate the config, and derive the node's claims from it.
-//   - session*.go connect to a member, receive sets and send heartbeats.
-//   - set*.go accept a set, store it and derive a task for each daemon. Only
-//     set_version.go knows how epochs and generations are ordered.
-//   - worker*.go bring one daemon to the state that its task asks for. Each step
-//     observes, lets package decide choose, and acts. probe*.go probe one service.
+//   - config reads the config, and derives claims, drivers and checks from it.
+//   - link talks to the members, and holds the newest set with a goal for each daemon.
+//   - monitor runs the checks, keeps the reports, and keeps clients from a service that is not ready.
+//
+// Its own work is with the daemons:
+//
+//   - worker*.go bring one daemon to its goal. Each step observes, lets package decide choose, and acts.
+//   - probe*.go probe one service.
+//   - daemon*.go watch a daemon's versions, queue, certificates, sending and users.
 //   - figures*.go measure the load of each daemon, for the heartbeats.
 package agent
 
@@ -25,62 +28,58 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"google.golang.org/grpc/credentials"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
+	"roster/agent/internal/config"
 	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/link"
 	"roster/agent/internal/monitor"
-	"roster/client"
 	"roster/internal/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
+
+// Capability tells members which features this agent has. Each feature that members must
+// not ask of older agents raises it by one. Agents of the first release send none.
+//
+//	1: the agent sends its capability, and ignores unknown fields in its cached set.
+//	2: the agent reports the members on its host.
+//	3: the agent knows drain_idle.
+//	4: the agent reports signals, checks spares, and follows a refusal for a check that has never passed.
+const Capability = 4
 
 // firstProbeWait limits how long the first session waits for the first probes. A
 // restarted agent should report running services as serving in its first
 // heartbeat.
 const firstProbeWait = 3 * time.Second
 
+// defaultServingInterval is the pause between probes of a service that answers.
+const defaultServingInterval = DefaultProbeInterval / 2
+
 // Agent applies the assignment set of one node.
 type Agent struct {
-	cfg         Config
-	log         *slog.Logger
-	credentials credentials.TransportCredentials
+	cfg Config
+	log *slog.Logger
 
 	// instance is the random id of the data folder.
 	instance string
-	// process is a random id of this process. A copied data folder has the same instance
-	// id, but never the same process id.
-	process string
 	// observer is true if this process may observe daemons, but not change them.
-	observer      bool
-	modes         map[string]changeMode // by daemon
-	claims        *v1.NodeClaims
-	claimsChanged chan struct{} // has one element if the claims may differ from those of the session
+	observer bool
+	modes    map[string]config.ChosenMode // by daemon
+	claims   *v1.NodeClaims
 
 	// servingInterval is the pause between probes of a service that answers.
 	servingInterval time.Duration
-	held            *heldSet
+	link            *link.Link
+	held            *link.HeldSet
 	monitor         *monitor.Monitor
 	daemons         map[string]*daemonState // by name
 	meters          map[string]*meter       // by service
-	inbox           inbox
 	freezing        sync.Mutex
-	membership      *membership
 	started         chan struct{}
 	workers         []*worker
-
-	// renewal renews the certificate. It is nil unless the certificate files are those in
-	// the data folder. renewals counts the renewals.
-	renewal  *client.Renewal
-	renewals atomic.Uint64
-
-	// reachedDirectly means that a session was opened without a proxy.
-	reachedDirectly atomic.Bool
 }
 
 // New returns an agent for a valid config. It starts nothing.
@@ -95,37 +94,39 @@ func New(cfg Config) (*Agent, error) {
 	a := &Agent{
 		cfg:      cfg,
 		log:      cfg.Logger.With("node", cfg.Node),
-		inbox:    make(inbox, 1),
-		process:  randomID(),
 		observer: runsAsObserver(),
 
-		claimsChanged: make(chan struct{}, 1), servingInterval: servingInterval,
-		started: make(chan struct{}), meters: make(map[string]*meter),
+		servingInterval: servingInterval,
+		started:         make(chan struct{}), meters: make(map[string]*meter),
 	}
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
 	}
-	modes, err := cfg.changeModes(gateWorks)
-	if err == nil {
-		err = cfg.checkDovecotReload(modes)
-	}
+	modes, err := config.ChangeModes(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
-	a.modes, a.claims = modes, cfg.claims(modes)
+	a.modes, a.claims = modes, config.Claims(cfg, modes)
 	a.monitor = monitor.New(a.claims.GetServices())
-	a.held = newHeldSet(a.claims.GetServices(), a.observes())
 	a.daemons = a.newDaemonStates(cfg.Daemons)
-	a.membership = &membership{
-		configured:   cfg.Members,
-		loopbackOnly: cfg.TLS.IsZero(),
-		path:         filepath.Join(cfg.Dir, cacheFile),
-	}
-	if a.credentials, err = a.newCredentials(); err != nil {
+	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
-	a.renewal = a.newRenewal()
+	a.held = a.link.Held()
 	return a, nil
+}
+
+func (a *Agent) linkConfig() link.Config {
+	c := link.Config{
+		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
+		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log,
+		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: config.BootID(a.cfg),
+		Reports: a.monitor, Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
+	}
+	if a.cfg.Host != nil {
+		c.HostMembers = a.cfg.Host.Members
+	}
+	return c
 }
 
 // Run runs the agent until ctx ends. Daemons keep running after that, except
@@ -142,11 +143,11 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	defer func() { _ = filelock.Release(lock) }() // the end of the process also releases it
 	a.instance = instance
-	for _, path := range a.cfg.readableSecrets() {
+	for _, path := range config.ReadableSecrets(a.cfg) {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
 	}
 	a.refreshFreeze()
-	a.loadCache()
+	a.link.Load()
 	table, err := a.openGate(ctx)
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
@@ -159,7 +160,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		a.workers = append(a.workers, w)
 	}
 	saved := jsonfile.ReadMap[monitor.Saved](filepath.Join(a.cfg.Dir, monitor.File), a.log)
-	a.monitor.Recall(saved.Values, a.held.newest())
+	a.monitor.Recall(saved.Values, a.held.Newest())
 	answerBalancers, err := a.openBalancerPort()
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
@@ -172,18 +173,8 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range a.workers {
 		w.start(ctx, &wait)
 	}
-	wait.Go(func() { a.acceptSets(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
-	if a.renewal != nil {
-		wait.Go(func() { a.renewal.Run(ctx) })
-	}
-	looked := make(chan struct{})
-	wait.Go(func() { (&hostMembers{a: a}).watch(ctx, looked) })
-	wait.Go(func() {
-		a.awaitFirstProbes(ctx)
-		<-looked // the first heartbeat must not take a member off the node's record
-		a.keepSession(ctx)
-	})
+	wait.Go(func() { a.link.Run(ctx, instance, a.awaitFirstProbes) })
 	wait.Wait()
 	return nil
 }
@@ -222,7 +213,7 @@ func (a *Agent) openGate(ctx context.Context) (*gate.Table, error) {
 
 // specOf returns the spec for a daemon's driver. The daemon's folder is below dir.
 func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
-	name := nameOf(d)
+	name := config.NameOf(d)
 	services := slices.DeleteFunc(slices.Clone(a.claims.GetServices()), func(c *v1.ServiceClaim) bool { return c.GetDaemon() != name })
 	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services}
 }

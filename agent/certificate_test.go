@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/internal/setfile"
 	"roster/client/identity"
 	"roster/integration/await"
 	"roster/integration/loopback"
@@ -98,47 +100,50 @@ func TestMembersAreReachedByTLSAndOnlyTheClustersOwn(t *testing.T) {
 		h := m.last()
 		return len(h.GetReports()) == 1 && h.GetReports()[0].GetState() == isServing
 	})
+	r.stop()
+	r.cfg.Members = []string{other}
+	r.startLogged().awaitLine(t, other)
 	if len(impostor.receivedHellos()) != 0 {
 		t.Fatal("said hello to a member of another authority")
 	}
-	_, err := r.agent.open(context.Background(), other)
-	if err == nil || !strings.Contains(err.Error(), other) {
-		t.Fatalf("open: %v", err)
-	}
+}
+
+// startLogged starts the agent, and returns its log.
+func (r *fixture) startLogged() *text {
+	log := new(text)
+	r.cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
+	r.start()
+	return log
+}
+
+func (l *text) awaitLine(t *testing.T, part string) {
+	t.Helper()
+	wait(t, "the log has "+part, func() bool { return strings.Contains(l.contents(), part) })
 }
 
 func TestARevokedMemberIsRefusedAlsoAfterARestart(t *testing.T) {
 	ours := authority(t)
 	m, address := listenTLS(t, issuedBy(t, ours, "member", "m1"))
-	_, stolen := listenTLS(t, issuedBy(t, ours, "member", "m2"))
+	thief, stolen := listenTLS(t, issuedBy(t, ours, "member", "m2"))
 	r := newFixture(t, "imap")
-	r.cfg.Dial, r.cfg.Members, r.cfg.TLS = nil, []string{address}, issuedBy(t, ours, "agent", "node-1")
+	r.cfg.Dial, r.cfg.Members, r.cfg.TLS = nil, []string{stolen}, issuedBy(t, ours, "agent", "node-1")
 	r.start()
-	wait(t, "a session", func() bool { return m.count() > 0 })
-	s, err := r.agent.open(t.Context(), stolen)
-	if err != nil {
-		t.Fatalf("before the revocation: %v", err)
-	}
-	s.close()
-	m.with(func() {
-		m.members, m.revoked = []string{address}, []*v1.Revocation{{Party: "member/m2", RevokeTime: timestamppb.Now()}}
-	})
-	wait(t, "the agent refuses it", func() bool {
-		s, err := r.agent.open(t.Context(), stolen)
-		if err == nil {
-			s.close()
-		}
-		return err != nil && strings.Contains(err.Error(), identity.ErrRevoked.Error())
-	})
+	wait(t, "a session before the revocation", func() bool { return thief.count() > 0 })
 	r.stop()
-	again, err := New(r.cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again.loadCache()
-	if again.membership.revokedAt("member/m2").IsZero() {
-		t.Error("a restarted agent has forgotten it")
-	}
+
+	m.with(func() {
+		m.members, m.revoked = []string{address, stolen}, []*v1.Revocation{{Party: "member/m2", RevokeTime: timestamppb.Now()}}
+	})
+	r.cfg.Members = []string{address}
+	log := r.startLogged()
+	wait(t, "the agent knows the revocation", func() bool {
+		stored, _ := setfile.Read(filepath.Join(r.cfg.Dir, setfile.Name))
+		return len(stored.Welcome.GetRevokedMembers()) > 0
+	})
+	m.stop()
+	log.awaitLine(t, identity.ErrRevoked.Error())
+	r.stop()
+	r.startLogged().awaitLine(t, identity.ErrRevoked.Error())
 }
 
 func TestTheBuiltinDriverServesOnRealSockets(t *testing.T) {

@@ -1,111 +1,57 @@
 package agent
 
 import (
-	"cmp"
-	"context"
-	"log/slog"
-	"net"
-	"time"
-
-	"roster/agent/daemon"
-	"roster/agent/daemon/procfs"
-	"roster/client/identity"
+	"roster/agent/internal/config"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
-// probe has no clear result. A service that answers is probed twice as often.
-const DefaultProbeInterval = 10 * time.Second
+// Config describes one agent, its node, and the daemons that the node can run. Node, Dir and Members are
+// required. `go doc roster/agent/internal/config.Config` lists all fields and methods.
+type Config = config.Config
 
-const defaultServingInterval = DefaultProbeInterval / 2
+// SimulatedHost replaces the kernel in tests where agents run in virtual time.
+type SimulatedHost = config.SimulatedHost
 
-// Config describes one agent, its node, and the daemons that the node can run.
-type Config struct {
-	// Node is the node's id. Required.
-	Node string
-	// Dir is the agent's data folder. It has the instance id, the cached set
-	// and the drivers' records. Required; it is created if it does not exist.
-	Dir string
-	// Members are the API addresses, as host:port, of one or more members.
-	// Required.
-	Members []string
-	// TLS names the files of this agent's certificate. The certificate must have the role
-	// agent, and the node's id as its name. Without TLS, the agent connects only to
-	// loopback addresses.
-	TLS identity.Files
-	// Claims are the node's region, zone, labels, capacity and mode. If the
-	// mode is unspecified, the agent acts. Services are derived from Daemons.
-	Claims *v1.NodeClaims
-	// Daemons are the daemons that the node can run, as in the config file.
-	Daemons []*filev1.DaemonConfig
-	// NeverStop names services that are never drained or stopped.
-	NeverStop []string
-	// FreezeFile is a path. While this file exists, the agent changes nothing.
-	// Default: the file freeze in Dir.
-	FreezeFile string
-	// ProbeInterval is the pause between probes of a service that serves.
-	// Default 10s.
-	ProbeInterval time.Duration
-	// Heartbeat overrides the interval that members ask for. 0 means no
-	// override.
-	Heartbeat time.Duration
-	// Balancer opens a port for the health checks of load balancers. Default: none.
-	Balancer *filev1.BalancerConfig
-	// Fence is the command that powers another host off. {node} stands for its node. Default: none.
-	Fence []string
-	// Version is the agent's version. It is only displayed.
-	Version string
-	// Logger is where the agent logs. Default: slog.Default.
-	Logger *slog.Logger
+// Discovery has what the operator says about a host. Its method Discover returns a config for that host.
+type Discovery = config.Discovery
 
-	// Drivers replaces the agent's own drivers, by daemon name. The agent
-	// closes them when Run ends.
-	Drivers map[string]daemon.Driver
-	// Probe tests one endpoint. Default: a probe.Prober.
-	Probe func(context.Context, *v1.Endpoint) error
-	// Figures returns figures of a service that serves. They replace measured figures with
-	// the same metric. The agent sets their service. It may be nil.
-	Figures func(service string) []*v1.Figure
-	// Dial connects to a member. Default: TCP.
-	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Host is nil in production.
-	Host *SimulatedHost
-}
+const (
+	// DefaultDir is the data folder that Roster's installation packages create.
+	DefaultDir = config.DefaultDir
+	// DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
+	// probe has no clear result. A service that answers is probed twice as often.
+	DefaultProbeInterval = config.DefaultProbeInterval
+)
 
-// SimulatedHost replaces the kernel in tests where agents run in virtual time. With it, only
-// drivers end sessions.
-type SimulatedHost struct {
-	BootID string
-	// Members are the API addresses of the members on the host, sorted.
-	Members []string
-	// Listen opens the port for load balancers.
-	Listen func(address string) (net.Listener, error)
-	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.
-	// With an entry "NAME/idle", the check counts as a command. That entry runs while the daemon is stopped.
-	Checks map[string]func(context.Context) error
-}
+// Names of the drivers in the config file.
+const (
+	DriverBuiltin  = config.DriverBuiltin
+	DriverExec     = config.DriverExec
+	DriverExternal = config.DriverExternal
+	DriverProcess  = config.DriverProcess
+	DriverStalwart = config.DriverStalwart
+	DriverSystemd  = config.DriverSystemd
+)
 
-func (c Config) bootID() string {
-	if c.Host != nil {
-		return c.Host.BootID
-	}
-	return procfs.BootID()
-}
+var (
+	// ErrWritable means that another user could change the config, and so run programs as the agent's user.
+	ErrWritable = config.ErrWritable
+	// ErrUnanswered means that a question of a Discovery has no answer.
+	ErrUnanswered = config.ErrUnanswered
+)
 
-func (c Config) listen(address string) (net.Listener, error) {
-	if c.Host != nil {
-		return c.Host.Listen(address)
-	}
-	return net.Listen("tcp", address)
-}
+// LoadConfig reads an agent's config file. Errors are strictyaml.Errors: they name line
+// and column and say how to fix the file. Paths in the file are relative to the file's
+// folder. A file that other users may change is refused with ErrWritable.
+func LoadConfig(path string) (Config, error) { return config.Load(path) }
 
-// nameOf returns the daemon's name: the configured one, or else its preset, its
-// driver, or its only service.
-func nameOf(d *filev1.DaemonConfig) string {
-	name := cmp.Or(d.GetName(), d.GetPreset(), d.GetDriver())
-	if name == "" && len(d.GetServices()) == 1 {
-		name = d.GetServices()[0].GetName()
-	}
-	return name
-}
+// WriteFirstConfig writes a minimal config if path does not exist, and reports whether
+// it wrote one. That config sets observe mode, and uses the host name as the node id.
+func WriteFirstConfig(path string) (bool, error) { return config.WriteFirst(path) }
+
+// WriteNewConfig writes a config file. It fails if the file exists.
+func WriteNewConfig(path string, text []byte) error { return config.WriteNew(path, text) }
+
+// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
+func MixesUsers(d *filev1.DaemonConfig) *v1.Reason { return config.MixesUsers(d) }

@@ -64,8 +64,8 @@ func (w *daemonWatch) runSender(ctx context.Context) {
 
 // mayReload returns why the daemon must not be reloaded now, or nil.
 func (w *daemonWatch) mayReload() error {
-	t, _ := w.a.held.taskOf(w.spec.Name)
-	if !t.Known || slices.ContainsFunc(w.spec.Names(), func(name string) bool { return t.Services[name].Blocked.Forbids(v1.Wanted_WANTED_SERVING) }) {
+	goal, _ := w.a.held.GoalOf(w.spec.Name)
+	if !goal.Known || slices.ContainsFunc(w.spec.Names(), func(name string) bool { return goal.Services[name].Blocked.Forbids(v1.Wanted_WANTED_SERVING) }) {
 		return errors.New("the agent only observes, or is frozen; fix: reload the daemon yourself")
 	}
 	ack, acked := w.a.monitor.LastAck()

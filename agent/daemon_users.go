@@ -6,13 +6,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
+	"roster/agent/internal/config"
 	"roster/agent/internal/dovecot"
 	"roster/agent/internal/report"
 	"roster/agent/internal/users"
@@ -23,33 +23,11 @@ import (
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/proto/strictyaml"
 )
 
 // This file connects a Dovecot on a shared store to the packages that keep each user on one node.
 
-const (
-	defaultPeerPort = 7430
-	// fencedNode stands for the node in the command `fence`.
-	fencedNode = "{node}"
-)
-
-func sharesUsers(d *filev1.DaemonConfig) bool {
-	return d.GetPreset() == "dovecot" && isSharedStorage(d.GetStorage())
-}
-
-// keepsUsers reports whether a daemon is the one that can be in a pool with `users`.
-func (c Config) keepsUsers(d *filev1.DaemonConfig) bool {
-	return sharesUsers(d) && c.Daemons[slices.IndexFunc(c.Daemons, sharesUsers)] == d
-}
-
-// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
-func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
-	if !sharesUsers(d) || d.GetUserProxy() {
-		return nil
-	}
-	return reasons.New(reasons.UsersMixed, "store", d.GetStorage())
-}
+const defaultPeerPort = 7430
 
 func (a *Agent) dovecotConfig(d *filev1.DaemonConfig, spec daemon.Spec) dovecot.Config {
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
@@ -70,14 +48,14 @@ type simulatedUsers interface {
 func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	a := w.a
 	simulated, isSimulated := driver.(simulatedUsers)
-	if !isSimulated && !a.cfg.keepsUsers(d) {
+	if !isSimulated && !config.KeepsUsers(a.cfg, d) {
 		return
 	}
 	own := a.dovecotConfig(d, w.spec)
 	c := users.Config{
-		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
-		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
-		Set: a.held.newest, Unproven: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
+		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: config.BootID(a.cfg),
+		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.MayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
+		Set: a.held.Newest, Unprobed: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
 	}
 	if isSimulated {
 		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
@@ -103,16 +81,9 @@ func (w *daemonWatch) runUsers(ctx context.Context) {
 }
 
 func (w *daemonWatch) fence(ctx context.Context, node string) error {
-	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, fencedNode, node) })
+	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, config.FencedNode, node) })
 	_, err := command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Output(ctx, argv) // Run would write to Dovecot's log
 	return err
-}
-
-// mayEndUsers reports whether the agent neither observes nor has a freeze file.
-func (h *heldSet) mayEndUsers() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return !h.limits.observe && h.limits.host == ""
 }
 
 // putUsers takes a report of the keeper.
@@ -141,7 +112,7 @@ func (d *daemonState) unsafe() string {
 // inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.
 func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec) {
 	by := v1.Grouping_GROUPING_OFF
-	if a.cfg.keepsUsers(c.GetConfig()) {
+	if config.KeepsUsers(a.cfg, c.GetConfig()) {
 		cfg := a.dovecotConfig(c.GetConfig(), spec)
 		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
 		server := dovecot.New(cfg)
@@ -155,22 +126,5 @@ func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec da
 	}
 	if why := MixesUsers(c.GetConfig()); why != nil && !usergroup.On(by) {
 		c.Notices = append(c.Notices, &v1.Notice{Code: why.GetCode(), Text: "Warning: " + reasons.Text(why), Advice: true})
-	}
-}
-
-// users checks `fence` and `peer_address`.
-func (c *checker) users() {
-	if len(c.Fence) > 0 && (c.Fence[0] == "" || !slices.ContainsFunc(c.Fence[1:], func(word string) bool { return strings.Contains(word, fencedNode) })) {
-		c.add(strictyaml.Path{"fence"}, `write a list such as [/usr/local/sbin/power-off, "{node}"]`, "no argument of the command names the node to power off")
-	}
-	for i, d := range c.Daemons {
-		at := strictyaml.Path{"daemons"}.Item(i).To("peer_address")
-		switch address, err := netip.ParseAddrPort(d.GetPeerAddress()); {
-		case d.GetPeerAddress() == "":
-		case !c.keepsUsers(d):
-			c.add(at, "remove it", "only the first daemon with `preset: dovecot` and a shared `storage` has peers")
-		case err != nil || address.Addr().IsUnspecified() || address.Port() == 0 || address.Port() > 65530:
-			c.add(at, "write an IP address of this host and the first of six free ports, as 10.0.0.11:7430", "%q is not an address for peers", d.GetPeerAddress())
-		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/preset"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
 	"roster/agent/internal/mailcert"
@@ -66,10 +67,10 @@ func runnerOf(d *filev1.DaemonConfig, spec daemon.Spec) command.Runner {
 func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
 	runner := runnerOf(d, w.spec)
 	w.versions = versions.New(versionsConfig(d, software, runner))
-	w.writesConfig, w.configSeries = len(commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
-	if software.NeedsPermit && (software.Own || d.GetStorage() != localStorage) {
+	w.writesConfig, w.configSeries = len(config.Commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
+	if software.NeedsPermit && (software.Own || d.GetStorage() != config.LocalStorage) {
 		store := ""
-		if isSharedStorage(d.GetStorage()) {
+		if config.IsSharedStorage(d.GetStorage()) {
 			store = d.GetStorage()
 		}
 		w.permit = versions.NewPermit(w.spec.Dir, store, func(use *v1.StoreUse) {

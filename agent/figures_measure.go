@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/config"
 	"roster/agent/internal/measure"
 	"roster/internal/background"
 	"roster/internal/metric"
@@ -115,7 +116,7 @@ func (m *meter) countClients(ctx context.Context) {
 	defer clients.Close()
 	m.clients.Store(clients)
 	// The operator's command knows better what a session is.
-	countsSessions := len(commands(m.config)["sessions"]) == 0
+	countsSessions := len(config.Commands(m.config)["sessions"]) == 0
 	m.repeat(ctx, measure.Interval/2, services, func(serving []string) {
 		all := m.spec.Services
 		if m.config.GetDriver() != DriverBuiltin { // that one listens only at its endpoints

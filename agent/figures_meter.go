@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/config"
 	"roster/agent/internal/measure"
 	"roster/internal/metric"
 	traits "roster/internal/service"
@@ -101,10 +102,10 @@ func (m *meter) figures(service string) (all []*v1.Figure) {
 // store returns the name of the shared store with the daemon's queue, or "".
 func (m *meter) store() string {
 	switch storage := m.config.GetStorage(); {
-	case isSharedStorage(storage):
+	case config.IsSharedStorage(storage):
 		return readable.Line(storage, metric.MaxStore)
 	case m.shared != nil:
-		return softwareOf(m.config).name
+		return config.SoftwareName(m.config)
 	}
 	return ""
 }

@@ -36,7 +36,7 @@ func (a *Agent) refreshFreeze() {
 	defer a.freezing.Unlock()
 	why := cmp.Or(readFreeze(a.cfg.FreezeFile), a.withoutRights())
 	a.monitor.PutHost(func(h *v1.Heartbeat) { h.HostFreeze = why })
-	over, changed := a.held.updateFreezes(why, time.Now())
+	over, changed := a.held.UpdateFreezes(why, time.Now())
 	for _, f := range over {
 		a.log.Info("freeze has ended", "scope", f.GetScope(), "services", f.GetServices())
 	}

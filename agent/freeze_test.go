@@ -260,18 +260,6 @@ func TestAFreezeCoversItsServicesOnly(t *testing.T) {
 	})
 }
 
-// The clock of the host may be set back while the agent does not run.
-func TestAFreezeNeverExceedsItsRemainingDuration(t *testing.T) {
-	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-	held := withExpireTimes(frozenFor(set(1), time.Hour, false, "imap"), now)
-	for later, want := range map[time.Duration]time.Duration{0: time.Hour, 40 * time.Minute: 20 * time.Minute, -10 * time.Hour: time.Hour, 2 * time.Hour: -time.Hour} {
-		read := now.Add(later)
-		if got := limitsOf(held, read).freezes[0].until.Sub(read); got != want {
-			t.Errorf("read %s later it lasts %s, want %s", later, got, want)
-		}
-	}
-}
-
 func TestAServiceThatIsNeverStoppedIsNeitherDrainedNorStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newFixture(t, "imap", "jmap")

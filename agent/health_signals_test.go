@@ -172,3 +172,23 @@ func TestOnlyACheckThatBeganAfterAFailureConfirmsIt(t *testing.T) {
 		endCheck(check.ErrUnhealthy, 50)
 	})
 }
+
+func TestMembersKnowSinceWhenASenderIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const name = "smtp-outbound"
+		r := newFixture(t, name)
+		r.start()
+		advance(time.Minute)
+		refused := &v1.Sender{Domains: []string{"example.test"}, Faults: []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_SPF, Name: "example.test"}}}
+		since := time.Now()
+		for range 2 {
+			r.agent.workers[0].watch.putSender(refused)
+			if s := health.Reported(r.report(name), health.Sender); s.GetValue() != health.False || !s.GetChangeTime().AsTime().Equal(since) {
+				t.Fatal(r.report(name))
+			}
+			r.stop()
+			r.start()
+			advance(time.Minute)
+		}
+	})
+}

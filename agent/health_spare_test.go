@@ -1,12 +1,16 @@
 package agent
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"roster/agent/check"
+	"roster/agent/internal/monitor"
 	"roster/internal/health"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // newSpare returns a host without a service, whose check is a command.
@@ -102,4 +106,29 @@ func TestARunningSpareIsCheckedIfItsCommandNeedsNoService(t *testing.T) {
 			t.Error(h.report("imap"))
 		}
 	})
+}
+
+func TestAnUpgradeDoesNotCountAnOldFailureOfASpare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		h.checks("imap", check.ErrUnhealthy)
+		h.becomes("imap", sickAndOpen)
+		h.member.sendSet(set(8))
+		advance(soon)
+		h.restart(func() {
+			if err := os.Remove(filepath.Join(h.cfg.Dir, monitor.File)); err != nil {
+				t.Fatal(err)
+			}
+		})
+		h.signals(soon, health.Works, result{health.NotApplicable, true})
+	})
+}
+
+func TestTheIdleCheckRunsTheCommandReadOnly(t *testing.T) {
+	r := newFixture(t, "imap")
+	r.cfg.Daemons[0].Check = &filev1.CheckConfig{Command: []string{"sh", "-c", `test "$ROSTER_READ_ONLY" = 1`}}
+	r.net.member(t, "127.0.0.1:1").sendSet(set(1))
+	r.start()
+	wait(t, "it passes", func() bool { return health.Reported(r.report("imap"), health.IdleCheck).GetPassed() })
 }

@@ -17,6 +17,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/config"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/measure"
 	"roster/agent/internal/report"
@@ -90,9 +91,9 @@ type inspector interface {
 }
 
 func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon.Spec) (*filev1.DaemonCheck, error) {
-	mode := a.modes[nameOf(d)]
-	c := &filev1.DaemonCheck{Name: nameOf(d), Config: d, ChangeMode: mode.ChangeMode, ChangeModeReason: mode.why}
-	driver, err := openDriver(d, spec, mode.ChangeMode)
+	mode := a.modes[config.NameOf(d)]
+	c := &filev1.DaemonCheck{Name: config.NameOf(d), Config: d, ChangeMode: mode.ChangeMode, ChangeModeReason: mode.Why}
+	driver, err := config.OpenDriver(d, spec, mode.ChangeMode)
 	if err != nil {
 		return nil, err
 	}
@@ -104,9 +105,9 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
 	watch := a.certificateConfig(d, spec, driver)
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
-	certificates, prober := mailcert.New(watch), newProber(d)
+	certificates, prober := mailcert.New(watch), config.NewProber(d)
 	prober.Saw = certificates.Saw
-	prober.NoHeaderHint = prober.NoHeaderHint || a.cfg.ranBefore() // the agent knows whether a port has ever answered
+	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints())
@@ -138,7 +139,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 
 // inspectHealth runs the check of a daemon once, if the daemon runs.
 func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
-	cfg, has := a.cfg.checkConfig(c.GetConfig(), spec, driver)
+	cfg, has := config.Check(a.cfg, c.GetConfig(), spec, driver)
 	if !has {
 		return nil
 	}
@@ -157,7 +158,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 	case err == nil:
 		c.Works = new(true)
 		// A user who may not enter the data folder cannot know whether the agent waits.
-		if err := check.EndWait(checkRecord(filepath.Join(a.cfg.Dir, "daemons", spec.Name))); err != nil && !errors.Is(err, os.ErrPermission) {
+		if err := check.EndWait(config.CheckRecord(filepath.Join(a.cfg.Dir, "daemons", spec.Name))); err != nil && !errors.Is(err, os.ErrPermission) {
 			c.Faults = append(c.Faults, err.Error())
 		}
 	case errors.Is(err, check.ErrUnhealthy):

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/monitor"
 	"roster/proto/pause"
@@ -35,15 +36,15 @@ type daemonState struct {
 func (a *Agent) newDaemonStates(daemons []*filev1.DaemonConfig) map[string]*daemonState {
 	all, direct := make(map[string]*daemonState), make(map[string][]string)
 	for _, d := range daemons {
-		direct[nameOf(d)] = d.GetNeeds()
-		all[nameOf(d)] = &daemonState{
-			a: a, name: nameOf(d), keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, changed: make(chan struct{}, 1),
-			health: a.monitor.Daemon(nameOf(d)),
+		direct[config.NameOf(d)] = d.GetNeeds()
+		all[config.NameOf(d)] = &daemonState{
+			a: a, name: config.NameOf(d), keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, changed: make(chan struct{}, 1),
+			health: a.monitor.Daemon(config.NameOf(d)),
 		}
 	}
-	for _, config := range daemons {
-		d := all[nameOf(config)]
-		for open := slices.Clone(config.GetNeeds()); len(open) > 0; open = open[1:] {
+	for _, own := range daemons {
+		d := all[config.NameOf(own)]
+		for open := slices.Clone(own.GetNeeds()); len(open) > 0; open = open[1:] {
 			if other := all[open[0]]; !slices.Contains(d.needs, other) {
 				d.needs, other.dependents = append(d.needs, other), append(other.dependents, d)
 				d.health.Needs(other.health)
@@ -78,8 +79,8 @@ func (d *daemonState) need() (need decide.Need) {
 	}
 	for _, other := range d.dependents {
 		unknown := !other.observed.Load()
-		t, _ := d.a.held.taskOf(other.name) // its worker may not have seen the newest set yet
-		if other.runs.Load() || other.shouldRun.Load() || other.keepRunning || t.Starts() {
+		goal, _ := d.a.held.GoalOf(other.name) // its worker may not have seen the newest set yet
+		if other.runs.Load() || other.shouldRun.Load() || other.keepRunning || goal.Starts() {
 			return decide.Need{Why: other.name + " needs it", Sure: true}
 		}
 		if unknown {

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -258,17 +257,4 @@ func TestObservingRestartsNoDaemon(t *testing.T) {
 		advance(time.Minute)
 		neverBut(t, m, from, "imap", isServing)
 	})
-}
-
-func TestTheModeIsKeptInTheCache(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "set")
-	m := sampleCache()
-	m.claimed = &v1.NodeClaims{Mode: observes}
-	if err := writeCache(path, m); err != nil {
-		t.Fatal(err)
-	}
-	got, err := readCache(path)
-	if err != nil || got.claimed.GetMode() != observes {
-		t.Fatalf("%v, %v", got.claimed, err)
-	}
 }

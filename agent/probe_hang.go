@@ -66,13 +66,13 @@ type attempt struct {
 
 // probeEarly begins the due probes of services that serve, if the observation is slow. It returns
 // a function that must be called after the observation.
-func probeEarly(ctx context.Context, t decide.Task, services []*service) (observed func()) {
+func probeEarly(ctx context.Context, goal decide.Goal, services []*service) (observed func()) {
 	begun := make(chan struct{})
 	timer := time.AfterFunc(slowObservation, func() {
 		defer close(begun)
 		for _, s := range services {
 			if s.managed && s.serves() && len(s.claim.GetEndpoints()) > 0 && !time.Now().Before(s.next) &&
-				t.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
+				goal.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
 				s.early = s.beginProbe(ctx)
 			}
 		}

@@ -34,7 +34,7 @@ func unitRunsAsObserver(ctx context.Context) bool {
 
 // withoutRights returns why the agent cannot apply the held set, or "" if it can.
 func (a *Agent) withoutRights() string {
-	if a.observer && len(a.cfg.Daemons) > 0 && a.held.acts() {
+	if a.observer && len(a.cfg.Daemons) > 0 && a.held.Acts() {
 		return mayOnlyObserve
 	}
 	return ""

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"errors"
 	"log/slog"
 	"net"
 	"strings"
@@ -98,10 +97,6 @@ func TestTheLogHasTheMembersMessageWithoutGRPCText(t *testing.T) {
 		r.waitFor("it is told", func() bool { return strings.Contains(log.contents(), "member 127.0.0.1:1: node-1 is in use") })
 		if output := log.contents(); strings.Contains(output, "rpc error") || strings.Contains(output, "desc =") {
 			t.Fatal(output)
-		}
-		err := &memberError{"member a", status.Error(codes.AlreadyExists, "in use")}
-		if status.Code(err) != codes.AlreadyExists || !refused(errors.Join(err)) {
-			t.Fatal("the code is lost")
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -10,8 +9,9 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -222,15 +222,12 @@ func TestMembersThatAWelcomeNamesAreKnownAfterARestart(t *testing.T) {
 		m.members = []string{"127.0.0.1:1", "127.0.0.1:9", "192.0.2.1:9"}
 		r.start()
 		r.waitFor("a session", func() bool { return m.count() > 1 })
-		if slices.Contains(r.agent.membership.candidates(), "192.0.2.1:9") {
-			t.Fatal("would dial an address outside of this host without TLS")
-		}
 		m.stop()
 		r.stop()
 		ninth := r.net.member(t, "127.0.0.1:9")
 		r.start()
 		r.waitFor("a session with a member that only the welcome named", func() bool { return ninth.count() > 1 })
-		if slices.Contains(r.net.tried(), "192.0.2.1:9") || slices.Contains(r.agent.membership.candidates(), "192.0.2.1:9") {
+		if slices.Contains(r.net.tried(), "192.0.2.1:9") {
 			t.Fatal("dialled an address outside of this host without TLS")
 		}
 	})
@@ -279,19 +276,6 @@ func TestAnAgentAheadOfItsClusterKeepsServing(t *testing.T) {
 	})
 }
 
-func TestTheInboxKeepsTheNewestSet(t *testing.T) {
-	b := make(inbox, 1)
-	b.put(set(3))
-	b.put(set(5))
-	b.put(set(4))
-	if got := (<-b).GetGeneration(); got != 5 {
-		t.Fatalf("generation %d", got)
-	}
-	if len(b) != 0 {
-		t.Fatal("it keeps more than one")
-	}
-}
-
 func TestACertificateOfAnotherNodeIsRefusedAtTheStart(t *testing.T) {
 	r := newFixture(t, "imap")
 	r.cfg.TLS.CA, r.cfg.TLS.Cert, r.cfg.TLS.Key = issued(t, "agent", "node-2")
@@ -308,26 +292,25 @@ func TestACertificateOfAnotherNodeIsRefusedAtTheStart(t *testing.T) {
 	}
 }
 
-// A member sends the list of its members only in the first acknowledgement after a change.
-func TestANewerAcknowledgementKeepsTheMembersOfOneThatNobodyRead(t *testing.T) {
-	s := &session{acked: make(chan *v1.HeartbeatAck, 1)}
-	s.keepAck(&v1.HeartbeatAck{Sequence: 1, Members: []string{"m1:1"}, RevokedMembers: []*v1.Revocation{{Party: "member/m2"}}})
-	s.keepAck(&v1.HeartbeatAck{Sequence: 2})
-	if got := <-s.acked; got.GetSequence() != 2 || len(got.GetMembers()) != 1 || len(got.GetRevokedMembers()) != 1 {
-		t.Errorf("got %v", got)
+// Members use the claims to plan a start. If the process must be replaced for it, the
+// start counts as a restart.
+func TestANewChangeModeIsSentToTheMembers(t *testing.T) {
+	const gate, restart = v1.ChangeMode_CHANGE_MODE_GATE, v1.ChangeMode_CHANGE_MODE_RESTART
+	partial, whole := decide.Daemon{Mode: gate, Seen: daemon.Observation{Partial: true}}.ChangeMode(), decide.Daemon{Mode: gate}.ChangeMode()
+	if partial != restart || whole != gate {
+		t.Errorf("a partial process changes by %s, a whole one by %s", partial, whole)
 	}
-}
-
-func TestARevocationInTheFutureDoesNotCoverLaterCertificates(t *testing.T) {
-	m := membership{path: filepath.Join(t.TempDir(), cacheFile)}
-	learn := func(from string, store func([]*v1.Revocation) error) {
-		err := store([]*v1.Revocation{{Party: from, RevokeTime: timestamppb.New(time.Now().Add(time.Hour))}})
-		if at := m.revokedAt(from); err != nil || at.IsZero() || at.After(time.Now()) {
-			t.Errorf("%s: revoked at %s, %v", from, at, err)
+	synctest.Test(t, func(t *testing.T) {
+		r, m := startServing(t)
+		claimedMode := func() v1.ChangeMode {
+			hellos := m.receivedHellos()
+			return hellos[len(hellos)-1].GetClaims().GetServices()[0].GetChangeMode()
 		}
-	}
-	learn("welcome", func(r []*v1.Revocation) error { return m.welcome(&v1.Welcome{ClusterId: clusterA, RevokedMembers: r}) })
-	learn("heartbeat", func(r []*v1.Revocation) error {
-		return m.update(&v1.HeartbeatAck{Members: []string{"m1:1"}, RevokedMembers: r})
+		r.agent.link.ClaimMode("imap", restart)
+		r.waitFor("a restart is claimed", func() bool { return claimedMode() == restart })
+		r.waitFor("the next look takes it back", func() bool { return claimedMode() == v1.ChangeMode_CHANGE_MODE_LIVE })
+		if n := len(m.receivedHellos()); n != 3 {
+			t.Errorf("%d sessions, want 3", n)
+		}
 	})
 }

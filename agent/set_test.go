@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/setfile"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -226,7 +227,7 @@ func TestADamagedCacheChangesNothingUntilASetArrives(t *testing.T) {
 		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
 		r.stop()
-		path := filepath.Join(r.cfg.Dir, cacheFile)
+		path := filepath.Join(r.cfg.Dir, setfile.Name)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -252,11 +253,11 @@ func TestASetIsOnDiskBeforeItIsActedOn(t *testing.T) {
 		m := r.net.member(t, "127.0.0.1:1")
 		var kept []uint64
 		r.driver.before = func(context.Context, string, string) error {
-			cache, err := readCache(filepath.Join(r.cfg.Dir, cacheFile))
+			cache, err := setfile.Read(filepath.Join(r.cfg.Dir, setfile.Name))
 			if err != nil {
 				return err
 			}
-			kept = append(kept, cache.set.GetGeneration())
+			kept = append(kept, cache.Set.GetGeneration())
 			return nil
 		}
 		m.sendSet(set(7, "imap", serving))

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -79,50 +78,4 @@ func TestAnAgentOfALaterEpochIsAhead(t *testing.T) {
 		old.sendSet(of(1, 4, 9, 3, "jmap", serving))
 		r.waitFor("it follows again", func() bool { return !old.last().GetAhead() && r.hasState("jmap", isServing)() })
 	})
-}
-
-func TestOnlyASetThatReallySupersedesIsTakenThoughItIsOlder(t *testing.T) {
-	for _, c := range []struct {
-		name      string
-		held, set *v1.AssignmentSet
-		taken     bool
-	}{
-		{"newer", of(1, 7, 0, 0), of(1, 8, 0, 0), true},
-		{"the same", of(1, 7, 0, 0), of(1, 7, 0, 0), false},
-		{"older", of(1, 7, 0, 0), of(1, 6, 0, 0), false},
-		{"newer epoch", of(1, 7, 0, 0), of(2, 1, 0, 0), true},
-		{"older epoch", of(2, 1, 0, 0), of(1, 7, 0, 0), false},
-		{"older, supersedes exactly the held one", of(2, 7, 0, 0), of(1, 8, 2, 7), true},
-		{"older, supersedes less than the held one", of(2, 8, 0, 0), of(1, 8, 2, 7), false},
-		{"older, supersedes more than the held one", of(2, 6, 0, 0), of(1, 8, 2, 7), true},
-		{"newer, and supersedes less than the held one", of(2, 8, 0, 0), of(2, 9, 2, 7), true},
-		{"next in the same line", of(1, 8, 2, 7), of(1, 9, 2, 7), true},
-		{"before in the same line", of(1, 9, 2, 7), of(1, 8, 2, 7), false},
-		{"the superseded one again", of(1, 8, 2, 7), of(2, 7, 0, 0), false},
-		{"another superseded one", of(1, 8, 2, 7), of(2, 3, 0, 0), false},
-		{"newer than what was superseded", of(1, 8, 2, 7), of(2, 8, 0, 0), true},
-		{"a new epoch after all of it", of(1, 8, 2, 7), of(3, 1, 0, 0), true},
-		{"superseded once more", of(1, 8, 2, 7), of(1, 9, 2, 9), true},
-		{"and back", of(1, 9, 2, 9), of(1, 10, 2, 7), false},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			if got := replaces(c.set, c.held); got != c.taken {
-				t.Fatalf("%s over %s: %t", describeSet(c.set), describeSet(c.held), got)
-			}
-		})
-	}
-}
-
-func describeSet(s *v1.AssignmentSet) string {
-	return fmt.Sprintf("%d/%d (supersedes %d/%d)", s.GetEpoch(), s.GetGeneration(), s.GetSupersedes().GetEpoch(), s.GetSupersedes().GetGeneration())
-}
-
-func TestTheInboxKeepsASupersedingSet(t *testing.T) {
-	b := make(inbox, 1)
-	b.put(of(2, 7, 0, 0))
-	b.put(of(1, 8, 2, 7))
-	b.put(of(2, 5, 0, 0))
-	if got := <-b; got.GetGeneration() != 8 {
-		t.Fatalf("it kept %s", describeSet(got))
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/gate"
+	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
 	"roster/agent/internal/jsonfile"
@@ -36,7 +37,7 @@ const (
 	slowPhase = 30 * time.Second
 )
 
-// errSuperseded means that the task has changed.
+// errSuperseded means that the goal has changed.
 var errSuperseded = errors.New("a newer set asks for something else")
 
 // worker brings one daemon to the state that the held set asks for. Each step observes
@@ -61,8 +62,8 @@ type worker struct {
 	// unmanaged is set if the daemon last ran without Roster.
 	unmanaged mark
 
-	// task is the task of the last step.
-	task  decide.Task
+	// goal is the goal of the last step.
+	goal  decide.Goal
 	retry retry
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
@@ -91,8 +92,8 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
 	watched := w.driver == nil && d.GetDriver() != DriverBuiltin // the others are parts of the agent's own program
-	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.isPlaced; w.driver == nil {
-		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
+	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.IsPlaced; w.driver == nil {
+		if w.driver, err = config.OpenDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}
 	}
@@ -108,7 +109,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	} else if simulated, is := w.driver.(handover.Simulation); is && a.cfg.Host != nil {
 		w.watch.beginSimulated(simulated)
 	}
-	w.prober, w.meter = newProber(d), a.newMeter(d, spec, w.driver)
+	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)
 	w.watch.beginIdentity(d, w.driver)
 	w.watch.beginUsers(d, w.driver)
 	w.prober.Saw = w.watch.certificates.Saw
@@ -117,10 +118,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: a.cfg.Balancer != nil, Logger: a.log}
 	w.gate.Gate, _ = w.driver.(gate.Refuser)
-	w.gate.Goal = func() (decide.Task, context.Context) {
-		t, current := a.held.taskOf(w.name)
-		return t.Task, current
-	}
+	w.gate.Goal = func() (decide.Goal, context.Context) { return a.held.GoalOf(w.name) }
 	for _, c := range spec.Services {
 		w.services = append(w.services, &service{a: a, prober: w.prober, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
 	}
@@ -154,16 +152,16 @@ func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 func (w *worker) run(ctx context.Context) {
 	var afterStep func()
 	for ctx.Err() == nil {
-		t, current := w.a.held.taskOf(w.name)
+		goal, current := w.a.held.GoalOf(w.name)
 		stepCtx, cancel := context.WithCancelCause(ctx)
 		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
-		pause := w.step(stepCtx, t)
+		pause := w.step(stepCtx, goal)
 		stop()
 		cancel(nil)
 		if afterStep != nil {
 			afterStep()
 		}
-		if t.WantsNothing() && hasLocalQueue(w.watch.spec) || w.watch.permit != nil && !w.process.runs {
+		if goal.WantsNothing() && hasLocalQueue(w.watch.spec) || w.watch.permit != nil && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
 		// The driver may say that the daemon runs although its process has ended: systemd needs
@@ -176,14 +174,14 @@ func (w *worker) run(ctx context.Context) {
 }
 
 // step observes the daemon, decides, and acts. It returns the pause until the next step.
-func (w *worker) step(ctx context.Context, t task) time.Duration {
+func (w *worker) step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
-	facts := w.observe(ctx, t.Task)
+	facts := w.observe(ctx, goal)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))
-	return w.act(ctx, t, facts, plan)
+	return w.act(ctx, goal, facts, plan)
 }
 
 // warnIfSlow logs a warning unless done is called within slowPhase. The worker reports nothing
@@ -194,7 +192,7 @@ func (w *worker) warnIfSlow(phase string) (done func() bool) {
 	}).Stop
 }
 
-// sleep waits for the pause, or for a reason to take the next step sooner. current ends with the task.
+// sleep waits for the pause, or for a reason to take the next step sooner. current ends with the goal.
 // It returns the function from stepWanted, or nil.
 func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (afterStep func()) {
 	over := time.After(pause)

@@ -20,30 +20,30 @@ import (
 const warnNotKept = "KEPT_DAEMON_DOWN"
 
 // act executes a plan, and returns the pause until the next step.
-func (w *worker) act(ctx context.Context, t task, d decide.Daemon, plan decide.Plan) time.Duration {
+func (w *worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, plan decide.Plan) time.Duration {
 	if plan.Action != decide.Report {
 		w.announceDaemon(d, plan.Choices)
 	}
 	switch plan.Action {
 	case decide.Change:
-		w.change(ctx, t, d, plan.Choices)
+		w.change(ctx, goal, d, plan.Choices)
 		return 0
 	case decide.Wait:
 		d.Seen.AddWarning(warnNotKept, w.notKept(d, plan.Choices))
-		return min(time.Until(w.retry.NotBefore), w.report(ctx, t, d, plan.Choices))
+		return min(time.Until(w.retry.NotBefore), w.report(ctx, goal, d, plan.Choices))
 	case decide.Keep:
 		w.retry.Why, d.Last.Why = "", ""
 		for _, s := range w.services {
 			d.Seen.AddAdvice(warnDrainIdle, w.endDrainSessions(ctx, s, d.Seen, plan.Choices[s.name]))
 		}
 	}
-	return w.report(ctx, t, d, plan.Choices)
+	return w.report(ctx, goal, d, plan.Choices)
 }
 
 // announceDaemon tells the members, the queue's keeper and the other workers what the daemon does.
 func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 	if w.process.runs {
-		w.a.claimMode(w.name, d.ChangeMode())
+		w.a.link.ClaimMode(w.name, d.ChangeMode())
 	}
 	w.watch.tellQueue(d, all)
 	shouldRun := all.Set().Runs()
@@ -63,23 +63,23 @@ func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 		w.name, decide.Join(d.Need.Why, d.Last.Why, d.Seen.Detail))
 }
 
-// stillHolds reports whether a plan may be executed. It may not if its task has changed, or if
+// stillHolds reports whether a plan may be executed. It may not if its goal has changed, or if
 // the process that it is for has ended: the driver would start a new one.
-func (w *worker) stillHolds(t task) bool {
+func (w *worker) stillHolds(goal decide.Goal) bool {
 	select {
 	case <-w.end:
 		return false
 	default:
 	}
 	w.a.refreshFreeze()
-	return w.a.held.isCurrent(w.name, t)
+	return w.a.held.IsCurrent(w.name, goal)
 }
 
 // change asks the driver for the chosen set.
-func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide.Choices) {
+func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) {
 	defer w.warnIfSlow("change")()
 	want := all.Set()
-	if !w.stillHolds(t) {
+	if !w.stillHolds(goal) {
 		return
 	}
 	for i, s := range w.services {
@@ -88,11 +88,11 @@ func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide
 			if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
 				s.resetProbes(false)
 			}
-			s.health.PutProbe(t.serial, s.count(r, d.Seen))
+			s.health.PutProbe(goal.Serial, s.count(r, d.Seen))
 		}
 	}
 	w.gate.Update(ctx) // a service that starts gets no clients yet
-	if !w.process.runs && want.Runs() && w.state.awaitNeeds(ctx) && !w.stillHolds(t) {
+	if !w.process.runs && want.Runs() && w.state.awaitNeeds(ctx) && !w.stillHolds(goal) {
 		return
 	}
 	w.retry.tried(want)
@@ -106,7 +106,7 @@ func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide
 		return
 	}
 	w.retry.Why = ""
-	w.a.log.Info("daemon changed", "daemon", w.name, "want", want, "set", t.version)
+	w.a.log.Info("daemon changed", "daemon", w.name, "want", want, "set", goal.Set)
 	probeNow(w.services) // the last reports may be outdated
 	if after, err := w.driver.Observe(ctx); err == nil {
 		w.retry.Got = decide.Modes(after)
@@ -115,7 +115,7 @@ func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide
 
 // report reports the state of each service, with a probe if it needs one. It returns the pause
 // until the next step.
-func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide.Choices) time.Duration {
+func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) time.Duration {
 	pauses := make([]time.Duration, len(w.services))
 	var wait sync.WaitGroup
 	for i, s := range w.services {
@@ -133,11 +133,11 @@ func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide
 			}
 			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
 			r.Unplaced = d.Services[i].Asked.Unplaced
-			r.DaemonStopped, r.Detail = t.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
+			r.DaemonStopped, r.Detail = goal.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
 			if s.health.State() != r.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
 			}
-			s.health.PutProbe(t.serial, s.count(r, d.Seen))
+			s.health.PutProbe(goal.Serial, s.count(r, d.Seen))
 		})
 	}
 	wait.Wait()

@@ -7,6 +7,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/internal/checkrecord"
+	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/monitor"
 	filev1 "roster/proto/roster/file/v1"
@@ -15,7 +16,7 @@ import (
 
 // openCheck passes the daemon's check to the monitor, if there is one.
 func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error) {
-	cfg, has := w.a.cfg.checkConfig(d, spec, w.driver)
+	cfg, has := config.Check(w.a.cfg, d, spec, w.driver)
 	if !has {
 		return nil
 	}
@@ -29,7 +30,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error)
 	if c.LastPassed, err = checkrecord.Read(cfg.Record); err != nil {
 		return err
 	}
-	if idle, has := w.a.cfg.idleCheckConfig(d); has {
+	if idle, has := config.IdleCheck(w.a.cfg, d); has {
 		separate, err := check.New(idle, spec.Services)
 		if err != nil {
 			return err
@@ -55,7 +56,7 @@ func (w *worker) awaitStep(ctx context.Context) {
 func activityOf(d decide.Daemon, plan decide.Plan) monitor.Activity {
 	is := monitor.Activity{Runs: d.Seen.Running || d.Seen.Adoptable}
 	settled := !d.Unseen && !d.Seen.Unfinished && is.Runs == plan.Choices.Set().Runs()
-	is.Spare = settled && d.Task.IsSpare()
+	is.Spare = settled && d.Goal.IsSpare()
 	is.Lingers = slices.ContainsFunc(d.Services, func(s decide.Service) bool {
 		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open
 	})

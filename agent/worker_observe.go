@@ -19,16 +19,16 @@ type processState struct {
 }
 
 // observe returns the facts for one step. It changes only what the agent remembers and reports.
-func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
+func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 	defer w.warnIfSlow("observe")()
-	if !t.Equal(w.task) {
+	if !goal.Equal(w.goal) {
 		w.retry.reset()
 	}
-	if t.StopsDaemon != w.task.StopsDaemon {
+	if goal.StopsDaemon != w.goal.StopsDaemon {
 		probeNow(w.services) // for a new report
 	}
-	w.task = t
-	observed := probeEarly(ctx, t, w.services)
+	w.goal = goal
+	observed := probeEarly(ctx, goal, w.services)
 	seen, err := w.look(ctx)
 	if observed(); err == nil {
 		w.trackProcess(seen)
@@ -46,12 +46,12 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 		seen.AddStartFault(w.watch.otherSeries)
 	}
 	d := decide.Daemon{
-		Task: t, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,
+		Goal: goal, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,
 		Emptied: w.emptied, Need: w.state.need(), Unsafe: w.state.unsafe(), Last: w.retry.Attempt,
 	}
 	for _, s := range w.services {
 		d.Services = append(d.Services, decide.Service{
-			Name: s.name, Claim: s.claim, Asked: t.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
+			Name: s.name, Claim: s.claim, Asked: goal.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
 		})
 	}
 	return d
@@ -61,7 +61,7 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 // is empty only after two counts of 0 in a row, because one count can miss a message that moves
 // between two folders. A stopped daemon moves no messages.
 func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
-	if open, many := w.meter.clients.Load().Crowd(); many && w.task.Rests(w.watch.spec.Names(), w.a.stateOf) {
+	if open, many := w.meter.clients.Load().Crowd(); many && w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) {
 		ctx = command.WithSessions(ctx, open)
 	}
 	seen, err := w.driver.Observe(ctx)
@@ -80,7 +80,7 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 	}
 	w.queued = seen.Queued
 	switch empty := seen.Queued != nil && *seen.Queued == 0; {
-	case empty && was == nil && w.task.WantsNothing():
+	case empty && was == nil && w.goal.WantsNothing():
 		return w.look(ctx) // so that no drain of an empty queue is reported
 	case empty && (was == nil || *was > 0):
 		seen.Queued = was

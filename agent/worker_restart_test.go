@@ -118,27 +118,7 @@ func TestATaskThatWasTakenBackIsNeverCarriedOut(t *testing.T) {
 	})
 }
 
-func TestATaskIsCurrentUntilANewerSetChangesIt(t *testing.T) {
-	h := newHeldSet([]*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}}, false)
-	h.replace(set(7, "imap", serving), changeLimits{})
-	task, current := h.taskOf("mail")
-	if !h.isCurrent("mail", task) {
-		t.Fatal("it does not stand")
-	}
-	h.replace(set(8, "imap", serving), changeLimits{})
-	if !h.isCurrent("mail", task) {
-		t.Fatal("a newer set asks for the same, and it does not stand any more")
-	}
-	h.replace(set(9), changeLimits{})
-	if h.isCurrent("mail", task) {
-		t.Fatal("it stands against a newer set")
-	}
-	if current.Err() == nil {
-		t.Fatal("the change was not told")
-	}
-}
-
-func TestAtTheMomentOfActingTheTaskIsComparedAgain(t *testing.T) {
+func TestAtTheMomentOfActingTheGoalIsComparedAgain(t *testing.T) {
 	r := newFixture(t, "imap")
 	a, err := New(r.cfg)
 	if err != nil {
@@ -148,14 +128,14 @@ func TestAtTheMomentOfActingTheTaskIsComparedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.accept(set(7, "imap", serving), false); err != nil {
+	if err := a.link.Accept(set(7, "imap", serving), false); err != nil {
 		t.Fatal(err)
 	}
-	task, _ := a.held.taskOf("imap")
-	if err := a.accept(set(8), false); err != nil {
+	goal, _ := a.held.GoalOf("imap")
+	if err := a.link.Accept(set(8), false); err != nil {
 		t.Fatal(err)
 	}
-	if w.step(t.Context(), task); r.driver.callLog() != "" {
+	if w.step(t.Context(), goal); r.driver.callLog() != "" {
 		t.Fatalf("acted on generation 7 while 8 is held: %s", r.driver.callLog())
 	}
 }

@@ -49,11 +49,11 @@ type drain struct {
 // trackDrains records the drains that begin now, forgets those that the set no longer asks for,
 // and looks for quiet sessions.
 func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
-	if !w.task.Known {
+	if !w.goal.Known {
 		return
 	}
 	starts := make(map[string]drainStart)
-	for name, asked := range w.task.Services {
+	for name, asked := range w.goal.Services {
 		switch was, ok := w.drains.Values[name]; {
 		case asked.Wanted != v1.Wanted_WANTED_DRAINING:
 		case asked.Blocked.Forbids(asked.Wanted) && seen.Services[name].Mode == daemon.Open:
@@ -68,7 +68,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 	}
 	w.drains.Put(starts)
 	for _, s := range w.services {
-		w.trackDrain(ctx, s, w.task.Services[s.name], seen.Services[s.name])
+		w.trackDrain(ctx, s, w.goal.Services[s.name], seen.Services[s.name])
 	}
 }
 
@@ -147,10 +147,10 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	var ordered time.Time
 	// The jitter keeps the nodes of a store from checking it at the same moment.
 	for wait := pause.Jitter(decide.CountEvery); pause.For(ctx, wait); {
-		t, _ := w.a.held.taskOf(w.name)
+		goal, _ := w.a.held.GoalOf(w.name)
 		all := w.health.Standings()
 		is := all[slices.Index(w.services, s)]
-		if wait = decide.CountEvery; !decide.EndsSickSessions(t.Task, is, all, time.Now()) {
+		if wait = decide.CountEvery; !decide.EndsSickSessions(goal, is, all, time.Now()) {
 			ender = nil
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/setfile"
 )
 
 // block puts a folder where a file should be written. As on a full disk, every write
@@ -36,14 +37,14 @@ func TestASetThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 		m.sendSet(set(7))
 		r.start()
 		r.waitFor("the first set", func() bool { _, generation := r.agent.Held(); return generation == 7 })
-		path := filepath.Join(r.cfg.Dir, cacheFile)
+		path := filepath.Join(r.cfg.Dir, setfile.Name)
 		free := block(t, path)
 		m.sendSet(set(8, "imap", serving))
 		r.waitFor("imap serves all the same", r.hasState("imap", isServing))
 		free()
-		advance(2 * saveEvery)
-		if kept, err := readCache(path); err != nil || kept.set.GetGeneration() != 8 {
-			t.Errorf("on disk: %v, %v", kept.set, err)
+		advance(10 * time.Second)
+		if kept, err := setfile.Read(path); err != nil || kept.Set.GetGeneration() != 8 {
+			t.Errorf("on disk: %v, %v", kept.Set, err)
 		}
 	})
 }

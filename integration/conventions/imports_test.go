@@ -29,6 +29,17 @@ var (
 	shared = []string{"proto", "internal/health", "internal/lookup", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
+// belowAgent are the folders that know nothing of a whole agent.
+var belowAgent = []string{"proto", "client", "internal", "agent/check", "agent/daemon", "agent/probe"}
+
+// inAgent returns the folders of some internal packages of the agent.
+func inAgent(names ...string) (folders []string) {
+	for _, name := range names {
+		folders = append(folders, "agent/internal/"+name)
+	}
+	return folders
+}
+
 // mayImport lists, for each folder, the folders that its packages may import. The first entry that
 // contains a package applies to it. Test files may import anything.
 var mayImport = []struct {
@@ -53,6 +64,10 @@ var mayImport = []struct {
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
+	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailcert", "setfile", "versions"))},
+	{"agent/internal/link", append(inAgent("decide", "setfile"), "proto", "client", "internal")},
+	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
+	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
 

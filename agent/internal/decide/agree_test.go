@@ -59,7 +59,7 @@ func agentAnswer(n *v1.Node, rule *whatif.Traffic, now time.Time) Answer {
 	for _, refused := range rule.Refused(n, now) {
 		s.Refusal = refused
 	}
-	return Clients(Task{Known: true, Services: map[string]Request{"imap": asked}}, s, now)
+	return Clients(Goal{Known: true, Services: map[string]Request{"imap": asked}}, s, now)
 }
 
 // inFile returns the nodes in the lines of a rendered file that match a pattern.

@@ -63,7 +63,7 @@ func (d Daemon) choose() Choices {
 
 // stopsAsUnsafe reports whether the daemon must not run, and the agent may stop it.
 func (d Daemon) stopsAsUnsafe() bool {
-	return d.Unsafe != "" && d.Task.Known && !d.Seen.Adoptable && !slices.ContainsFunc(d.Services, func(s Service) bool {
+	return d.Unsafe != "" && d.Goal.Known && !d.Seen.Adoptable && !slices.ContainsFunc(d.Services, func(s Service) bool {
 		return s.Asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop()
 	})
 }
@@ -79,9 +79,9 @@ func (d Daemon) asIs(why string) Choices {
 
 func (d Daemon) chooseOne(s Service) Choice {
 	switch is := s.Is.Mode; {
-	case !d.Task.Known || s.Asked.Blocked.Forbids(s.Asked.Wanted):
+	case !d.Goal.Known || s.Asked.Blocked.Forbids(s.Asked.Wanted):
 		return Choice{Mode: is, Kept: true, Why: frozenReason(s.Asked, is), Standby: s.Asked.Standby}
-	case d.Seen.Adoptable && !d.Task.TakesOver():
+	case d.Seen.Adoptable && !d.Goal.TakesOver():
 		return Choice{Mode: is, Kept: true, Why: detailUnmanaged}
 	case d.Seen.Adoptable && is != daemon.Absent:
 		return Choice{Mode: is} // the daemon is taken over without a change

@@ -60,10 +60,10 @@ type Answer struct {
 
 // Clients decides whether a service takes new clients. The gate and the port for balancers both
 // follow this answer.
-func Clients(t Task, s Standing, now time.Time) Answer {
-	asked := t.Services[s.Claim.GetName()]
+func Clients(g Goal, s Standing, now time.Time) Answer {
+	asked := g.Services[s.Claim.GetName()]
 	sickFor := max(s.confirmedFor(now), s.ClosedAlone.Add(handover).Sub(now))
-	a := Answer{Admission: admit(t.Known, asked, s, sickFor > 0)}
+	a := Answer{Admission: admit(g.Known, asked, s, sickFor > 0)}
 	switch {
 	case asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop():
 	case a.Admission == Refused:
@@ -78,11 +78,11 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 
 // CountsAsClosed reports whether the present answer sets Standing.Closed. That keeps a gate closed for
 // the rest of a drain, so a refusal that begins in one does not count: it must end with its cause.
-func CountsAsClosed(t Task, s Standing, now time.Time) bool {
-	if Clients(t, s, now).Admission == Leaves {
+func CountsAsClosed(g Goal, s Standing, now time.Time) bool {
+	if Clients(g, s, now).Admission == Leaves {
 		s.Refusal = nil
 	}
-	return Clients(t, s, now).Gate > 0
+	return Clients(g, s, now).Gate > 0
 }
 
 func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
@@ -129,9 +129,9 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 
 // EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
 // may follow that. all has the services of its daemon.
-func EndsSickSessions(t Task, s Standing, all []Standing, now time.Time) bool {
+func EndsSickSessions(g Goal, s Standing, all []Standing, now time.Time) bool {
 	refused := func(s Standing) bool {
-		return s.sick() && s.confirmedFor(now) > 0 && Clients(t, s, now).Gate > 0
+		return s.sick() && s.confirmedFor(now) > 0 && Clients(g, s, now).Gate > 0
 	}
 	var keep []*v1.ServiceClaim
 	for _, other := range all {

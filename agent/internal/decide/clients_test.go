@@ -72,11 +72,11 @@ func TestWhoTakesNewClients(t *testing.T) {
 		"observed and sick, no member":  {placed, refusedAgo(sick, lapsed), Answer{Takes, 0}},
 		"observed, ready again since":   {placed, recovered, Answer{Takes, 0}},
 	} {
-		task := Task{Known: true, Services: map[string]Request{"": c.asked}}
-		if got := Clients(task, c.is, now); got != c.want {
+		goal := Goal{Known: true, Services: map[string]Request{"": c.asked}}
+		if got := Clients(goal, c.is, now); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
-		if want := c.want.Gate > 0 && c.want != (Answer{Leaves, remains}); CountsAsClosed(task, c.is, now) != want {
+		if want := c.want.Gate > 0 && c.want != (Answer{Leaves, remains}); CountsAsClosed(goal, c.is, now) != want {
 			t.Errorf("%s: counts as closed: %t", name, !want)
 		}
 	}
@@ -106,8 +106,8 @@ func TestWhichSickSessionsEnd(t *testing.T) {
 		"a port of a refused one":   {serve, []Standing{ordered("jmap", sick, 0), ordered("webdav", sick, 0)}, true},
 		"a port of a stopped one":   {serve, []Standing{ordered("jmap", sick, 0), ordered("webdav", &v1.ServiceReport{State: stopped}, 0)}, true},
 	} {
-		task := Task{Known: true, Services: map[string]Request{"jmap": c.asked, "webdav": c.asked, "lmtp": c.asked}}
-		if got := EndsSickSessions(task, c.all[0], c.all, now); got != c.ends {
+		goal := Goal{Known: true, Services: map[string]Request{"jmap": c.asked, "webdav": c.asked, "lmtp": c.asked}}
+		if got := EndsSickSessions(goal, c.all[0], c.all, now); got != c.ends {
 			t.Errorf("%s: ends is %t", name, got)
 		}
 	}

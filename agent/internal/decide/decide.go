@@ -27,7 +27,7 @@ const (
 
 // Daemon has the facts about one daemon at one step.
 type Daemon struct {
-	Task     Task
+	Goal     Goal
 	Now      time.Time
 	Services []Service
 	Seen     daemon.Observation
@@ -51,7 +51,7 @@ type Daemon struct {
 type Service struct {
 	Name  string
 	Claim *v1.ServiceClaim
-	// Asked and Is are its parts of the task and of the observation.
+	// Asked and Is are its parts of the goal and of the observation.
 	Asked Request
 	Is    daemon.Service
 	// State is that of its last report.
@@ -111,7 +111,7 @@ func Step(d Daemon) Plan {
 // means that the gate's rules were deleted.
 func (d Daemon) settled(want daemon.Set) bool {
 	if d.Seen.Adoptable {
-		return !d.Task.TakesOver()
+		return !d.Goal.TakesOver()
 	}
 	done := d.Seen.Running && d.Last.Why == "" && maps.Equal(want, d.Last.Want)
 	return !slices.ContainsFunc(d.Services, func(s Service) bool {

@@ -31,10 +31,10 @@ func drainsFor(left, idle time.Duration) func(*Service) {
 
 // with returns a daemon with an empty queue. It runs unless all its services are absent.
 func with(services ...Service) Daemon {
-	d := Daemon{Task: Task{Known: true, Services: map[string]Request{}}, Now: now, Services: services}
+	d := Daemon{Goal: Goal{Known: true, Services: map[string]Request{}}, Now: now, Services: services}
 	d.Seen = daemon.Observation{Services: map[string]daemon.Service{}, Queued: new(uint32)}
 	for _, s := range services {
-		d.Task.Services[s.Name], d.Seen.Services[s.Name] = s.Asked, s.Is
+		d.Goal.Services[s.Name], d.Seen.Services[s.Name] = s.Asked, s.Is
 	}
 	d.Seen.Running = Modes(d.Seen).Runs()
 	return d
@@ -84,7 +84,7 @@ func TestAStepBringsAServiceToItsMode(t *testing.T) {
 		"its pause is over":       {stoppedIMAP.and(tried(daemon.Set{"imap": open}, 0)), Change, Choice{Mode: open}},
 		"another set has failed":  {stoppedIMAP.and(tried(daemon.Set{"imap": closed}, time.Second)), Change, Choice{Mode: open}},
 		"no observation":          {stoppedIMAP.and(func(d *Daemon) { d.Unseen = true }), Report, Choice{Kept: true}},
-		"no set":                  {both.and(func(d *Daemon) { d.Task.Known = false }), Keep, Choice{Mode: open, Kept: true}},
+		"no set":                  {both.and(func(d *Daemon) { d.Goal.Known = false }), Keep, Choice{Mode: open, Kept: true}},
 		"a freeze":                {with(has("imap", frozen, absent)), Keep, Choice{Kept: true}},
 		"a driver cannot stop it": {both.and(ignoredStop(v1.ChangeMode_CHANGE_MODE_LIVE)), Keep, Choice{}},
 		"the gate lost its rules": {both.and(ignoredStop(v1.ChangeMode_CHANGE_MODE_GATE)), Change, Choice{}},

@@ -23,7 +23,7 @@ type Need struct {
 // would replace its process.
 func (d Daemon) keepUsers(all Choices) {
 	serves := slices.ContainsFunc(d.Services, func(s Service) bool { return all[s.Name].Accepts() })
-	if !d.Need.HasUsers || serves || d.Task.StopsDaemon || !d.Seen.Running || !ReplacesProcess(d.ChangeMode()) {
+	if !d.Need.HasUsers || serves || d.Goal.StopsDaemon || !d.Seen.Running || !ReplacesProcess(d.ChangeMode()) {
 		return
 	}
 	for _, s := range d.Services {
@@ -35,7 +35,7 @@ func (d Daemon) keepUsers(all Choices) {
 
 // keepRunning adds daemon.Idle to choices that would stop a daemon that must run.
 func (d Daemon) keepRunning(all Choices) {
-	if d.Need.Why == "" || d.Task.StopsDaemon || all.Set().Runs() || !d.Seen.Running && !d.mayStartIdle() {
+	if d.Need.Why == "" || d.Goal.StopsDaemon || all.Set().Runs() || !d.Seen.Running && !d.mayStartIdle() {
 		return
 	}
 	why := "its daemon runs with its ports closed, because " + d.Need.Why
@@ -54,7 +54,7 @@ func (d Daemon) keepRunning(all Choices) {
 // mayStartIdle reports whether the agent may start a daemon that has no service. A freeze
 // allows at most the restart after a crash.
 func (d Daemon) mayStartIdle() bool {
-	return d.Need.Sure && d.Task.Known && !d.Unmanaged && !slices.ContainsFunc(d.Services, func(s Service) bool {
+	return d.Need.Sure && d.Goal.Known && !d.Unmanaged && !slices.ContainsFunc(d.Services, func(s Service) bool {
 		return s.Asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Asked.Blocked.Why != "" && !d.Seen.Crashed
 	})
 }

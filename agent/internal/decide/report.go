@@ -122,8 +122,8 @@ type Probe struct {
 // setting or a ban, is not a failure. But a new or failed daemon that closes connections has no
 // reason to refuse only this host, unless it keeps its bans.
 func (p Probe) passed() bool {
-	unproven := errors.Is(p.Err, probe.ErrClosed) && !p.KeepsBans && (p.Was == starting || p.Was == failing)
-	return p.Err == nil || errors.Is(p.Err, probe.ErrUnknown) && !unproven
+	closesForAll := errors.Is(p.Err, probe.ErrClosed) && !p.KeepsBans && (p.Was == starting || p.Was == failing)
+	return p.Err == nil || errors.Is(p.Err, probe.ErrUnknown) && !closesForAll
 }
 
 // After returns the history after a probe.

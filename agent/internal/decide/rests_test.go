@@ -19,7 +19,7 @@ func TestAnOldCountOfSessionsServesOnlyADaemonThatRests(t *testing.T) {
 		{v1.Wanted_WANTED_DRAINING, draining, false},
 		{v1.Wanted_WANTED_UNSPECIFIED, serving, false},
 	} {
-		task := Task{Services: map[string]Request{"imap": {Wanted: v1.Wanted_WANTED_SERVING}, "pop3": {Wanted: c.wanted}}}
+		task := Goal{Services: map[string]Request{"imap": {Wanted: v1.Wanted_WANTED_SERVING}, "pop3": {Wanted: c.wanted}}}
 		states := map[string]v1.ServiceState{"imap": serving, "pop3": c.is}
 		if task.Rests([]string{"imap", "pop3"}, func(name string) v1.ServiceState { return states[name] }) != c.rests {
 			t.Errorf("want %+v", c)

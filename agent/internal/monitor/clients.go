@@ -50,7 +50,7 @@ func (d *Daemon) Standings() []decide.Standing {
 }
 
 // admit decides about the new clients of the service, and notes when that closes its gate.
-func (s *Service) admit(goal decide.Task) decide.Answer {
+func (s *Service) admit(goal decide.Goal) decide.Answer {
 	now, is := time.Now(), s.standing()
 	answer := decide.Clients(goal, is, now)
 	if decide.CountsAsClosed(goal, is, now) {
@@ -63,7 +63,7 @@ func (s *Service) admit(goal decide.Task) decide.Answer {
 }
 
 // AnswerBalancer says whether the service gets new clients, and with what weight. It needs no member.
-func (s *Service) AnswerBalancer(goal decide.Task) balancer.Answer {
+func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
 	switch is := s.admit(goal).Admission; {

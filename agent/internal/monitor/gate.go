@@ -22,7 +22,7 @@ const renewGateEvery = time.Second
 type Gatekeeper struct {
 	Daemon *Daemon
 	// Goal returns the daemon's goal, and a context that ends when that changes.
-	Goal func() (decide.Task, context.Context)
+	Goal func() (decide.Goal, context.Context)
 	// Gate is nil if the daemon has none.
 	Gate gate.Refuser
 	// TellsBalancers is true if the agent has a port for balancers, which keeps clients away too.
@@ -71,7 +71,7 @@ func (g *Gatekeeper) Update(ctx context.Context) (renew <-chan time.Time) {
 
 // planGate returns what the gate must do and for how long, and whether it refuses clients now. A change
 // takes time, so a service whose gate must close does not become ready before the next putRefusal.
-func (d *Daemon) planGate(goal decide.Task) (want daemon.Set, lasts time.Duration, refuses bool) {
+func (d *Daemon) planGate(goal decide.Goal) (want daemon.Set, lasts time.Duration, refuses bool) {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
 	want = make(daemon.Set)

@@ -1,13 +1,19 @@
 package monitor
 
 import (
+	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/agent/check"
 	"roster/agent/internal/balancer"
 	"roster/agent/internal/decide"
 	"roster/internal/frozen"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -30,9 +36,9 @@ func answers() *v1.ServiceReport { return &v1.ServiceReport{Service: "imap", Sta
 func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, imap := newWithNeed()
-		var goal decide.Task
+		var goal decide.Goal
 		want := func(w v1.Wanted) {
-			goal = decide.Task{Known: true, Services: map[string]decide.Request{"imap": {Wanted: w}}}
+			goal = decide.Goal{Known: true, Services: map[string]decide.Request{"imap": {Wanted: w}}}
 		}
 		recall := func() { m.Recall(nil, servesIMAP) }
 		probe := func(state v1.ServiceState) { imap.PutProbe(1, &v1.ServiceReport{Service: "imap", State: state}) }
@@ -95,6 +101,33 @@ func TestAFailedCheckIsLongAfterAMinuteWithoutABreak(t *testing.T) {
 			if imap.PutProbe(1, answers()); imap.announced.GetCheckFailedLong() != step.long {
 				t.Errorf("after %d s: %v", step.second, imap.announced)
 			}
+		}
+	})
+}
+
+func TestAGatedSpareIsCheckedWithoutAHeartbeatForEachCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New([]*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}})
+		d := m.Daemon("mail")
+		c, err := check.New(check.Config{Func: func(context.Context) error { return fmt.Errorf("%w at %s", check.ErrUnhealthy, time.Now()) }}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.SetCheck(CheckConfig{Check: c, Fingerprint: "a", Gated: true})
+		m.Recall(nil, nil)
+		go d.RunChecks(t.Context())
+		m.Service("imap").PutProbe(1, &v1.ServiceReport{Service: "imap", State: stopped})
+		d.PutActivity(Activity{Runs: true, Spare: true})
+		for _, want := range []v1.SignalValue{health.NotApplicable, health.False} {
+			time.Sleep(startsWithin - time.Second)
+			if r := m.Heartbeat().GetReports()[0]; health.Reported(r, health.Works).GetValue() != want || len(r.GetNotices()) > 0 {
+				t.Fatalf("%v, want %s", r, want)
+			}
+		}
+		<-m.Due()
+		before := m.Heartbeat()
+		if time.Sleep(5 * check.DefaultInterval); len(m.Due()) > 0 || !proto.Equal(before, m.Heartbeat()) {
+			t.Errorf("%v has become %v", before, m.Heartbeat())
 		}
 	})
 }

@@ -77,6 +77,7 @@ func (d *Daemon) recall(was Saved) {
 		d.result, d.passesAsSpare = was.Check, was.PassesAsSpare
 	} else if d.state.Err != nil { // a released agent has stored it only in the files of the check
 		d.result = d.result.After(report.ValueOf(d.state), d.state.Err, time.Now())
+		d.result.Failure = "" // a spare may have been repaired long ago, and an upgrade must not lower its grade
 	}
 	d.result.Config, d.result.Passed = config, d.cfg.LastPassed == config
 	d.result.Edited = !d.result.Passed && d.cfg.LastPassed != ""

@@ -18,14 +18,14 @@ type ownTest struct {
 }
 
 func (o *ownTest) run(ctx context.Context) {
-	unproven := o.cfg.Unproven()
-	if !unproven {
+	unprobed := o.cfg.Unprobed()
+	if !unprobed {
 		o.silent = time.Time{}
 	} else if time.Since(o.answered) >= ownEvery {
 		o.greet(ctx)
 	}
 	hangs := !o.silent.IsZero() && time.Since(o.silent) >= heardAnswersWithin
-	if fails := hangs || unproven && o.cfg.CheckFails(); ctx.Err() == nil {
+	if fails := hangs || unprobed && o.cfg.CheckFails(); ctx.Err() == nil {
 		o.update(func(r *v1.UserReport) { r.Fails = fails })
 	}
 }

@@ -41,9 +41,9 @@ type Config struct {
 	Set func() *v1.AssignmentSet
 	// Acts reports whether the agent may end processes, and run fences.
 	Acts func() bool
-	// Unproven reports whether the server has users, and no probe shows that it works, as in a drain.
+	// Unprobed reports whether the server has users, and no probe shows that it works, as in a drain.
 	// CheckFails reports whether its check fails in a drain.
-	Unproven, CheckFails func() bool
+	Unprobed, CheckFails func() bool
 	// Report gets each new report. closed says why the server must get no clients, or is nil.
 	// needed is true while the server has users, or other hosts may already pass some to it.
 	Report func(r *v1.UserReport, closed error, needed bool)

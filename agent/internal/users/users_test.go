@@ -32,7 +32,7 @@ type host struct {
 	// routing is how long Route takes.
 	routing time.Duration
 
-	unproven, mute, checkFails bool
+	unprobed, mute, checkFails bool
 }
 
 func (h *host) with(do func()) { h.Lock(); defer h.Unlock(); do() }
@@ -78,7 +78,7 @@ func start(t *testing.T, dir, boot string) *host {
 	h := &host{guard: &v1.UserGuard{Proven: true}}
 	h.Keeper = New(Config{
 		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
-		Acts: func() bool { return true }, Unproven: h.reads(&h.unproven), CheckFails: h.reads(&h.checkFails),
+		Acts: func() bool { return true }, Unprobed: h.reads(&h.unprobed), CheckFails: h.reads(&h.checkFails),
 		Set: func() *v1.AssignmentSet { h.Lock(); defer h.Unlock(); return h.set },
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
@@ -244,19 +244,19 @@ func TestAServerThatRunsOnlyForItsUsersIsTested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(t, t.TempDir(), "boot")
 		for i, step := range []struct {
-			unproven, mute, checkFails, fails bool
+			unprobed, mute, checkFails, fails bool
 			lasts                             time.Duration
 		}{
 			{mute: true, checkFails: true, lasts: time.Minute}, // its services report that
-			{unproven: true, lasts: time.Minute},
-			{unproven: true, mute: true, lasts: heardAnswersWithin - lookEvery},
-			{unproven: true, mute: true, lasts: 2 * ownEvery, fails: true},
-			{unproven: true, lasts: 2 * lookEvery},
-			{unproven: true, checkFails: true, lasts: 2 * lookEvery, fails: true},
-			{unproven: true, mute: true, lasts: time.Minute, fails: true},
+			{unprobed: true, lasts: time.Minute},
+			{unprobed: true, mute: true, lasts: heardAnswersWithin - lookEvery},
+			{unprobed: true, mute: true, lasts: 2 * ownEvery, fails: true},
+			{unprobed: true, lasts: 2 * lookEvery},
+			{unprobed: true, checkFails: true, lasts: 2 * lookEvery, fails: true},
+			{unprobed: true, mute: true, lasts: time.Minute, fails: true},
 			{mute: true, lasts: 2 * lookEvery},
 		} {
-			h.with(func() { h.unproven, h.mute, h.checkFails = step.unproven, step.mute, step.checkFails })
+			h.with(func() { h.unprobed, h.mute, h.checkFails = step.unprobed, step.mute, step.checkFails })
 			time.Sleep(step.lasts)
 			h.with(func() {
 				if h.last.GetFails() != step.fails {

@@ -1,0 +1,33 @@
+package config
+
+import (
+	"errors"
+	"testing"
+
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestTheGateIsUsedWhereItCanRefuseClients(t *testing.T) {
+	noGate := errors.New("nft is not installed")
+	for _, c := range []struct {
+		host string
+		gate error
+		want v1.ChangeMode
+	}{
+		{"10.0.0.11", nil, v1.ChangeMode_CHANGE_MODE_GATE},
+		{"mail-1.example.test", nil, v1.ChangeMode_CHANGE_MODE_GATE},
+		{"10.0.0.11", noGate, v1.ChangeMode_CHANGE_MODE_RESTART},
+		{"127.0.0.1", nil, v1.ChangeMode_CHANGE_MODE_RESTART},
+	} {
+		at := []*filev1.EndpointConfig{{Host: c.host, Port: 143}}
+		config := Config{Daemons: []*filev1.DaemonConfig{{
+			Name: "mail", Driver: "process", Process: &filev1.ProcessConfig{Argv: []string{"mail"}},
+			Services: []*filev1.ServiceConfig{{Name: "imap", Endpoints: at}, {Name: "pop3", Endpoints: at}},
+		}}}
+		modes, err := config.changeModes(func() error { return c.gate })
+		if err != nil || modes["mail"].ChangeMode != c.want {
+			t.Errorf("%s, %v: %v, %v; want %s", c.host, c.gate, modes, err, c.want)
+		}
+	}
+}

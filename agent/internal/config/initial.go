@@ -1,0 +1,58 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"roster/proto/naming"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// DefaultDir is the data folder that Roster's installation packages create.
+const DefaultDir = "/var/lib/roster/agent"
+
+const firstConfigHeading = `# This agent observes: it reports and changes nothing. To let it do more, list this host's
+# daemons here; docs/reference/agent-config.md describes every key.
+`
+
+// WriteFirst writes a minimal config if path does not exist, and reports whether
+// it wrote one. That config sets observe mode, and uses the host name as the node id.
+func WriteFirst(path string) (bool, error) {
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	host, err := os.Hostname()
+	if err == nil {
+		err = naming.Err(naming.NodeID(host))
+	}
+	if err != nil {
+		return false, fmt.Errorf("the host's name cannot be the node's: %w\n  fix: write %s with `node: mail-1` and `dir: %s`", err, path, DefaultDir)
+	}
+	config := strictyaml.Format(&filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: host, Dir: DefaultDir})
+	err = WriteNew(path, append([]byte(firstConfigHeading), config...))
+	return err == nil, err
+}
+
+// WriteNew writes a config file. It fails if the file exists.
+func WriteNew(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return fmt.Errorf("write the agent's config: %w", err)
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), ".agent-*")
+	if err != nil {
+		return fmt.Errorf("write the agent's config: %w", err)
+	}
+	defer func() { _, _ = f.Close(), os.Remove(f.Name()) }()
+	if _, err = f.Write(text); err == nil {
+		err = errors.Join(f.Chmod(0o644), f.Sync())
+	}
+	if err == nil {
+		err = os.Link(f.Name(), path)
+	}
+	return err
+}

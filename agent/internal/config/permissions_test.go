@@ -1,0 +1,56 @@
+package config
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"roster/client/identity"
+)
+
+func TestAConfigThatOthersMayChangeIsRefused(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		file, folder os.FileMode
+		refused      bool
+	}{
+		{"only the owner may write", 0o644, 0o755, false},
+		{"a group may write the file", 0o664, 0o755, true},
+		{"all may write the file", 0o646, 0o755, true},
+		{"all may replace the file", 0o600, 0o777, true},
+		{"all may add files to the folder", 0o600, 0o777 | os.ModeSticky, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			folder := filepath.Join(t.TempDir(), "roster")
+			path := filepath.Join(folder, "agent.yaml")
+			link := filepath.Join(t.TempDir(), "agent.yaml")
+			err := errors.Join(os.Mkdir(folder, 0o700), os.WriteFile(path, []byte(good), 0o600),
+				os.Chmod(path, c.file), os.Chmod(folder, c.folder), os.Symlink(path, link))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range []string{path, link} {
+				if _, err := Load(name); errors.Is(err, ErrWritable) != c.refused {
+					t.Errorf("%s: %v", name, err)
+				}
+			}
+		})
+	}
+}
+
+func TestSecretsThatAllUsersMayReadAreFound(t *testing.T) {
+	dir := t.TempDir()
+	open, group := filepath.Join(dir, "open.pem"), filepath.Join(dir, "group.pem")
+	err := errors.Join(os.WriteFile(open, nil, 0o600), os.WriteFile(group, nil, 0o600), os.Chmod(open, 0o644), os.Chmod(group, 0o640))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := ReadableSecrets(Config{TLS: identity.Files{Key: open}}); !slices.Equal(got, []string{open}) {
+		t.Error(got)
+	}
+	if got := ReadableSecrets(Config{TLS: identity.Files{Key: group}}); len(got) != 0 {
+		t.Error(got)
+	}
+}
