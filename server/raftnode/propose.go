@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
-	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/internal/channel"
 	"roster/server/internal/moment"
@@ -35,7 +34,7 @@ const (
 // results in the same order. Only the leader can do this. All commands of one call
 // are in the same entry, together with those of other waiting calls. Propose sets the
 // time, the schema and the cluster id in copies of the envelopes. The caller must not
-// change the commands after the call. A topology and its first wave get two adjacent entries.
+// change the commands after the call.
 //
 // If the error wraps ErrUnknownOutcome, the commands may or may not be applied. After
 // any other error, they are never applied. A refused command is not an error: its Result
@@ -119,7 +118,7 @@ func (n *Node) commitLoop(ctx context.Context) {
 	}
 }
 
-// commit gives the entries of calls to raft, and returns the results to the callers.
+// commit gives one entry to raft, and returns the results to the callers.
 func (n *Node) commit(calls []*call, done func()) {
 	calls = slices.DeleteFunc(calls, func(c *call) bool {
 		over := c.leadership.ctx.Err() != nil
@@ -132,31 +131,31 @@ func (n *Node) commit(calls []*call, done func()) {
 		done()
 		return
 	}
-	entries, err := n.encode(calls)
+	entry, err := n.encode(calls)
 	if err != nil {
 		done()
 		answerAll(calls, fmt.Errorf("propose: %w", err))
 		return
 	}
 	// This call blocks while raft's main goroutine is busy, for example because of a
-	// slow disk. It returns when raft stops. Raft stores and sends the entries that it has at once.
-	futures := slice.Map(entries, func(entry []byte) raft.ApplyFuture { return n.raft().Apply(entry, 0) })
+	// slow disk. It returns when raft stops.
+	future := n.raft().Apply(entry, 0)
 	n.calls.Go(func() {
 		defer done()
-		err := futures[0].Error()
+		err := future.Error()
 		n.transferRefused(err)
 		if err != nil {
 			answerAll(calls, fromRaft("propose", err))
 			return
 		}
-		n.entries.Add(uint64(len(futures)))
-		n.answer(calls, futures)
+		n.entries.Add(1)
+		n.answer(calls, future)
 	})
 }
 
-// encode builds one entry from calls, or two from a paired one. It copies the envelopes, since a caller whose
+// encode builds one entry from calls. It copies the envelopes, since a caller whose
 // context has ended may reuse them.
-func (n *Node) encode(calls []*call) ([][]byte, error) {
+func (n *Node) encode(calls []*call) ([]byte, error) {
 	now := timestamppb.New(n.Time())
 	schema := n.schema()
 	var envelopes []*storev1.Envelope
@@ -168,31 +167,21 @@ func (n *Node) encode(calls []*call) ([][]byte, error) {
 			})
 		}
 	}
-	if calls[0].paired() {
-		topology, err := fsm.EncodeEntry(envelopes[:1])
-		wave, waveErr := fsm.EncodeEntry(envelopes[1:])
-		return [][]byte{topology, wave}, errors.Join(err, waveErr)
-	}
-	entry, err := fsm.EncodeEntry(envelopes)
-	return [][]byte{entry}, err
+	return fsm.EncodeEntry(envelopes)
 }
 
 // answer returns to each caller the results of its own commands.
-func (n *Node) answer(calls []*call, futures []raft.ApplyFuture) {
-	var results []*storev1.Result
-	for _, future := range futures {
-		err := future.Error()
-		response, _ := future.Response().(applyResult)
-		if err := errors.Join(err, response.err); err != nil {
-			answerAll(calls, fmt.Errorf("propose: %w: %w", ErrUnknownOutcome, err))
-			return
-		}
-		results = append(results, response.results...)
+func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
+	response, _ := future.Response().(applyResult)
+	if response.err != nil {
+		answerAll(calls, fmt.Errorf("propose: %w: %w", ErrUnknownOutcome, response.err))
+		return
 	}
+	results := response.results
 	for _, c := range calls {
 		count := len(c.envelopes)
 		if len(results) < count {
-			c.fail(fmt.Errorf("propose: %w: entry %d gave too few results", ErrUnknownOutcome, futures[0].Index()))
+			c.fail(fmt.Errorf("propose: %w: entry %d gave too few results", ErrUnknownOutcome, future.Index()))
 			continue
 		}
 		c.answer <- outcome{results: results[:count:count]}

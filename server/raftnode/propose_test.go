@@ -372,26 +372,3 @@ func TestTheLeaderWritesTheSchemaThatTheClusterAgreedOn(t *testing.T) {
 		t.Errorf("the cluster began as %v", got)
 	}
 }
-
-func TestATopologyAndItsWaveGetAdjacentEntriesOfTheirOwn(t *testing.T) {
-	pair := []*storev1.Envelope{put("a", "1"), {Command: fsm.Command(&storev1.MoveAssignments{WithTopology: true})}}
-	q := newQueue()
-	for _, envelopes := range [][]*storev1.Envelope{pair[:1], pair, pair[:1]} {
-		q.put(newCall(nil, envelopes))
-	}
-	for range 3 {
-		if taken := q.take(fsm.MaxBatch, entrySize); len(taken) != 1 {
-			t.Fatalf("%d calls share an entry", len(taken))
-		}
-	}
-	for range 3 {
-		q.put(newCall(nil, pair))
-	}
-	if left := q.close(); len(left) != 3 {
-		t.Errorf("a closed queue returns %d of 3 calls", len(left))
-	}
-	results, err := newCluster(t, nil).leader().node.Propose(ctxFor(t), pair)
-	if err != nil || results[1].GetIndex() != results[0].GetIndex()+1 {
-		t.Errorf("got %v, %v", results, err)
-	}
-}

@@ -34,17 +34,7 @@ func newCall(r *leadership, envelopes []*storev1.Envelope) *call {
 	for _, envelope := range envelopes {
 		size += proto.Size(envelope)
 	}
-	c := &call{envelopes: envelopes, size: size, leadership: r, answer: make(chan outcome, 1)}
-	if c.paired() {
-		c.size = max(size, entrySize) // it leaves no room for another call
-	}
-	return c
-}
-
-// paired reports whether a call has a topology and its first wave. Each gets an entry of its own:
-// a watch that begins after the index of the topology must see the wave.
-func (c *call) paired() bool {
-	return len(c.envelopes) == 2 && c.envelopes[1].GetCommand().GetMoveAssignments().GetWithTopology()
+	return &call{envelopes: envelopes, size: size, leadership: r, answer: make(chan outcome, 1)}
 }
 
 // giveUp cancels a call. It returns false if queue.take has already taken the call.

@@ -167,10 +167,9 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 		if refusal != nil {
 			return &storev1.Result{Refusal: refusal, Index: state.Index(), Epoch: state.Cluster().GetEpoch(), Revision: state.Topology().GetRevision()}, nil
 		}
-		checked := &storev1.Envelope{
+		result, err := single(l.raft.Propose(ctx, []*storev1.Envelope{{
 			ClusterId: env.GetClusterId(), Caller: env.GetCaller(), RequestId: env.GetRequestId(), Command: env.GetCommand(), PlanBasis: basis,
-		}
-		result, err := single(l.Planner.Write(checked, func(all []*storev1.Envelope) ([]*storev1.Result, error) { return l.raft.Propose(ctx, all) }))
+		}}))
 		if err != nil || result.GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning || try == maxPlanAttempts {
 			return result, err
 		}

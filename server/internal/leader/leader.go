@@ -69,8 +69,7 @@ const (
 
 // Loop is the leader's control loop.
 type Loop struct {
-	cfg      Config
-	requests chan *firstWaveRequest
+	cfg Config
 
 	// placed is the last placement, or nil.
 	placed *placed
@@ -109,7 +108,7 @@ func New(cfg Config) *Loop {
 		cfg.Now = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	return &Loop{cfg: cfg, requests: make(chan *firstWaveRequest)}
+	return &Loop{cfg: cfg}
 }
 
 // Run works until ctx ends, which happens when the member loses leadership.
@@ -119,9 +118,7 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 	scaling.Go(func() { l.runScaling(ctx, liveness) })
 	tick := time.Tick(l.cfg.Tick)
 	last := time.Now()
-	l.cfg.Planner.loop.Store(l)
-	var request *firstWaveRequest
-	for ctx.Err() == nil || request != nil {
+	for ctx.Err() == nil {
 		changed := l.cfg.Machine.Changed()
 		seen := l.cfg.Machine.State().LoopIndex()
 		began := time.Now()
@@ -132,39 +129,31 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 		last = began
 		l.updateNodeStates(ctx, liveness)
 		l.expireFreezes(ctx)
-		if request != nil {
-			l.answer(ctx, request, liveness)
-		} else {
-			l.pass(ctx, liveness)
-		}
+		l.pass(ctx, liveness)
 		// The state of a busy cluster changes all the time. Pause for longer than the pass
 		// took, so that other work gets CPU time.
 		if !pause.For(ctx, min(3*time.Since(began), l.cfg.Tick)) {
 			break
 		}
-		request = l.wait(ctx, seen, changed, liveness.Urgent(), tick)
+		l.wait(ctx, seen, changed, liveness.Urgent(), tick)
 	}
 	return ctx.Err()
 }
 
 // wait blocks until the next tick or urgent news, or until the state's LoopIndex differs from seen.
-// It also ends with a request, which the caller must answer.
-func (l *Loop) wait(ctx context.Context, seen uint64, changed, urgent <-chan struct{}, tick <-chan time.Time) *firstWaveRequest {
+func (l *Loop) wait(ctx context.Context, seen uint64, changed, urgent <-chan struct{}, tick <-chan time.Time) {
 	for l.cfg.Machine.State().LoopIndex() == seen {
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-tick:
-			return nil
+			return
 		case <-urgent:
-			return nil
-		case request := <-l.requests:
-			return request
+			return
 		case <-changed:
 		}
 		changed = l.cfg.Machine.Changed()
 	}
-	return nil
 }
 
 // Timings override the topology's policy where they are not 0. roster dev uses short

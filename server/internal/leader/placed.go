@@ -19,7 +19,6 @@ import (
 // so that the loop need not compute it again. The zero value is ready to use, by any goroutine.
 type Planner struct {
 	checked atomic.Pointer[placed]
-	loop    atomic.Pointer[Loop]
 	// placements counts the calls of place.
 	placements atomic.Int64
 }
