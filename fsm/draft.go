@@ -57,7 +57,7 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 	txn := base.db.Txn(false)
 	d := &draft{
 		core: base.core, base: base, limits: m.limits, seen: m.seen,
-		nodes:        tableNodes.stage(txn),
+		nodes:        base.nodeTable.stage(),
 		members:      tableMembers.stage(txn),
 		topologies:   tableTopologies.stage(txn),
 		removed:      tableRemoved.stage(txn),
@@ -78,7 +78,7 @@ func (d *draft) now() time.Time { return d.env.GetTime().AsTime() }
 
 func (d *draft) flush(txn *memdb.Txn) error {
 	return errors.Join(
-		d.nodes.flush(txn), d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
+		d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
 		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn), d.renderers.flush(txn),
 	)
 }

@@ -41,7 +41,8 @@ type Machine struct {
 	// seen has the same results as State.requests, by request id.
 	seen map[requestKey]*storev1.RequestRecord
 	// broken is set after a broken invariant. Nothing is applied after that.
-	broken error
+	broken  error
+	watches nodeWatches
 
 	mu      sync.Mutex
 	state   *State
@@ -55,7 +56,7 @@ func New() *Machine { return newMachine(standardLimits) }
 
 func newMachine(l limits) *Machine {
 	m := &Machine{limits: l, db: newDB(), seen: map[requestKey]*storev1.RequestRecord{}, changed: make(chan struct{})}
-	m.state = &State{db: m.db.Snapshot()}
+	m.state = &State{db: m.db.Snapshot(), watches: &m.watches}
 	return m
 }
 
@@ -93,13 +94,14 @@ func (m *Machine) States(ctx context.Context) iter.Seq[*State] {
 }
 
 // publish commits a transaction and makes the result the newest state. It holds the lock
-// during the commit, because the commit wakes goroutines that watch nodes. Without the
+// throughout, because it wakes goroutines that watch nodes. Without the
 // lock, these goroutines could still get the old state from Machine.State.
 func (m *Machine) publish(c core, txn *memdb.Txn, compares bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	txn.Commit()
-	m.state = &State{core: c, db: m.db.Snapshot()}
+	m.watches.advance(c.nodeTable)
+	m.state = &State{core: c, db: m.db.Snapshot(), watches: &m.watches}
 	if compares {
 		m.compared = m.state
 	}
@@ -156,7 +158,7 @@ func (m *Machine) Compared() *State {
 // commit makes a draft the newest state.
 func (m *Machine) commit(d *draft) error {
 	d.advanceZone()
-	d.noteNodeChanges()
+	d.storeNodes()
 	d.trimEvents()
 	d.trimRequests()
 	txn := m.db.Txn(true)
@@ -200,13 +202,14 @@ func (m *Machine) replace(l *loader) error {
 	txn := m.db.Txn(true)
 	defer txn.Abort()
 	if err := errors.Join(
-		tableNodes.replace(txn, l.nodes), tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
+		tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
 		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
 		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates), tableRenderers.replace(txn, l.renderers),
 	); err != nil {
 		return err
 	}
 	m.seen, m.broken, l.nodeChanges.after = l.seen, nil, l.index
+	l.nodeTable = newNodeTable(l.nodes)
 	m.publish(l.core, txn, false)
 	return nil
 }

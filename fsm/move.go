@@ -78,6 +78,9 @@ func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
 		return false
 	}
 	for _, m := range moved {
+		if m.Before == nil {
+			m.After.ChangeTime = d.env.GetTime() // the same value, but the whole wave shares it
+		}
 		d.emitMove(m.Before, m.After, m.Move)
 	}
 	d.putNode(before, after)

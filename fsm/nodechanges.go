@@ -24,10 +24,11 @@ type nodeChange struct {
 // fewestNodeChanges is the least length at which the list is trimmed.
 const fewestNodeChanges = 4096
 
-// noteNodeChanges adds the nodes that this entry has changed.
-func (d *draft) noteNodeChanges() {
-	c := &d.nodeChanges
-	for _, id := range sortedKeys(d.nodes.rows) {
+// storeNodes puts the nodes that this entry has changed into the table and the list.
+func (d *draft) storeNodes() {
+	c, ids := &d.nodeChanges, sortedKeys(d.nodes.rows)
+	d.nodeTable = d.nodeTable.with(ids, d.nodes.rows)
+	for _, id := range ids {
 		c.list.push(nodeChange{d.index, id})
 	}
 	for c.list.len() > max(fewestNodeChanges, 2*d.nodeCount) {
@@ -44,9 +45,8 @@ func (s *State) nodesAfter(after uint64) (nodes []*v1.Node) {
 		slices.SortStableFunc(nodes, func(a, b *v1.Node) int { return cmp.Compare(a.GetIndex(), b.GetIndex()) })
 		return nodes
 	}
-	txn := s.db.Txn(false)
 	for i := c.list.len() - 1; i >= 0 && c.list.at(i).index > after; i-- {
-		if n := tableNodes.find(txn, c.list.at(i).id); n.GetIndex() == c.list.at(i).index {
+		if n := s.Node(c.list.at(i).id); n.GetIndex() == c.list.at(i).index {
 			nodes = append(nodes, n)
 		}
 	}

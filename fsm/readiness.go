@@ -63,12 +63,24 @@ func sameSlice[T any](a, b []T) bool {
 // changedServices returns the services that are ready in only one of two records, sorted. If the
 // node has moved to another place, it also returns those that are ready in both.
 func changedServices(before, after *v1.Node, moved bool) (services []string) {
+	// A move leaves most assignments of its node alone.
+	onlyAssignmentsDiffer := !moved && before.GetState() == after.GetState() && !before.GetNeedsPool() && !after.GetNeedsPool() &&
+		sameSlice(before.GetReports(), after.GetReports())
+	sameIn := func(n *v1.Node, a *v1.Assignment) bool {
+		return onlyAssignmentsDiffer && slices.Contains(n.GetAssignments(), a)
+	}
 	for _, a := range before.GetAssignments() {
+		if sameIn(after, a) {
+			continue
+		}
 		if s := a.GetService(); record.Ready(before, s) && (moved || !record.Ready(after, s)) {
 			services = append(services, s)
 		}
 	}
 	for _, a := range after.GetAssignments() {
+		if sameIn(before, a) {
+			continue
+		}
 		if s := a.GetService(); record.Ready(after, s) && !record.Ready(before, s) {
 			services = append(services, s)
 		}

@@ -107,7 +107,7 @@ func (l *loader) takeNode(n *v1.Node) error {
 	); err != nil {
 		return err
 	}
-	return appendSorted(&l.nodes, n, tableNodes.key, l.limits.nodes)
+	return appendSorted(&l.nodes, n, (*v1.Node).GetId, l.limits.nodes)
 }
 
 // checkSorted returns an error unless the parts of a node's record are sorted by

@@ -17,7 +17,8 @@ import (
 // do the messages in it.
 type State struct {
 	core
-	db *memdb.MemDB
+	db      *memdb.MemDB
+	watches *nodeWatches
 
 	nodesOnce sync.Once
 	nodes     []*v1.Node
@@ -32,6 +33,8 @@ type core struct {
 	// effective is the topology in force with all defaults. texts caches textsOf(effective).
 	effective *v1.Topology
 	texts     map[string]bool
+	// nodeTable lacks the changes of a draft until its commit.
+	nodeTable nodeTable
 	// See PlanningIndex.
 	planningIndex uint64
 	// See LoopIndex.
@@ -110,7 +113,7 @@ func (s *State) Revisions() []*v1.TopologyRevision {
 
 // Nodes returns every node, sorted by id. Callers must not change the slice.
 func (s *State) Nodes() []*v1.Node {
-	s.nodesOnce.Do(func() { s.nodes = tableNodes.all(s.db.Txn(false)) })
+	s.nodesOnce.Do(func() { s.nodes = s.nodeTable.all() })
 	return s.nodes
 }
 
@@ -119,7 +122,7 @@ func (s *State) NodeCount() int { return s.nodeCount }
 
 // Node returns a node, or nil.
 func (s *State) Node(id string) *v1.Node {
-	return tableNodes.find(s.db.Txn(false), id)
+	return s.nodeTable.find(id)
 }
 
 // Removed returns the newest removal of a node id, or nil. A new node with the
@@ -150,7 +153,7 @@ func (s *State) Retired(id, instance string) bool {
 // index of the change.
 func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1.RemovedNode) {
 	txn := s.db.Txn(false)
-	gone := func(r *storev1.RemovedNode) bool { return tableNodes.find(txn, r.GetId()) == nil }
+	gone := func(r *storev1.RemovedNode) bool { return s.Node(r.GetId()) == nil }
 	return s.nodesAfter(after), slice.Filter(tableRemoved.changedAfter(txn, after), gone)
 }
 
@@ -158,9 +161,8 @@ func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1
 // node's record changes. In rare cases, the channel is closed without a change,
 // so callers must compare.
 func (s *State) NodeAndWatch(id string) (*v1.Node, <-chan struct{}) {
-	watch, row, err := s.db.Txn(false).FirstWatch(tableNodes.name, byID, id)
-	node, _ := row.(*v1.Node)
-	return node, must(watch, err)
+	node := s.Node(id)
+	return node, s.watches.watch(id, node)
 }
 
 // Members returns every member, sorted by id.

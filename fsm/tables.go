@@ -15,7 +15,7 @@ import (
 )
 
 // table describes the records of one kind that have a key. Sequences (events, request
-// results) are journals, and single records are fields of State.
+// results) are journals, single records are fields of State, and nodes have a nodeTable.
 type table[T any] struct {
 	name string
 	key  func(*T) string
@@ -24,7 +24,6 @@ type table[T any] struct {
 }
 
 var (
-	tableNodes      = table[v1.Node]{name: "nodes", key: (*v1.Node).GetId}
 	tableMembers    = table[v1.Member]{name: "members", key: (*v1.Member).GetId}
 	tableTopologies = table[v1.TopologyRevision]{name: "topologies", key: topologyKey}
 	tableRemoved    = table[storev1.RemovedNode]{name: "removed", key: removedKey, index: (*storev1.RemovedNode).GetIndex}
@@ -74,7 +73,7 @@ func evictedKey(e *evictedID) string            { return e.caller }
 func newDB() *memdb.MemDB {
 	schema := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
 	for _, t := range []*memdb.TableSchema{
-		tableNodes.schema(), tableMembers.schema(), tableTopologies.schema(), tableRemoved.schema(),
+		tableMembers.schema(), tableTopologies.schema(), tableRemoved.schema(),
 		tableEvicted.schema(), tableFreezes.schema(), tableTokens.schema(), tableCertificates.schema(), tableRenderers.schema(),
 	} {
 		schema.Tables[t.Name] = t
@@ -142,20 +141,40 @@ func (t table[T]) replace(txn *memdb.Txn, rows []*T) error {
 // faster than reads from a transaction with pending writes.
 type stagedTable[T any] struct {
 	table table[T]
-	base  *memdb.Txn
+	base  tableVersion[T]
 	// Changed records by key. nil means that the record was deleted.
 	rows map[string]*T
 }
 
+// tableVersion has the records of a table in one state.
+type tableVersion[T any] interface {
+	find(key string) *T
+	all() []*T
+}
+
+// storedRecords is one version of a table of the database.
+type storedRecords[T any] struct {
+	table table[T]
+	txn   *memdb.Txn
+}
+
+func (s storedRecords[T]) find(key string) *T { return s.table.find(s.txn, key) }
+func (s storedRecords[T]) all() []*T          { return s.table.all(s.txn) }
+
+// stage is like table.stage. The changes go to nodeTable.with, and not to flush.
+func (t nodeTable) stage() stagedTable[v1.Node] {
+	return stagedTable[v1.Node]{table: table[v1.Node]{key: (*v1.Node).GetId}, base: t, rows: map[string]*v1.Node{}}
+}
+
 func (t table[T]) stage(base *memdb.Txn) stagedTable[T] {
-	return stagedTable[T]{table: t, base: base, rows: map[string]*T{}}
+	return stagedTable[T]{table: t, base: storedRecords[T]{t, base}, rows: map[string]*T{}}
 }
 
 func (s *stagedTable[T]) get(key string) *T {
 	if row, ok := s.rows[key]; ok {
 		return row
 	}
-	return s.table.find(s.base, key)
+	return s.base.find(key)
 }
 
 func (s *stagedTable[T]) put(row *T) { s.rows[s.table.key(row)] = row }
@@ -164,7 +183,7 @@ func (s *stagedTable[T]) drop(key string) { s.rows[key] = nil }
 
 // list returns all records with the staged changes, sorted by key.
 func (s *stagedTable[T]) list() []*T {
-	rows := s.table.all(s.base)
+	rows := s.base.all()
 	if len(s.rows) == 0 {
 		return rows
 	}
@@ -203,7 +222,7 @@ func (s *stagedTable[T]) flush(txn *memdb.Txn) error {
 			}
 			continue
 		}
-		if old := s.table.find(s.base, k); old != nil {
+		if old := s.base.find(k); old != nil {
 			if err := txn.Delete(s.table.name, old); err != nil {
 				return fmt.Errorf("delete %q from %s: %w", k, s.table.name, err)
 			}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/record"
@@ -19,6 +21,8 @@ type wave struct {
 	moves []*v1.Move
 	// nodes has the records of the named nodes before the wave, or nil for an unknown id.
 	nodes map[string]*v1.Node
+	// loses says that one of the moves makes a ready service unready.
+	loses bool
 	// belowFloor says that the wave may break floors.
 	belowFloor bool
 	// uncertainCounts has the services whose number of ready nodes is uncertain. Each maps to
@@ -150,8 +154,25 @@ func (w *wave) admit(part *storev1.NodeMoves) {
 			w.refuse(id, m.GetService(), reasons.New(reasons.CountUncertain, "service", service, "on", w.uncertainCounts[service], "unconfirmed", reasons.Flag(unconfirmed)))
 			continue
 		}
-		w.moves = append(w.moves, &v1.Move{Service: interned(m.GetService()), Pool: interned(m.GetPool()), Node: n.GetId(), Action: m.GetAction(), Reason: boundReason(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
+		w.accept(n, m)
 	}
+}
+
+// accept adds a move to the wave. The moves of a large wave are mostly alike, so they share their values.
+// That saves memory, and time whenever a member encodes a set.
+func (w *wave) accept(n *v1.Node, m *v1.Move) {
+	next := &v1.Move{Node: n.GetId(), Action: m.GetAction(), Cause: m.GetCause(), StandIn: m.GetStandIn()}
+	if last := len(w.moves) - 1; last >= 0 && sameTexts(w.moves[last], m) {
+		next.Service, next.Pool, next.Reason = w.moves[last].GetService(), w.moves[last].GetPool(), w.moves[last].GetReason()
+	} else {
+		next.Service, next.Pool, next.Reason = interned(m.GetService()), interned(m.GetPool()), boundReason(m.GetReason())
+	}
+	w.moves = append(w.moves, next)
+	w.loses = w.loses || len(effect.Losses(n, m.GetService(), m.GetAction())) > 0
+}
+
+func sameTexts(a, b *v1.Move) bool {
+	return a.GetService() == b.GetService() && a.GetPool() == b.GetPool() && proto.Equal(a.GetReason(), b.GetReason())
 }
 
 // uncertainLoss returns a service that a move would take away although its number of
@@ -196,10 +217,7 @@ func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
 // allowed broken floors and the leader found no other way. Such a wave has only
 // one node.
 func (w *wave) keepFloors() {
-	loses := func(m *v1.Move) bool {
-		return len(effect.Losses(w.nodes[m.GetNode()], m.GetService(), m.GetAction())) > 0
-	}
-	if w.belowFloor || !slices.ContainsFunc(w.moves, loses) {
+	if w.belowFloor || !w.loses {
 		return
 	}
 	type at struct{ node, service string }

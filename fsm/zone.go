@@ -44,8 +44,11 @@ func (d *draft) keepNames(before, after *v1.Node) {
 		d.remember(&storev1.FormerPlace{Region: region})
 	}
 	for _, a := range before.GetAssignments() {
+		if a.GetPool() == "" || record.Assignment(after, a.GetService()) != nil {
+			continue
+		}
 		store := record.Store(before, a.GetService())
-		if store == "" || a.GetPool() == "" || record.Assignment(after, a.GetService()) != nil {
+		if store == "" {
 			continue
 		}
 		place := &storev1.FormerPlace{Service: a.GetService(), Pool: a.GetPool(), Store: store}
