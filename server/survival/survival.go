@@ -18,6 +18,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"
@@ -114,7 +115,7 @@ func (c *Cache) refresh(ctx context.Context, state *fsm.State, key string) {
 }
 
 // key identifies everything that the answer depends on: the input of plans, which
-// services are ready where, and which nodes hold data.
+// services are ready where, their grades, and which nodes hold data.
 func (c *Cache) key(state *fsm.State) string {
 	if known := c.lastKey.Load(); known != nil && known.state == state {
 		return known.key
@@ -129,6 +130,11 @@ func (c *Cache) key(state *fsm.State) string {
 	for _, n := range state.Nodes() {
 		write("node", n.GetId())
 		write(n.GetLocalData()...)
+		for _, claim := range n.GetClaims().GetServices() {
+			if outlook := health.Of(n, claim.GetName()).Outlook; outlook != health.Good {
+				write("grade", claim.GetName(), outlook.String())
+			}
+		}
 		for _, a := range n.GetAssignments() {
 			if record.Ready(n, a.GetService()) {
 				write("ready", a.GetService())

@@ -12,6 +12,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/integration/leak"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"
@@ -175,6 +176,20 @@ func TestAComputationThatPanicsEndsNothing(t *testing.T) {
 		cancel()
 		if err := <-done; ctx.Err() == nil || err == nil {
 			t.Errorf("%v", err)
+		}
+	})
+}
+
+func TestANewGradeOfASpareOutdatesTheAnswer(t *testing.T) {
+	withCache(t, func(s *testCache) {
+		after(time.Minute)
+		fails := &v1.Signal{Name: health.IdleCheck, Value: health.False, Passed: true}
+		s.Must(fsm.Command(&storev1.ReportNode{
+			Id: "n-3", Instance: fixture.Instance("n-3"), ReportedGeneration: s.Machine.State().Node("n-3").GetGeneration(),
+			Reports: []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, Signals: []*v1.Signal{fails}}},
+		}))
+		if s.of() != nil {
+			t.Error("the answer still relies on the spare")
 		}
 	})
 }
