@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
 )
 
 // steps has what each verb does. A step returns when it is over, and has undone what it began.
@@ -16,7 +17,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.KillHost:    onHosts(killed),
 	story.KillAgent:   onHosts(agentKilled),
 	story.FreezeHost:  onHosts(frozen),
-	story.CutHost:     func(w *world, s story.Step) { w.fault(s, cutOff(s.How())) },
+	story.CutHost:     (*world).cutHost,
 	story.LoseStore:   onHosts(storeLost),
 	story.HangStore:   onHosts(storeHung),
 	story.FailCheck:   onHosts(wrongCheck),
@@ -147,6 +148,15 @@ func (w *world) fault(s story.Step, f fault) {
 		w.disturb(s.Targets, 0)
 		w.addFault(s.Targets, f, n)
 	})
+}
+
+// cutHost cuts hosts off from the members. If only the answers are lost, the members still get heartbeats
+// until the agent gives up its session. So the silence begins two heartbeats later.
+func (w *world) cutHost(s story.Step) {
+	if s.How() == story.In {
+		w.locked(func() { w.disturb(s.Targets, judge.Excuses[judge.Heartbeats].Limit) })
+	}
+	w.fault(s, cutOff(s.How()))
 }
 
 // hiddenFault is like fault, for one that shows only when Roster acts.
