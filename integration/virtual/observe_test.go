@@ -139,6 +139,7 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		Expired: d.service == "imap" && d.h.has(expired), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		GivenUp: d.givenUp, Unguarded: d.greets() && d.unfit(),
 	}
+	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()
 	if d.wants != judge.Serving {
 		return i
 	}
@@ -158,6 +159,15 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		i.CheckFails = d.failedAt.Add(max(d.noticeWithin, d.unnoticed()))
 	}
 	return i
+}
+
+func (d *mailDaemon) checkPassedOnItsStore() bool {
+	for _, h := range d.h.w.hosts {
+		if other := h.daemon(d.service); other.passed && other.store() == d.store() {
+			return true
+		}
+	}
+	return false
 }
 
 // waitsForGroups reports whether a Dovecot must not start: the topology turns the groups on, and that

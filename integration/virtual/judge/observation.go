@@ -134,6 +134,8 @@ type Instance struct {
 	Expired bool
 	// MayNotSend is true if its agent was told that PTR or SPF is missing.
 	MayNotSend bool
+	// CheckPassesNowhere is true if its check is wrong, and has passed on no host of its store.
+	CheckPassesNowhere bool
 	// AwaitsUsers is true if a silent host may have the users open that this Dovecot would get.
 	AwaitsUsers bool
 	// Starts is when its start began, and CheckFails when its check could first fail. Both are zero

@@ -69,7 +69,9 @@ func (c *checker) spreads() {
 	for _, node := range m.Done {
 		h := c.look.Hosts[node]
 		for _, service := range sortedKeys(h.Services) {
-			if i := h.Services[service]; i.Wants != Serving || !i.Told {
+			i := h.Services[service]
+			onlyTheCheckIsWrong := i.State == Works && i.CheckPassesNowhere
+			if i.Wants != Serving || !i.Told || onlyTheCheckIsWrong {
 				continue
 			}
 			isNew := ground{Notice, c.since(failsWhenDone{node, service})}
