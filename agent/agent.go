@@ -102,11 +102,11 @@ func New(cfg Config) (*Agent, error) {
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
 	}
-	modes, err := config.ChangeModes(cfg)
+	modes, err := config.ChangeModes(cfg.settings())
 	if err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
-	a.modes, a.claims = modes, config.Claims(cfg, modes)
+	a.modes, a.claims = modes, config.Claims(cfg.settings(), modes)
 	a.monitor = monitor.New(a.claims.GetServices())
 	a.daemons = a.newDaemonStates(cfg.Daemons)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
@@ -120,7 +120,7 @@ func (a *Agent) linkConfig() link.Config {
 	c := link.Config{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
 		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log,
-		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: config.BootID(a.cfg),
+		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
 		Reports: a.monitor, Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
 	}
 	if a.cfg.Host != nil {
@@ -143,7 +143,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	defer func() { _ = filelock.Release(lock) }() // the end of the process also releases it
 	a.instance = instance
-	for _, path := range config.ReadableSecrets(a.cfg) {
+	for _, path := range config.ReadableSecrets(a.cfg.settings()) {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
 	}
 	a.refreshFreeze()

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 
 	"roster/agent/internal/balancer"
-	"roster/agent/internal/config"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,7 +16,7 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	if a.cfg.Balancer == nil {
 		return func(context.Context) {}, nil
 	}
-	l, err := config.Listen(a.cfg, a.cfg.Balancer.GetListen())
+	l, err := a.cfg.listen(a.cfg.Balancer.GetListen())
 	if err != nil {
 		return nil, fmt.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}

@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
+	"roster/agent/daemon"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -68,6 +71,22 @@ func TestOnlyAnInspectionThatPassesEndsTheWaitAfterARefusedLogin(t *testing.T) {
 		found, err := Inspect(t.Context(), cfg)
 		if _, missing := os.Stat(refusal); err != nil || (missing == nil) != waits {
 			t.Errorf("check %s: error %v, the refusal: %v, found %v", command, err, missing, found)
+		}
+	}
+}
+
+func TestEveryKeyOfAFileReachesTheAgent(t *testing.T) {
+	cfg, err := load(t, `{node: n, dir: data, freeze_file: f, members: ["127.0.0.1:1"], never_stop: [imap], fence: ["true", "{node}"],
+  tls: {ca: a, cert: c, key: k}, probe_interval: 1s, heartbeat: 1s, balancer: {listen: ":7410", allow: [127.0.0.1]},
+  daemons: [{driver: builtin, services: [{name: imap}]}]}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg.Drivers, cfg.Host = map[string]daemon.Driver{}, &SimulatedHost{Checks: map[string]func(context.Context) error{}}
+	all := reflect.ValueOf(cfg.settings())
+	for i := range all.NumField() {
+		if all.Field(i).IsZero() {
+			t.Errorf("%s is lost; fix: copy it in LoadConfig and in Config.settings", all.Type().Field(i).Name)
 		}
 	}
 }

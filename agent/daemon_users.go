@@ -48,12 +48,12 @@ type simulatedUsers interface {
 func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	a := w.a
 	simulated, isSimulated := driver.(simulatedUsers)
-	if !isSimulated && !config.KeepsUsers(a.cfg, d) {
+	if !isSimulated && !config.KeepsUsers(a.cfg.settings(), d) {
 		return
 	}
 	own := a.dovecotConfig(d, w.spec)
 	c := users.Config{
-		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: config.BootID(a.cfg),
+		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
 		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.MayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
 		Set: a.held.Newest, Unprobed: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
 	}
@@ -112,7 +112,7 @@ func (d *daemonState) unsafe() string {
 // inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.
 func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec) {
 	by := v1.Grouping_GROUPING_OFF
-	if config.KeepsUsers(a.cfg, c.GetConfig()) {
+	if config.KeepsUsers(a.cfg.settings(), c.GetConfig()) {
 		cfg := a.dovecotConfig(c.GetConfig(), spec)
 		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
 		server := dovecot.New(cfg)

@@ -107,7 +107,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
 	certificates, prober := mailcert.New(watch), config.NewProber(d)
 	prober.Saw = certificates.Saw
-	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg) // the agent knows whether a port has ever answered
+	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints())
@@ -139,7 +139,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 
 // inspectHealth runs the check of a daemon once, if the daemon runs.
 func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
-	cfg, has := config.Check(a.cfg, c.GetConfig(), spec, driver)
+	cfg, has := config.Check(a.cfg.settings(), c.GetConfig(), spec, driver)
 	if !has {
 		return nil
 	}

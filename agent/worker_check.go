@@ -16,7 +16,7 @@ import (
 
 // openCheck passes the daemon's check to the monitor, if there is one.
 func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error) {
-	cfg, has := config.Check(w.a.cfg, d, spec, w.driver)
+	cfg, has := config.Check(w.a.cfg.settings(), d, spec, w.driver)
 	if !has {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error)
 	if c.LastPassed, err = checkrecord.Read(cfg.Record); err != nil {
 		return err
 	}
-	if idle, has := config.IdleCheck(w.a.cfg, d); has {
+	if idle, has := config.IdleCheck(w.a.cfg.settings(), d); has {
 		separate, err := check.New(idle, spec.Services)
 		if err != nil {
 			return err

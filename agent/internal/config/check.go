@@ -19,8 +19,8 @@ type selfChecker interface{ HealthCheck() check.Config }
 // It reports false if there is neither.
 func Check(c Config, d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (check.Config, bool) {
 	var cfg check.Config
-	if c.Host != nil {
-		cfg = check.Config{Func: c.Host.Checks[spec.Name], Interval: 2 * time.Second, StallAfter: check.QuickStall}
+	if c.Simulated {
+		cfg = check.Config{Func: c.Checks[spec.Name], Interval: 2 * time.Second, StallAfter: check.QuickStall}
 	} else if own, has := driver.(selfChecker); has {
 		cfg = own.HealthCheck()
 	}
@@ -40,8 +40,8 @@ func Check(c Config, d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Dri
 // a login needs the daemon, and so does the command of the preset dovecot.
 func IdleCheck(c Config, d *filev1.DaemonConfig) (check.Config, bool) {
 	command := d.GetCheck().GetCommand()
-	if len(command) == 0 && c.Host != nil {
-		simulated := c.Host.Checks[NameOf(d)+"/idle"]
+	if len(command) == 0 && c.Simulated {
+		simulated := c.Checks[NameOf(d)+"/idle"]
 		return check.Config{Func: simulated}, simulated != nil
 	}
 	asksDovecot := d.GetPreset() == "dovecot" && strings.Contains(strings.Join(command, " "), "user roster-check")
