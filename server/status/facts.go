@@ -75,6 +75,16 @@ type serviceFailure struct {
 	report        *v1.ServiceReport
 }
 
+// failsCheck reports whether the service answers, and is sick for another signal.
+func (x serviceFailure) failsCheck() bool {
+	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(x.report).Sick
+}
+
+// hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.
+func (x serviceFailure) hasFailed() bool {
+	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || x.failsCheck()
+}
+
 // failing lists the services that should serve, but have failed, or have used up the
 // time allowed for a start.
 func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceFailure) {
@@ -86,9 +96,9 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) || record.Unplaced(n, a.GetService()) {
 				continue
 			}
-			r := record.Report(n, a.GetService())
-			if health.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
-				out = append(out, serviceFailure{a.GetService(), n.GetId(), r})
+			x := serviceFailure{a.GetService(), n.GetId(), record.Report(n, a.GetService())}
+			if x.hasFailed() || !record.MayStillStart(n, a, x.report, policy, now) {
+				out = append(out, x)
 			}
 		}
 	}

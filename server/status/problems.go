@@ -74,7 +74,7 @@ func (t *sentenceWriter) addRepairWait() {
 	var first time.Time
 	for _, x := range t.f.failing {
 		row, at := t.s.GetServices()[x.service], record.LostAt(t.in.State.Node(x.node), x.service, t.f.policy, t.in.Now)
-		if health.CheckFailed(x.report) && row.GetReady() < row.GetFloorInForce() && at.After(t.in.Now) {
+		if x.failsCheck() && row.GetReady() < row.GetFloorInForce() && at.After(t.in.Now) {
 			first = moment.Earlier(cmp.Or(first, at), at)
 		}
 	}
@@ -87,11 +87,11 @@ func (t *sentenceWriter) addRepairWait() {
 func (t *sentenceWriter) addTraffic() {
 	node := t.in.State.Node
 	closed := func(x serviceFailure) bool {
-		return health.Fails(x.report) && !record.Claim(node(x.node), x.service).GetTask() && !t.f.traffic.GetsClients(node(x.node), x.service)
+		return x.hasFailed() && !record.Claim(node(x.node), x.service).GetTask() && !t.f.traffic.GetsClients(node(x.node), x.service)
 	}
 	addEach(t, slice.Filter(t.f.failing, closed), func(x serviceFailure) *v1.Reason {
 		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node,
-			"check", reasons.Flag(health.CheckFailed(x.report)), "gone", reasons.Flag(health.Closed(node(x.node), x.service)))
+			"check", reasons.Flag(x.failsCheck()), "gone", reasons.Flag(health.Closed(node(x.node), x.service)))
 	})
 	addEach(t, t.f.traffic.Odd(), itself)
 }
@@ -100,7 +100,7 @@ func (t *sentenceWriter) addTraffic() {
 // again.
 func (t *sentenceWriter) failureReason(x serviceFailure) *v1.Reason {
 	code := reasons.ServiceNotReady
-	if health.CheckFailed(x.report) {
+	if x.failsCheck() {
 		code = reasons.ServiceCheckFails
 	}
 	r := reasons.With(reasons.New(code, "service", x.service, "node", x.node), reasons.Quote(x.report.GetDetail()))

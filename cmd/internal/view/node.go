@@ -205,7 +205,7 @@ func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 // reported returns the state that an agent reports.
 func reported(r *v1.ServiceReport) string {
 	state := word.Of(r.GetState())
-	if health.CheckFailed(r) {
+	if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(r).Sick {
 		state = "check fails"
 	}
 	if r.GetStandby() {

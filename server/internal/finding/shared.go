@@ -3,7 +3,6 @@ package finding
 import (
 	"google.golang.org/protobuf/proto"
 
-	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,7 +25,7 @@ func (g *grouping) sharedFaults() (all []*v1.Reason) {
 }
 
 func isUnknownHealth(r *v1.Reason) bool {
-	return r.GetCode() == reasons.ObservationUnknown && r.GetArgs()["what"] == enum.Word(v1.Observed_OBSERVED_HEALTH)
+	return r.GetCode() == reasons.ObservationUnknown && r.GetArgs()["what"] == "health"
 }
 
 // byFault groups the sentences that have the same signal and fault.
