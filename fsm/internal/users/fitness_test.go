@@ -85,3 +85,16 @@ func TestAWorseHostKeepsItsUsersAndGetsMoreOnlyIfNoneIsBetter(t *testing.T) {
 		})
 	}
 }
+
+func TestAStandInGetsNoShareWhileAnOwnerRestarts(t *testing.T) {
+	s := newSite(byName)
+	standIn := s.Nodes[3].Assignments[0]
+	s.Nodes[3].Assignments, standIn.StandIn = nil, true
+	s.settle()
+	s.Nodes[3].Assignments = []*v1.Assignment{standIn}
+	s.becomesUnready(&v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING}, 15*time.Second)
+	s.wantShares(t, 86, 85, 85, 0)
+	s.Nodes[0].Reports[0].State = v1.ServiceState_SERVICE_STATE_FAILING
+	s.settle()
+	s.wantShares(t, 0, 86, 85, 85)
+}
