@@ -176,17 +176,19 @@ func TestWorkThatMakesANodeUnfitStopsTheMaintenance(t *testing.T) {
 		{Name: "d", Users: &v1.UserReport{Store: "nfs", Ticket: "t", Grouping: v1.Grouping_GROUPING_BY_NAME, Guard: &v1.UserGuard{Fault: "a line is missing"}}},
 		{Name: "d", Sender: &v1.Sender{Domains: []string{"example.org"}, Faults: []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_PTR}}}},
 	} {
-		inSiteServing(t, fsm.Schema, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
-			s.work = func(id string) v1.MaintenanceOutcome {
-				h := s.hosts[id]
-				h.daemons = []*v1.DaemonReport{d}
-				s.Must(fsm.Command(&storev1.ReportNode{Id: id, Instance: fixture.Instance(id), ReportedGeneration: h.generation, Reports: h.reports(), Daemons: h.daemons}))
-				return succeeded
-			}
-			s.start(settingsOf(maintenance.Command, 1))
-			s.stopsAt("n1", reasons.BakeFailed)
-			s.hasWorked("n1")
-		})
+		for _, schema := range []uint32{3, fsm.Schema} { // the third knows no grades
+			inSiteServing(t, schema, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
+				s.work = func(id string) v1.MaintenanceOutcome {
+					h := s.hosts[id]
+					h.daemons = []*v1.DaemonReport{d}
+					s.Must(fsm.Command(&storev1.ReportNode{Id: id, Instance: fixture.Instance(id), ReportedGeneration: h.generation, Reports: h.reports(), Daemons: h.daemons}))
+					return succeeded
+				}
+				s.start(settingsOf(maintenance.Command, 1))
+				s.stopsAt("n1", reasons.BakeFailed)
+				s.hasWorked("n1")
+			})
+		}
 	}
 }
 
