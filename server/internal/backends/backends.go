@@ -11,11 +11,15 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // restFactor is how many times as long as a computation took the next one may wait. It bounds the
 // processor time in a large cluster whose state changes all the time.
 const restFactor = 50
+
+// largeCluster is the number of nodes from which the rule takes long enough to delay a wave.
+const largeCluster = 500
 
 // Source has the rule for a recent state. The zero value is ready for use, and safe for concurrent use.
 type Source struct {
@@ -28,6 +32,10 @@ type Source struct {
 	index uint64
 	later *whatif.Drains
 	until time.Time
+	// revision is that of the newest topology that a caller has had.
+	revision uint64
+	// delayed means that a topology has extended until.
+	delayed bool
 }
 
 // Rule returns the rule for a state.
@@ -40,6 +48,13 @@ func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	began, later := time.Now(), s.leaving.Load()
+	if revision := state.Topology().GetRevision(); revision > s.revision {
+		s.revision = revision
+		// A wave follows, and would outdate a new rule at once. Only one topology in a row delays the rule.
+		if s.rule != nil && !s.delayed && state.NodeCount() >= largeCluster {
+			s.until, s.delayed = moment.Later(s.until, began.Add(waveTime(state))), true
+		}
+	}
 	if current := s.rule != nil && s.index == state.LoopIndex() && s.later == later; current || mayLag && began.Before(s.until) {
 		return s.rule
 	}
@@ -48,7 +63,7 @@ func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
 		leaves = later.Has
 	}
 	s.rule, s.index, s.later = planner.Cluster(state, state.Effective(), state.Time()).Traffic(leaves), state.LoopIndex(), later
-	s.until = time.Now().Add(restFactor * time.Since(began))
+	s.until, s.delayed = time.Now().Add(restFactor*time.Since(began)), false
 	return s.rule
 }
 

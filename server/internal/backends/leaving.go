@@ -63,6 +63,11 @@ const planPause = 500 * time.Millisecond
 // sendTime is how long a plan waits for each node, so that the sets of a wave go out first.
 const sendTime = 200 * time.Microsecond
 
+// waveTime returns how long other work waits for the sets of a wave.
+func waveTime(state *fsm.State) time.Duration {
+	return min(planPause, time.Duration(state.NodeCount())*sendTime)
+}
+
 // Run keeps the later drains current, until ctx ends. A plan for a large cluster takes seconds, and no
 // answer may wait that long.
 func (s *Source) Run(ctx context.Context, machine *fsm.Machine) error {
@@ -71,7 +76,7 @@ func (s *Source) Run(ctx context.Context, machine *fsm.Machine) error {
 		if planned == state.LoopIndex() {
 			continue
 		}
-		pause.For(ctx, min(planPause, time.Duration(state.NodeCount())*sendTime))
+		pause.For(ctx, waveTime(state))
 		state = machine.State()
 		began := time.Now()
 		var later *whatif.Drains
