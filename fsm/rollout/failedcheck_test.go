@@ -112,7 +112,7 @@ func TestNodesThatHangDoNotReplaceTheLastOneThatAnswers(t *testing.T) {
 	}
 	c.drained("node-1", time.Hour)
 	c.node("node-1").Settings.Drain.AllowStop = new(false)
-	if step := c.expect(""); slice.Find(step.Waiting, (*v1.Reason).GetCode, reasons.SickNodesNeedIt) == nil {
+	if step := c.expect(""); slice.Find(step.Waiting, (*v1.Reason).GetCode, reasons.LastNodeOfStore) == nil {
 		t.Errorf("it waits for %v", step.Waiting)
 	}
 	c.node("node-1").Settings.Drain.AllowStop = new(true)

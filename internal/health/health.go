@@ -9,7 +9,7 @@
 //	who gets clients?      Peers.Refuses
 //	may it leave?          Departure.Holds
 //	replace it?            Health.Sick
-//	did the change work?   Peers.Expected
+//	did the change work?   Peers.Expected for a canary, and work.go for a maintenance
 //	is a loss survived?    Peers.Reliable
 //
 // The package is pure, and must not know pools, moves or who asks. Begin reading at [Of].

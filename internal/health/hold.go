@@ -49,7 +49,7 @@ func (d *Departure) holdsWithout(p *peer) (all []Hold) {
 	}
 	store := d.remainingFor(p.group)
 	add(BelowFloor, d.belowFloor(p))
-	if store.ready == 0 && (p.ready || store.grades.best() == Gone) {
+	if store.ready == 0 && (p.ready || d.lastSick(p, store)) {
 		add(LastOfStore, d.reason(reasons.LastNodeOfStore, p, "store", p.group.Store))
 	}
 	// A service without a store and a floor may lose all its nodes anyway.
@@ -85,6 +85,13 @@ func (d *Departure) remainingFor(g Group) (sum remaining) {
 		}
 	}
 	return sum
+}
+
+// lastSick reports whether no other sick node is as likely to work as p. One that hangs does not replace
+// one that answers.
+func (d *Departure) lastSick(p *peer, store remaining) bool {
+	onlyOneThatAnswers := CheckFailed(lookup.Report(p.node, d.service)) && d.half.at(p.group).failedChecks == 0
+	return store.grades.best() == Gone || onlyOneThatAnswers
 }
 
 func (d *Departure) belowFloor(p *peer) *v1.Reason {
