@@ -125,11 +125,14 @@ func heldByHealth(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, sto
 }
 
 // floorsThatNeed returns the keys of the floors for which a stopping node may count: it is ready, starts,
-// or is silent. A question that names no node is about all floors.
+// or is silent. All floors count if the question names no node, or a node that a maintenance has
+// drained and could give back.
 func floorsThatNeed(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool) map[string]bool {
 	keys, parts := map[string]bool{}, floor.PartsAmong(floors)
+	inMaintenance := func(n *v1.Node) bool { return stopping[n.GetId()] && n.GetSettings().GetDrain().GetMaintenance() != 0 }
+	all := len(stopping) == 0 || slices.ContainsFunc(nodes, inMaintenance)
 	for key := range floors {
-		keys[key] = len(stopping) == 0
+		keys[key] = all
 	}
 	for n, a := range health.Assigned(nodes) {
 		if !stopping[n.GetId()] || health.Of(n, a.GetService()).Sick {
