@@ -8,7 +8,9 @@ host mail-3 region=a zone=z3
 120s power-off mail-1 for=40s
 200s maintain mail-1 mail-2 mail-3 bake=2s deadline=30s how=reboot max=1 takes=5s
 190s restore after=100s
-expect always working push 1 from=12s until=118s
+expect always working push 1 from=12s until=82s
+expect never working push 0 from=12s until=118s
+expect always working push 1 from=88s until=118s
 expect always working push 1 from=138s until=158s
 expect event maintenance.node_done mail-2
 expect always working push 1 from=300s

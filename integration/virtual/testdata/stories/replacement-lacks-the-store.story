@@ -1,5 +1,4 @@
-# The only spare has never reached the store, so the drains of mail-1 wait. The maintenance must not
-# take that node again and again.
+# The only spare has never reached the store, so the drain of mail-1 waits, and a maintenance is refused.
 cluster imap seed=1
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
@@ -9,7 +8,7 @@ host mail-3 region=a zone=z3 store=a
 60s maintain mail-1 mail-2 max=1 bake=5s deadline=60s takes=5s
 expect reason SERVICE_CHECK_FAILS mail-3
 expect reason NODE_DRAINING mail-1 until=35s
-expect reason MAINTENANCE_RUNS from=60s
+expect refused StartMaintenance MAINTENANCE_BLOCKED
 -- t1 --
 name: t1
 pools: [{name: mailbox, services: [imap], count: 2}]

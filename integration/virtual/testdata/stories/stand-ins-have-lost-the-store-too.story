@@ -9,10 +9,11 @@ host mail-5 region=a zone=z5 store=a
 1s lose-store mail-1 mail-2 mail-3 mail-4 mail-5 for=3m
 80s drain mail-3 for=10s
 100s maintain mail-1 mail-4 max=1 bake=5s deadline=30s takes=5s
-expect always reason OBSERVATION_UNKNOWN mail-4 from=78s until=175s
+expect always reason SERVICE_CHECK_FAILS mail-4 from=78s until=175s
 expect event assignment.drain mail-3 imap
 expect refused StartMaintenance MAINTENANCE_BLOCKED
-expect always reason OTHERS_UNPROVEN mail-1 from=105s until=175s
+expect reason SICK_NODES_NEED_IT mail-1
+expect never event assignment.drain mail-1 until=175s
 -- t1 --
 name: t1
 pools: [{name: mailbox, services: [imap], count: 2}]

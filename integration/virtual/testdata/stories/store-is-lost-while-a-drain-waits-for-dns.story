@@ -7,9 +7,9 @@ host mail-4 region=b store=a zone=b2
 host mail-5 region=a store=a zone=a2
 host mail-6 member=m3 region=b store=a zone=b2
 18s lose-store mail-2 mail-3 for=28s
-34s apply t2
 42s hold-secondary for=12s
 44s hold-secondary for=53s
+48s apply t2
 50s lose-store mail-3 mail-4 mail-5 mail-6 for=50s
 expect event assignment.drain mail-4 imap from=42s until=50s
 expect reason DNS_SECONDARY_UNKNOWN until=68s

@@ -1,4 +1,4 @@
-# A stand-in takes its slot while the move of one of its two services waits.
+# A pool shrinks while one of its nodes is frozen. The other node takes its drain back, and keeps the slot.
 cluster imap smtp-inbound round-trip=200 seed=1847
 host mail-1 region=a store=a zone=a1
 host mail-2 region=b store=b zone=b1
@@ -12,8 +12,8 @@ host mail-5 region=a store=a zone=a1
 44s canary t2
 45s approve for=55s
 53s apply t3
-expect event assignment.stand_in mail-4 smtp-inbound from=53s
-expect event assignment.pool mail-4 smtp-inbound from=53s
+expect event assignment.undrain mail-4 imap until=52s
+expect event assignment.start mail-4 smtp-inbound from=53s
 expect always clients mail-4 imap list from=70s
 expect always clients mail-4 smtp-inbound list from=70s
 -- t1 --
