@@ -30,3 +30,4 @@ planned_work: false
 mail_certificate_warnings: 0
 offline_user_groups: 0
 findings: []
+spares: []

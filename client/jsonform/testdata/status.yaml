@@ -49,6 +49,7 @@ nodes:
     queue_unknown: false
     user_groups: 0
     planned_outage: false
+    health: []
   - id: node-2
     region: ""
     zone: ""
@@ -68,6 +69,7 @@ nodes:
     queue_unknown: false
     user_groups: 0
     planned_outage: false
+    health: []
 endpoints:
   ready: 0
   not_ready: 1
@@ -115,3 +117,4 @@ planned_work: false
 mail_certificate_warnings: 0
 offline_user_groups: 0
 findings: []
+spares: []
