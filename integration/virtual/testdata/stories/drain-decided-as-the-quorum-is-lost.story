@@ -5,14 +5,13 @@ host mail-2 member=m3 region=b store=b zone=b2
 host mail-3 region=a store=a zone=a2
 host mail-4 member=m1 region=a store=b zone=a2
 host mail-5 region=c store=a zone=c1
-0s maintain mail-4 bake=5s deadline=23s how=restart max=1 takes=14s
 4s power-off mail-1 for=1m0s
-12s vanish for=36s how=work-goes-on
 21s power-off mail-3 for=59s
+32s maintain mail-4 bake=5s deadline=23s how=restart max=1 takes=14s
 36.3s power-off mail-2 mail-5 for=24s
 expect reason NODE_DRAINING mail-4 from=31s until=40s
 expect never leader from=43s until=60s
-expect never event assignment.drain mail-4 from=37s until=63s
+expect never event assignment.drain mail-4 until=63s
 -- t1 --
 name: t1
 pools:

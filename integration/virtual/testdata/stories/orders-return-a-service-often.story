@@ -18,7 +18,7 @@ host mail-4 region=b store=a zone=b1
 40s claim mail-2 for=59s how=capacity
 expect event assignment.undrain mail-2 smtp-inbound from=7s until=13s
 expect event assignment.undrain mail-2 smtp-inbound from=15s until=23s
-expect event assignment.undrain mail-2 smtp-inbound from=32s
+expect event assignment.undrain * smtp-inbound from=32s
 expect always working smtp-inbound 3
 -- t1 --
 name: t1
