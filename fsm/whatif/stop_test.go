@@ -75,8 +75,9 @@ func TestWhatIsDownOrUnknownIsLostAlready(t *testing.T) {
 }
 
 func TestAnEmptyNodeMayStopWhileAFloorIsBroken(t *testing.T) {
-	nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2")}
-	for id, want := range map[string]bool{"node-1": false, "node-2": true} {
+	nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2"), serving("node-3")}
+	nodes[2].Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{Maintenance: 1}} // the maintenance could give it back
+	for id, want := range map[string]bool{"node-1": false, "node-2": true, "node-3": false} {
 		check, err := CheckStop(nodes, floors(map[string]uint32{"imap": 2}), []string{id}, false)
 		if err != nil || check.OK != want || check.Reasons[0].GetCode() != reasons.StopUnderFloor {
 			t.Errorf("%s: %v, %v", id, check, err)
