@@ -30,8 +30,8 @@ func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 	return unclear && !slices.Contains(e.GetUncheckedServices(), service)
 }
 
-// afterWork is Health.Outlook, without the doubt that an earlier failure leaves about a stopped daemon.
-// Only a start can end that doubt, so no repair would let a maintenance go on.
+// afterWork is Health.Outlook, but ignores a stopped daemon whose last check failed before its stop.
+// That check runs again only after a start, so a maintenance would wait for ever.
 func (s subject) afterWork() Grade {
 	runs := s.shouldServe || lookup.Daemon(s.node, lookup.Claim(s.node, s.service).GetDaemon()).GetRunning()
 	worst := Good
