@@ -12,6 +12,7 @@ import (
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	"roster/server/internal/channel"
+	"roster/server/internal/contact"
 	"roster/server/rpc"
 )
 
@@ -113,12 +114,8 @@ func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 	return led && !m.leader.HasLeader()
 }
 
-// inContactWithLeader reports whether this member hears the leader and also reaches its API port.
-// Otherwise the leader learns nothing about this member's agents, and they must use another member.
 func (m *Member) inContactWithLeader() bool {
-	leader, _ := m.raft.Leader()
-	_, unreached := m.reach.Of(m.identity.ID, time.Now())[leader]
-	return m.raft.HearsLeader() && !unreached
+	return contact.WithLeader(m.identity.ID, m.raft, m.reach)
 }
 
 // unreached reports whether a majority of the voters cannot reach this member.

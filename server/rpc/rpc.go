@@ -33,7 +33,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
-	"roster/server/raftnode"
+	"roster/server/internal/contact"
 )
 
 // ServerConfig configures the gRPC server of a member.
@@ -119,23 +119,23 @@ func Register(s *grpc.Server, m Member) {
 	peerv1.RegisterPeerServiceServer(s, m.Peer)
 	v1.RegisterLoadServiceServer(s, &loads{Member: m})
 	peerv1.RegisterFigureServiceServer(s, &figures{Member: m})
-	healthv1.RegisterHealthServer(s, healthServer{health.NewServer(), m.Raft})
+	healthv1.RegisterHealthServer(s, healthServer{health.NewServer(), m})
 	reflection.Register(s)
 }
 
 // healthServer answers NOT_SERVING while the member's disk hangs. Calls to such a member
 // would wait for the disk, so clients repeat them on another member. For
-// client.LeaderHealthService, it also answers NOT_SERVING while the member hears no leader.
+// client.LeaderHealthService, it also answers NOT_SERVING while the member has no contact with a leader.
 type healthServer struct {
 	*health.Server
-	raft *raftnode.Node
+	member Member
 }
 
 // Check implements the gRPC health service.
 func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
 	switch {
-	case h.raft == nil:
-	case h.raft.DiskSlow(), r.GetService() == client.LeaderHealthService && !h.raft.HearsLeader():
+	case h.member.Raft == nil:
+	case h.member.Raft.DiskSlow(), r.GetService() == client.LeaderHealthService && !h.inContactWithLeader():
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_NOT_SERVING}, nil
 	case r.GetService() == client.LeaderHealthService:
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_SERVING}, nil
@@ -157,4 +157,12 @@ func (knownFields) Unmarshal(data mem.BufferSlice, v any) error {
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
 	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(whole.ReadOnlyData(), m)
+}
+
+func (h healthServer) inContactWithLeader() bool {
+	m := h.member
+	if m.Peer == nil || m.Peer.Table == nil {
+		return m.Raft.HearsLeader()
+	}
+	return contact.WithLeader(m.Self, m.Raft, m.Peer.Table)
 }
