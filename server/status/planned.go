@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
@@ -68,7 +69,7 @@ func onlyPlanned(s *v1.Status, in Input, f facts, at cachedPlacement) bool {
 	if s.GetState() != v1.StatusState_STATUS_STATE_DEGRADED {
 		return s.GetState() == v1.StatusState_STATUS_STATE_OK
 	}
-	if faulty(s, in, f) || at.shortUndrained || anyBelow(s, (*v1.ServiceStatus).GetFloor) {
+	if faulty(s, in, f) || at.shortUndrained || anyBelow(s, (*v1.ServiceStatus).GetFloor) || belowFloorOfPlace(in, f.nodes) {
 		return false
 	}
 	// Without another fault, the remaining shortages and stand-ins come from the drains.
@@ -77,6 +78,17 @@ func onlyPlanned(s *v1.Status, in Input, f facts, at cachedPlacement) bool {
 	}) && !slices.ContainsFunc(f.nodes, func(n *v1.Node) bool {
 		return !f.away[n.GetId()] && f.unwell(n)
 	}) && !slices.ContainsFunc(f.backoffs(in.Now), func(b nodeBackoff) bool { return !isDrained(in.State.Node(b.node)) })
+}
+
+// belowFloorOfPlace reports whether a zone or region has fewer ready nodes than its floor in force.
+func belowFloorOfPlace(in Input, nodes []*v1.Node) bool {
+	ready := floor.Count(nodes, in.State.Floors())
+	for _, part := range floor.PartsOf(in.State.Floors()) {
+		if ready[floor.KeyOf(part)] < part.GetFloor() {
+			return true
+		}
+	}
+	return false
 }
 
 // shortUndrained reports whether the placement would have a shortage even if no node were drained.
