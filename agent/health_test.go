@@ -116,7 +116,7 @@ func TestACheckThatNeverPassedKeepsItsClients(t *testing.T) {
 			h.checks("imap", err)
 			h.serve("imap")
 			h.driver.crash("imap")
-			advance(2 * time.Second)
+			advance(6 * time.Second) // members may first refuse it
 			h.stays("imap", time.Second, isReadyNow)
 			fails := slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == reasons.CheckNeverPassed })
 			if fails != errors.Is(err, check.ErrUnhealthy) {

@@ -101,6 +101,8 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 		case ack.GetHasLeader() && !s.lastRefused.IsZero():
 			s.lastRefused = time.Time{}
 			m.update(s)
+		case !s.answered.IsZero(): // its wait for a refusal may be over
+			m.update(s)
 		}
 	}
 	m.broadcast()

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/check"
 	"roster/agent/internal/report"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
@@ -21,6 +22,9 @@ const (
 )
 
 const detailRestarts = "its daemon restarts"
+
+// comparedWithin is how long members may take to store a failed check, and to answer it.
+const comparedWithin = 3 * time.Second
 
 // Service has the facts about one service, and the report that follows from them.
 type Service struct {
@@ -91,8 +95,27 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 	s.announced, s.wasUnready = next, !ready
 }
 
+// awaitsCheck reports whether a service that has begun to answer still lacks the result of its first check.
 func (s *Service) awaitsCheck(now time.Time) bool {
-	return !s.answered.IsZero() && s.daemon.checks().State(now).Began.Before(s.answered)
+	if s.answered.IsZero() {
+		return false
+	}
+	is := s.daemon.checks().State(now)
+	if is.Began.Before(s.answered) {
+		return true
+	}
+	neverPassed := is.Status == check.Misconfigured && report.ValueOf(is) == health.False
+	return neverPassed && s.awaitsComparison(now)
+}
+
+// awaitsComparison reports whether members may still answer that the failed check passes on other nodes.
+// If the gate opened meanwhile, the first clients of a broken node would fail.
+func (s *Service) awaitsComparison(now time.Time) bool {
+	if !s.m.ack.GetHasLeader() || !s.lastRefused.IsZero() {
+		return false
+	}
+	reported := s.earlier[health.Works]
+	return reported.Value != health.False || now.Sub(reported.Since) < comparedWithin
 }
 
 func (s *Service) state() v1.ServiceState {
