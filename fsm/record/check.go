@@ -1,7 +1,6 @@
 package record
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -13,12 +12,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// checkPatience is the minimum time before a service with a failed check counts as lost.
-// When a shared database fails, each agent notices it at its next check. After this time
-// all agents have noticed it, so safe mode begins before any service is moved. The API fixes
-// the same time for ServiceReport.check_failed_long.
-const checkPatience = 60 * time.Second
-
 // CheckFailed reports whether a service answers although the check of its daemon fails.
 func CheckFailed(r *v1.ServiceReport) bool { return health.CheckFailed(r) }
 
@@ -26,31 +19,16 @@ func CheckFailed(r *v1.ServiceReport) bool { return health.CheckFailed(r) }
 // check.
 func Fails(r *v1.ServiceReport) bool { return health.Fails(r) }
 
-// WithSharedFailures returns the nodes as status and stop checks of 0.3.0 counted them.
-// A check that has only
-// ever failed may be wrong, so its service is ready. But while a node with the same mailboxes is
-// sick, or has not served since it was, both have probably lost their store. The result then has
-// that service as sick too. Members now store such a check as failed, so Roster does not call this.
+// WithSharedFailures returns copies in which a check that has only ever failed makes its service sick,
+// if a node with the same mailboxes is sick, or has not served since it was. Roster does not call it.
 func WithSharedFailures(nodes []*v1.Node) []*v1.Node {
-	sick := map[Mailboxes]bool{}
-	for _, n := range slice.Filter(nodes, Live) {
-		for _, r := range slice.Filter(n.GetReports(), CheckFailed) {
-			sick[MailboxesOf(n, r.GetService())] = true
-		}
-		for _, b := range n.GetBackoffs() {
-			if b.GetReason().GetCode() == reasons.ServiceCheckFails {
-				sick[MailboxesOf(n, b.GetService())] = true
-			}
-		}
-	}
+	sick := health.FindSickGroups(nodes)
 	if len(sick) == 0 {
 		return nodes
 	}
-	mailboxes := slices.Collect(maps.Keys(sick))
 	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
 		for _, r := range n.GetReports() {
-			shared := func(m Mailboxes) bool { return m.Service == r.GetService() && m.MayBeOn(n) }
-			if NeverPassed(n, r.GetService()) && slices.ContainsFunc(mailboxes, shared) {
+			if Ready(n, r.GetService()) && sick.Include(n, r.GetService()) {
 				n = withFailedCheck(n, r.GetService())
 			}
 		}
@@ -84,30 +62,9 @@ func MayLoseClients(r *v1.ServiceReport) bool {
 	return FailsOrDrainsSick(r) || Serves(r) && CertificateRefused(r)
 }
 
-// checkFailedSince returns when the check first failed, by the leader's clock.
-func checkFailedSince(a *v1.Assignment) time.Time {
-	if a.GetUnreadyTime() != nil {
-		return a.GetUnreadyTime().AsTime()
-	}
-	return a.GetChangeTime().AsTime()
-}
-
 // ChecksFailSince reports whether any service that should serve on a live node has a
 // failed check. since is when the last of these checks began to fail.
-func ChecksFailSince(n *v1.Node) (since time.Time, fails bool) {
-	if !Live(n) {
-		return time.Time{}, false
-	}
-	for _, a := range n.GetAssignments() {
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !CheckFailed(Report(n, a.GetService())) {
-			continue
-		}
-		if at := checkFailedSince(a); !fails || at.After(since) {
-			since, fails = at, true
-		}
-	}
-	return since, fails
-}
+func ChecksFailSince(n *v1.Node) (since time.Time, fails bool) { return health.ChecksFailSince(n) }
 
 // Failing returns the reason why a service that should serve on a node is not ready.
 func Failing(n *v1.Node, a *v1.Assignment) *v1.Reason {

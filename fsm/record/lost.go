@@ -25,7 +25,7 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within StartDeadline,
-// or stopped being ready down_after ago. A failed check must last at least checkPatience. A
+// or stopped being ready down_after ago. A failed check must last at least 60 s. A
 // service that ended together with its agent is lost at once.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || drained(n) {
@@ -123,10 +123,8 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 		return time.Time{}, 0, false
 	case r.GetPortClosed():
 		return changedSince(a, r, now), 0, true
-	case CheckFailed(r) && r.GetCheckFailedLong(): // checkPatience has passed, perhaps without a leader
-		return checkFailedSince(a), policy.GetDownAfter().AsDuration(), true
 	case CheckFailed(r):
-		return checkFailedSince(a), max(checkPatience, policy.GetDownAfter().AsDuration()), true
+		return health.CheckFailedAt(a), health.CheckLimit(r, policy.GetDownAfter().AsDuration()), true
 	}
 	since, limit = changedSince(a, r, now), StartDeadline
 	failing := r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING

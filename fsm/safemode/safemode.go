@@ -14,8 +14,8 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/unplaced"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -119,7 +119,7 @@ func (v View) recent() []*v1.Node {
 		if v.Silent(n.GetId()) {
 			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil && !at.Before(n.GetStateChangeTime().AsTime().Add(v.countsDown(n)))
 		}
-		since, fails := record.ChecksFailSince(n)
+		since, fails := health.ChecksFailSince(n)
 		return fails && !at.Before(since.Add(v.replaceAfter()))
 	})
 }
@@ -138,7 +138,7 @@ func (v View) countsDown(n *v1.Node) time.Duration {
 
 // lost reports whether a node is silent, or a check fails on it.
 func (v View) lost(n *v1.Node) bool {
-	_, fails := record.ChecksFailSince(n)
+	_, fails := health.ChecksFailSince(n)
 	return fails || v.Silent(n.GetId())
 }
 

@@ -12,7 +12,7 @@ var healthFlags = []string{
 	"CheckFailed", "GetCheckFailed", "CheckFailedLong", "GetCheckFailedLong", "GetGone", "PortClosed", "GetPortClosed",
 	"Unchecked", "GetUnchecked", "Observed_OBSERVED_HEALTH",
 	"health.Fails", "record.Fails", "record.FailsOrDrainsSick", "record.MayLoseClients", "record.CertificateRefused",
-	"record.Gone", "record.MayWork", "record.NeverPassed", "record.Proven", "record.WithSharedFailures",
+	"record.Gone", "record.MayWork", "record.NeverPassed", "record.Proven", "record.WithSharedFailures", "record.ChecksFailSince",
 }
 
 // frozenByApply are the packages whose rules belong to a released schema, so that they cannot follow

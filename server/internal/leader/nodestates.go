@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/fsm/safemode"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -65,7 +65,7 @@ func (l *Loop) failingChecks(state *fsm.State) map[string]bool {
 	}
 	changed, removed := state.ChangedNodes(l.failingIndex)
 	for _, n := range changed {
-		if _, l.failing[n.GetId()] = record.ChecksFailSince(n); !l.failing[n.GetId()] {
+		if _, l.failing[n.GetId()] = health.ChecksFailSince(n); !l.failing[n.GetId()] {
 			delete(l.failing, n.GetId())
 		}
 	}
