@@ -174,3 +174,30 @@ func TestAStoreThatAllNodesHaveLostStaysTheNextStepUnderAFreeze(t *testing.T) {
 		}
 	})
 }
+
+// Before schema 4, members store such a report as the agent sent it.
+func TestAReadyRecordWhoseCheckNeverPassedRestoresNoFloorBesideSickNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", dovecotHosts)
+		want := func(when string, state v1.StatusState, ready uint32) {
+			t.Helper()
+			if got := s.status(); got.GetState() != state || got.GetServices()["imap"].GetReady() != ready {
+				t.Errorf("%s: %v with %v", when, got.GetState(), got.GetServices()["imap"])
+			}
+		}
+		s.Move("mail-3", v1.Action_ACTION_START, "mailbox", "test", "imap")
+		s.neverPasses("mail-3")
+		want("while the other checks pass", v1.StatusState_STATUS_STATE_DEGRADED, 3)
+		s.fail("mail-1", true, lostStore)
+		s.fail("mail-2", true, lostStore)
+		want("while the others are sick", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
+		time.Sleep(10 * time.Minute)
+		for _, id := range []string{"mail-1", "mail-2"} {
+			s.Move(id, v1.Action_ACTION_DRAIN, "mailbox", "test", "imap")
+			s.Obey(id)
+		}
+		want("after they lost their slots", v1.StatusState_STATUS_STATE_FLOOR_BROKEN, 0)
+		s.Obey("mail-3")
+		want("after the check has passed", v1.StatusState_STATUS_STATE_OK, 1)
+	})
+}

@@ -14,6 +14,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -76,6 +77,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	for _, service := range effective.GetServices() {
 		of(service.GetName()).Floor = service.GetFloor()
 	}
+	sick := health.FindSickGroups(nodes)
 	var unknown []**uint32 // the sums to which an unknown count belongs
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
@@ -100,7 +102,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 					unknown = append(unknown, &row.QueuedMessages)
 				}
 			}
-			if record.Ready(n, a.GetService()) {
+			if record.Ready(n, a.GetService()) && !sick.Include(n, a.GetService()) {
 				row.Ready++
 				row.Nodes = append(row.Nodes, n.GetId())
 			}
@@ -139,7 +141,7 @@ func countSharedOnce(s *v1.Status, nodes []*v1.Node) {
 		ready := floor.CountServers(nodes, nil)
 		for _, server := range shared {
 			if row := s.Services[server.Service]; row != nil {
-				row.Ready = ready[server.Service]
+				row.Ready = min(row.Ready, ready[server.Service])
 			}
 		}
 	}
