@@ -19,6 +19,7 @@ type choice struct {
 	// to the node. It is nil for exclusive pools.
 	given  []bool
 	quotas [][]quota // by pool: members that floors over parts of the nodes need
+	kept   [][]bool  // by pool: see findKept
 	places partition
 }
 
@@ -26,6 +27,10 @@ func (c *cluster) newChoice(group []int, openings []opening, keep bool, given []
 	x := &choice{cluster: c, group: group, openings: openings, keep: keep, given: given}
 	x.quotas = x.nest(x.partFloors())
 	x.places = x.findPlaces(x.quotas)
+	x.kept = make([][]bool, len(c.pools))
+	for _, k := range group {
+		x.kept[k] = x.findKept(k)
+	}
 	return x
 }
 

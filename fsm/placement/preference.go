@@ -44,7 +44,7 @@ var preferences = arrange(slices.Concat([]*preference{
 	{bits: 17, avoids: isBlocked, against: isNew, reason: reasons.HealthyNodesFirst},
 	{bits: 17, against: differsFromAbort, reason: reasons.AbortRestoresSlots},
 	missingForFloors,
-	{bits: 19, against: worseForStart, reason: reasons.BetterGradeFirst},
+	{bits: 20, against: worseBeforeSpread, reason: reasons.BetterGradeFirst},
 }, unevenSpread, []*preference{
 	{bits: 21, against: starts, reason: reasons.MoreStarts, hasAmount: true},
 	{bits: 21, against: restarts, reason: reasons.MoreRestarts, hasAmount: true},
@@ -109,13 +109,16 @@ func (x *choice) signature(b []byte, i int) []byte {
 	for _, k := range x.group {
 		o := &x.openings[k]
 		b = appendFlags(b, o.refusals[i] == eligible.Yes, o.hasSlot[i], n.standsIn[k], x.givesAll(i, k), x.prefer != nil && x.prefer[k][n.GetId()])
+		if kept := x.kept[k]; kept != nil {
+			b = appendFlags(b, kept[i])
+		}
 		if leaves := x.pools[k].leaves; leaves != nil {
 			b = appendNumbers(b, leaves[n.GetId()])
 		}
 	}
 	for s, f := range n.services {
 		b = append(appendNumbers(b, int(f.pool)), byte(f.asMember), f.daemon, f.worse)
-		b = appendFlags(b, x.gives(i, s), f.worse > 0 && f.assigned == absent)
+		b = appendFlags(b, x.gives(i, s), f.worse > 0 && f.assigned != serving)
 	}
 	for _, r := range preferences {
 		if r.avoids != nil {
@@ -155,11 +158,18 @@ func isBlocked(n *nodeFacts) bool {
 // isNew returns 1 if node i has no slot in pool k, unless other slots give it all services.
 func isNew(x *choice, i, k int) int64 { return oneIf(!x.openings[k].hasSlot[i] && !x.givesAll(i, k)) }
 
+// worseBeforeSpread adds up the costs of health that count more than the spread.
+func worseBeforeSpread(x *choice, i, k int) int64 { return worseForStart(x, i, k) + isNotKept(x, i, k) }
+
 // worseForStart returns the worst grade among the services that a new member would start. So health
-// chooses new members, and takes no slot away.
+// chooses new members, and takes no slot away. It also counts a service that drains, or is impaired in
+// another pool. Otherwise the spread would take back a member that findKept has let go.
 func worseForStart(x *choice, i, k int) (worst int64) {
 	for _, s := range x.pools[k].services {
-		if f := x.nodes[i].services[s]; f.assigned == absent && !x.gives(i, s) {
+		f := x.nodes[i].services[s]
+		impairedElsewhere := f.worse >= impaired && int(f.pool) != noPool && int(f.pool) != k
+		begins := f.assigned != serving || impairedElsewhere
+		if begins && !x.gives(i, s) {
 			worst = max(worst, int64(f.worse))
 		}
 	}
