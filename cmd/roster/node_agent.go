@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -32,10 +33,12 @@ Several nodes are activated in order, until one fails. JSON and YAML show the la
 		}
 		var response *v1.ActivateNodeResponse
 		for i, node := range nodes {
-			one := write // each node has a request id of its own
-			response, err = call(ctx, sh, v1.NewNodeServiceClient(link).ActivateNode, &v1.ActivateNodeRequest{
+			one := write                                         // each node has a request id of its own
+			limited, cancel := sh.connect.Long(ctx, time.Minute) // the member waits for first checks
+			response, err = v1.NewNodeServiceClient(link).ActivateNode(limited, &v1.ActivateNodeRequest{
 				RequestId: one.id(link), Id: node, ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
 			})
+			cancel()
 			if err != nil && len(nodes) > 1 {
 				sh.printLine("Activated %d of %d nodes. Still to do: %s", i, len(nodes), strings.Join(nodes[i:], " "))
 				return err

@@ -191,14 +191,28 @@ func (n *Nodes) ActivateNode(ctx context.Context, r *v1.ActivateNodeRequest) (*v
 	return &v1.ActivateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
 }
 
-// awaitFirstChecks gives an observer 5 s to report the first checks of its services. The leader
-// refuses its activation until then, and a script may be faster than the agent.
+// firstCheckWait returns how long an activation may wait, so that its caller still gets the answer.
+func firstCheckWait(ctx context.Context) time.Duration {
+	const longestCheck = 30 * time.Second
+	if deadline, has := ctx.Deadline(); has {
+		return min(time.Until(deadline)/2, longestCheck)
+	}
+	return 5 * time.Second // an HTTP client does not tell its limit
+}
+
+// awaitFirstChecks gives a live observer time to report the first checks of its services. A script may be
+// faster than the agent, which refuses clients until then if it acts. After the wait, the activation goes on.
 func (n *Nodes) awaitFirstChecks(ctx context.Context, id string) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, firstCheckWait(ctx))
 	defer cancel()
 	for {
 		state, err := n.read(ctx, true)
-		if err != nil || len(health.AwaitedByActivation(state.Node(id))) == 0 || !pause.For(ctx, 50*time.Millisecond) {
+		if err != nil {
+			return
+		}
+		node := state.Node(id)
+		waits := record.Live(node) && len(health.AwaitedByActivation(node)) > 0
+		if !waits || !pause.For(ctx, 50*time.Millisecond) {
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -187,4 +188,15 @@ func TestANodeComesWithTheHealthOfAllItsServices(t *testing.T) {
 	if len(all) != 2 || all[0].GetGrade() != health.Good || len(all[0].GetSignals()) != 3 || !all[1].GetIdle() {
 		t.Error(all)
 	}
+}
+
+func TestANodeThatNeverReportsIsActivatedBeforeTheCallersDeadline(t *testing.T) {
+	l := serve(t)
+	claims := fixture.Claims("imap")
+	claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
+	l.log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+	defer cancel()
+	_, err := l.nodes().ActivateNode(ctx, &v1.ActivateNodeRequest{RequestId: l.RequestID(), Id: "n-1"})
+	l.must(err)
 }

@@ -119,8 +119,8 @@ func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 	if c.GetObserve() || c.GetAllowStop() {
 		return nil
 	}
-	if early := health.AwaitedByActivation(state.Node(c.GetId())); len(early) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would turn clients away; "+
+	if early := health.RunsUnassigned(state.Node(c.GetId())); len(early) > 0 {
+		return refuse(problem.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would stop what runs there; "+
 			"fix: try again when `roster node get %[1]s` shows the result, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
 	}
 	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())

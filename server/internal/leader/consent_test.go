@@ -243,12 +243,16 @@ func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
 		claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 		log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
 		log.Apply("name: web\npools: [{name: all, services: [jmap], all: true}]\n")
-		want("before the first report", problem.NeedsAllowStop)
+		want("before the first report", "")
 		reports := []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING}}
 		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
 		want("without a slot", problem.NeedsAllowStop)
 		log.Apply("name: mail\npools: [{name: all, services: [imap], all: true}]\n")
-		want("with a slot", problem.NeedsAllowStop)
+		if schema == 3 {
+			want("with a slot, but not in its set", problem.NeedsAllowStop)
+		} else {
+			want("with a slot", "")
+		}
 		reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: true}}
 		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
 		want("after the check", "")
