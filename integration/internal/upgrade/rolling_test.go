@@ -73,6 +73,7 @@ func upgradeFrom(t *testing.T, from release.Release) {
 		}
 	}
 
+	starts := u.starts()
 	held := fmt.Sprint("--max-schema=", oldSchema)
 	u.whileWriting(func() {
 		u.replace(c.Members[0], current, held)
@@ -110,6 +111,9 @@ func upgradeFrom(t *testing.T, from release.Release) {
 		}
 		return nil
 	})
+	if now := u.starts(); now != starts {
+		t.Errorf("the upgrade has started %d services", now-starts)
+	}
 	// An old and a new agent both follow the upgraded members.
 	c.CLI("topology", "apply", "--yes", "-f", c.File("second.yaml", fmt.Sprintf(topology, "second", 2))).OK(t)
 	c.Settled(bound, "second")
@@ -276,6 +280,25 @@ func (u *upgrade) daemons() map[string]int {
 	return pids
 }
 
+func (u *upgrade) events() []cluster.Event {
+	u.t.Helper()
+	var list struct{ Events []cluster.Event }
+	if err := u.c.JSON(&list, "event", "list", "--limit", "100000"); err != nil {
+		u.t.Fatal(err)
+	}
+	return list.Events
+}
+
+// starts counts the services that Roster has started, with or without a slot.
+func (u *upgrade) starts() (count int) {
+	for _, e := range u.events() {
+		if e.Kind == "assignment.start" || e.Kind == "assignment.stand_in" {
+			count++
+		}
+	}
+	return count
+}
+
 // checkState checks that all members have the same state, with each write exactly once.
 func (u *upgrade) checkState(when string, schema int) {
 	u.t.Helper()
@@ -304,12 +327,8 @@ func (u *upgrade) checkState(when string, schema int) {
 		}
 		return nil
 	})
-	var list struct{ Events []cluster.Event }
-	if err := u.c.JSON(&list, "event", "list", "--limit", "100000"); err != nil {
-		u.t.Fatal(err)
-	}
 	var updates int64
-	for _, e := range list.Events {
+	for _, e := range u.events() {
 		if e.Kind == "node.updated" && e.Node == "mail-1" {
 			updates++
 		}
