@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/fsm/internal/onlynode"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/onlynode"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -112,7 +112,7 @@ func (f *facts) keepLast(hold health.Hold, t *task) *refusal {
 		return nil
 	}
 	optional := store == "" && least.GetTarget() == 0
-	if optional || onlynode.MayLeave(record.Mailboxes(hold.Group), least, f.Nodes, onlynode.Drained) {
+	if optional || onlynode.MayLeave(hold.Group, least, f.Nodes, onlynode.Drained) {
 		return nil
 	}
 	return &refusal{why: hold.Why}

@@ -83,7 +83,7 @@ func (s *lossAnalysis) group() {
 func (s *lossAnalysis) atOnce(lost []int) []uint32 {
 	if s.sharesServer(lost) {
 		names := s.idsOf(lost)
-		return s.reliable.counts(without(s.hit(names).Nodes, names))
+		return s.remaining(names).counts(without(s.c.Nodes, names))
 	}
 	ready := slices.Clone(s.ready)
 	for _, i := range lost {
@@ -204,7 +204,7 @@ func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
 	}
 	if s.sharesServer(lost) {
 		names := s.idsOf(lost)
-		return missing(s.served, s.reliable.served(without(s.hit(names).Nodes, names)))
+		return missing(s.served, s.remaining(names).served(without(s.c.Nodes, names)))
 	}
 	var gone []record.Mailboxes
 	for m, count := range s.reliable.served(slice.Map(lost, s.node)) {

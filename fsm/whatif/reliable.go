@@ -1,10 +1,9 @@
 package whatif
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 
+	"roster/fsm/floor"
 	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/slice"
@@ -20,59 +19,41 @@ type reliable struct {
 	keys   []string
 	// all is true if every service of every live node is good, so that no node need be looked at.
 	all bool
+	// stopped has the shared servers that count on no node.
+	stopped floor.Shared
 }
 
 func (c *Cluster) reliable() reliable {
 	isWorse := func(n *v1.Node) bool {
 		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return health.Of(n, c.GetName()).Grade != health.Good })
 	}
-	return reliable{health.Count(c.Nodes), c.Floors, c.floorKeys(), !slices.ContainsFunc(slice.Filter(c.Nodes, record.Live), isWorse)}
+	allGood := !slices.ContainsFunc(slice.Filter(c.Nodes, record.Live), isWorse)
+	return reliable{peers: health.Count(c.Nodes), floors: c.Floors, keys: c.floorKeys(), all: allGood}
 }
 
 // without returns, by service, the ready nodes that do not count.
-func (r reliable) without(nodes []*v1.Node) map[string]map[string]bool {
+func (r reliable) without(nodes []*v1.Node) uncounted {
+	out := nodesOfServers(r.stopped)
 	if r.all {
-		return nil
+		return out
 	}
-	worse := map[string]map[string]bool{}
 	for n, a := range health.Assigned(nodes) {
-		service := a.GetService()
-		if !record.Ready(n, service) || r.peers.Reliable(n, service) {
-			continue
+		if record.Ready(n, a.GetService()) && !r.peers.Reliable(n, a.GetService()) {
+			out.add(n, a.GetService())
 		}
-		if worse[service] == nil {
-			worse[service] = map[string]bool{}
-		}
-		worse[service][n.GetId()] = true
 	}
-	return worse
+	return out
 }
 
 // counts is like readyCounts.
 func (r reliable) counts(nodes []*v1.Node) []uint32 {
-	counts := readyCounts(nodes, r.floors, r.keys)
-	for service, ids := range r.without(nodes) {
-		for i, count := range readyCounts(without(nodes, ids), r.floors, r.keys) {
-			if cmp.Or(r.floors[r.keys[i]].GetService(), r.keys[i]) == service {
-				counts[i] = count
-			}
-		}
-	}
-	return counts
+	counts := r.without(nodes).countOthers(nodes, r.floors)
+	return slice.Map(r.keys, func(key string) uint32 { return counts[key] })
 }
 
 // served is like the function served.
 func (r reliable) served(nodes []*v1.Node) map[record.Mailboxes]int {
-	all := served(nodes)
-	for service, ids := range r.without(nodes) {
-		for _, n := range nodes {
-			if ids[n.GetId()] {
-				all[record.MailboxesOf(n, service)]--
-			}
-		}
-	}
-	maps.DeleteFunc(all, func(_ record.Mailboxes, count int) bool { return count <= 0 })
-	return all
+	return r.without(nodes).servedByOthers(nodes)
 }
 
 // required returns how many such nodes each floor needs after a loss. Where worse nodes fill a part of

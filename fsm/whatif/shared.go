@@ -19,7 +19,7 @@ func lostServers(shared floor.Shared, lost map[string]bool) floor.Shared {
 	})
 }
 
-// withoutServers returns the cluster after shared servers have stopped together with lost nodes.
+// withoutServers forecasts the cluster for the planner, after shared servers have stopped with lost nodes.
 // The service then fails on the other nodes that claim the address, and cannot start there.
 func (c *Cluster) withoutServers(servers floor.Shared, lost map[string]bool) *Cluster {
 	now, never := timestamppb.New(c.Now), timestamppb.New(c.Now.Add(longAgo))
@@ -73,4 +73,11 @@ func serversByNode(shared floor.Shared) map[string][]int {
 		}
 	}
 	return of
+}
+
+// remaining counts like s.reliable, but without the shared servers that stop with lost nodes.
+func (s *lossAnalysis) remaining(lost map[string]bool) reliable {
+	r := s.reliable
+	r.stopped = lostServers(s.shared, lost)
+	return r
 }

@@ -9,10 +9,11 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
-	"roster/fsm/internal/onlynode"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/onlynode"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -50,7 +51,7 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(names, ", "), ErrUnknownNode)
 	}
 	servers := lostServers(floor.FindShared(nodes), stopping)
-	left := without((&Cluster{Nodes: nodes}).withoutServers(servers, stopping).Nodes, stopping)
+	left, stopsToo := without(nodes, stopping), nodesOfServers(servers)
 	var doubts []*v1.Reason
 	left = slices.DeleteFunc(left, func(n *v1.Node) bool {
 		why := doubt(n)
@@ -59,8 +60,15 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		}
 		return why != nil
 	})
-	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors, floorsThatNeed(nodes, floors, stopping))
+	check := checkFloors(floor.CountServers(nodes, floors), stopsToo.countOthers(left, floors), floors, floorsThatNeed(nodes, floors, stopping))
 	gone, others := heldByHealth(nodes, floors, stopping, servers)
+	// Package health lets an unknown store be any store. A yes to a script needs a node that names it.
+	asked := slice.Filter(nodes, func(n *v1.Node) bool { return stopping[n.GetId()] })
+	for _, m := range missing(served(asked), stopsToo.servedByOthers(left)) {
+		if !slices.Contains(gone, m) {
+			gone = append(gone, m)
+		}
+	}
 	var givenUp []*v1.Reason
 	if !allowed {
 		gone, givenUp = withoutGivenUp(gone, nodes, floors, stopping)
@@ -86,7 +94,7 @@ func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string
 	stops := func(n *v1.Node) bool { return stopping[n.GetId()] }
 	var services []string
 	for _, m := range gone {
-		if onlynode.MayLeave(m, floors[m.Service], nodes, stops) {
+		if onlynode.MayLeave(health.Group(m), floors[m.Service], nodes, stops) {
 			services = append(services, m.Service)
 		} else {
 			rest = append(rest, m)

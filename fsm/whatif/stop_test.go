@@ -200,3 +200,11 @@ func TestASickNodeMayStopOnlyWithConsentWhileNoNodeIsReady(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeWithAnUnknownStoreDoesNotLetTheLastNodeOfAStoreStop(t *testing.T) {
+	c := peersWith(t, func(b *v1.Node, _ *v1.ServiceReport) { record.Claim(b, sending).Storage = "main" }, 2)
+	check, err := CheckStop(c.Nodes, c.Floors, []string{"n-1"}, false)
+	if err != nil || check.OK || check.Reasons[0].GetCode() != reasons.StoreNotServed {
+		t.Error(check, err)
+	}
+}

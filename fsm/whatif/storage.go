@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/fsm/internal/onlynode"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/onlynode"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -85,7 +86,7 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 func (c *Cluster) abandonsWithoutConsent(effective *v1.Topology, target *placement.Target) bool {
 	floors := floor.Advance(nil, effective, nil, nil)
 	return slices.ContainsFunc(c.abandoned(effective, target), func(m record.Mailboxes) bool {
-		return !onlynode.MayLeave(m, floors[m.Service], c.Nodes, onlynode.Drained)
+		return !onlynode.MayLeave(health.Group(m), floors[m.Service], c.Nodes, onlynode.Drained)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
 	"roster/internal/health"
-	"roster/internal/maintenance"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -26,9 +25,9 @@ func othersDrain(nodes []*v1.Node, ids []string) bool {
 }
 
 // withReplacements returns the nodes and floors after other nodes have started what a drain of ids
-// lets them start. The nodes of ids have that order, and still serve as in before. The other drained
+// lets them start. The nodes of ids have that order, and still serve as they do now. The other drained
 // nodes are left out.
-func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1.Node, map[string]*storev1.FloorInForce) {
+func withReplacements(c *whatif.Cluster, ids []string) ([]*v1.Node, map[string]*storev1.FloorInForce) {
 	nodes, floors := c.Nodes, c.Floors
 	if drained, err := c.WithDrains(ids, nil); err == nil && c.Topology != nil {
 		then := *drained
@@ -40,7 +39,7 @@ func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1
 	}
 	asked := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
 	others := slice.Filter(nodes, func(n *v1.Node) bool { return !asked(n) && !isDrained(n) })
-	for _, n := range slice.Filter(before, asked) {
+	for _, n := range slice.Filter(c.Nodes, asked) {
 		if !isDrained(n) {
 			n = record.Copy(n)
 			n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{CreateTime: timestamppb.New(c.Now)}}
@@ -48,27 +47,6 @@ func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1
 		others = append(others, n)
 	}
 	return others, floors
-}
-
-// beforeDrain returns the nodes of a cluster. Those of ids count as ready for what [Unserved] finds.
-// So the answer stays the same while a maintenance drains a node, or has just undrained it. An
-// operator's drain has had its answer.
-func beforeDrain(c *whatif.Cluster, ids []string) []*v1.Node {
-	unserved := Unserved(c, func(n *v1.Node) bool {
-		return slices.Contains(ids, n.GetId()) && record.Live(n) && (!isDrained(n) || maintenance.OwnsDrain(n))
-	})
-	if len(unserved) == 0 {
-		return c.Nodes
-	}
-	return slice.Map(c.Nodes, func(n *v1.Node) *v1.Node {
-		for _, service := range unserved[n.GetId()] {
-			n = record.Copy(n)
-			others := slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetService() != service })
-			n.Assignments = append(others, &v1.Assignment{Service: service, Node: n.GetId(), Wanted: v1.Wanted_WANTED_SERVING})
-			n.Reports = record.Assume(n, service, v1.ServiceState_SERVICE_STATE_SERVING, nil)
-		}
-		return n
-	})
 }
 
 // Unserved returns, for the chosen nodes, the services whose users have no ready node, and that the

@@ -69,16 +69,16 @@ type Answer struct {
 func (s Site) Check(q Question) (Answer, error) {
 	ids := slices.Compact(slices.SortedFunc(slices.Values(q.Nodes), placement.Compare))
 	asked := slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) })
-	nodes, floors := beforeDrain(s.Cluster, ids), s.Cluster.Floors
-	check, err := whatif.CheckStop(nodes, floors, ids, q.AllowStop)
+	nodes, floors, waiting := s.Cluster.Nodes, s.Cluster.Floors, findAwaited(s.Cluster, ids)
+	check, err := waiting.checkStop(nodes, floors, ids, q.AllowStop)
 	if err != nil {
 		return Answer{}, err
 	}
 	a, dns := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}, s.Cluster.Topology.GetDns()
 	hasOutage := len(Outages(check.Reasons)) > 0 || len(GivenUp(check.Reasons)) > 0
 	if q.Drain && (!check.OK || hasOutage || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
-		nodes, floors = withReplacements(s.Cluster, nodes, ids)
-		check, _ = whatif.CheckStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
+		nodes, floors = withReplacements(s.Cluster, ids)
+		check, _ = waiting.checkStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready

@@ -3,7 +3,8 @@
 package onlynode
 
 import (
-	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/lookup"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -13,15 +14,15 @@ import (
 //
 // A floor says nothing about single stores or disks. So the answer is no for local mailboxes, and if the
 // service has another node or store.
-func MayLeave(m record.Mailboxes, floor *storev1.FloorInForce, nodes []*v1.Node, leaves func(*v1.Node) bool) bool {
+func MayLeave(g health.Group, floor *storev1.FloorInForce, nodes []*v1.Node, leaves func(*v1.Node) bool) bool {
 	// The floor in force is also 0 while a higher one was never reached.
 	writtenZero := floor != nil && floor.GetTarget() == 0
-	if !writtenZero || m.Store == record.Local {
+	if !writtenZero || g.Store == lookup.Local {
 		return false
 	}
 	for _, n := range nodes {
-		givenUp := leaves(n) && m.MayBeOn(n)
-		if has(n, m.Service) && !givenUp {
+		givenUp := leaves(n) && g.MayBeIn(health.GroupOf(n, g.Service))
+		if has(n, g.Service) && !givenUp {
 			return false
 		}
 	}
@@ -34,12 +35,12 @@ func Drained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
 // has reports whether a node is one of a service's nodes. One that is down counts while it has its
 // slot. A start that never worked does not count.
 func has(n *v1.Node, service string) bool {
-	a := record.Assignment(n, service)
-	if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Unplaced(n, service) {
+	a := lookup.Assignment(n, service)
+	if a.GetWanted() != v1.Wanted_WANTED_SERVING || lookup.Unplaced(n, service) {
 		return false
 	}
-	if !record.Live(n) {
+	if !lookup.Live(n) {
 		return !a.GetStandIn()
 	}
-	return record.WasReady(n, service)
+	return health.WasReady(n, service)
 }
