@@ -193,9 +193,9 @@ func (n *Nodes) ActivateNode(ctx context.Context, r *v1.ActivateNodeRequest) (*v
 
 // firstCheckWait returns how long an activation may wait, so that its caller still gets the answer.
 func firstCheckWait(ctx context.Context) time.Duration {
-	const longestCheck = 30 * time.Second
+	const longest = 90 * time.Second // a service may wait for a running check, and then for the next one
 	if deadline, has := ctx.Deadline(); has {
-		return min(time.Until(deadline)/2, longestCheck)
+		return min(time.Until(deadline)/2, longest)
 	}
 	return 5 * time.Second // an HTTP client does not tell its limit
 }
