@@ -23,32 +23,28 @@ func (p Peers) Accepted(n *v1.Node, service string) Grade {
 // Worse reports whether a service is worse than the entry of its node in a maintenance accepts.
 func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 	if len(e.GetAcceptedGrades()) > 0 {
-		return subjectOf(n, service).afterWork() > max(e.GetAcceptedGrades()[service], Good)
+		return Of(n, service).Outlook > max(e.GetAcceptedGrades()[service], Good)
 	}
 	// The maintenance began before schema 4, which recorded only the checks without a clear result.
 	unclear := healthNotice(subjectOf(n, service).report) != nil
 	return unclear && !slices.Contains(e.GetUncheckedServices(), service)
 }
 
-// afterWork is Health.Outlook, but ignores a stopped daemon whose last check failed before its stop.
-// That check runs again only after a start, so a maintenance would wait for ever.
-func (s subject) afterWork() Grade {
-	runs := s.shouldServe || lookup.Daemon(s.node, lookup.Claim(s.node, s.service).GetDaemon()).GetRunning()
-	worst := Good
-	for i := range signals {
-		kind := &signals[i]
-		r := kind.readFrom(s)
-		untried := kind.name == Works && r.value == NoResult && !runs
-		if !r.temporary && !untried {
-			worst = max(worst, kind.gradeOf(r))
-		}
-	}
-	return worst
+// AwaitsStart reports whether a service has its grade from a check that failed before its daemon
+// stopped. Only a start can show a repair.
+func AwaitsStart(n *v1.Node, service string) bool {
+	s := subjectOf(n, service)
+	runs := s.shouldServe || lookup.Daemon(n, lookup.Claim(n, service).GetDaemon()).GetRunning()
+	return !runs && Reported(s.report, Works).GetValue() == NoResult && s.health().Outlook == Unknown
 }
 
-// FailsACheck reports whether a check of a service fails that has passed on its node or on a peer.
-// The service may be stopped.
-func FailsACheck(n *v1.Node, service string) bool {
+// MustPassAgain reports whether a check of a service has failed during a maintenance, and has not passed
+// since. To stop the daemon does not end a failure. A check that has passed nowhere does not count.
+func MustPassAgain(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
+	if AwaitsStart(n, service) {
+		// If the grade was unknown at the start, the failure is older, or the check has passed nowhere.
+		return len(e.GetAcceptedGrades()) > 0 && e.GetAcceptedGrades()[service] != Unknown
+	}
 	s := subjectOf(n, service)
 	for i := range signals {
 		if kind := &signals[i]; kind.isCheck() && kind.readFrom(s).counts() {

@@ -34,6 +34,7 @@ const (
 	NodeNotBack         = "NODE_NOT_BACK"
 	BakeTestsNothing    = "BAKE_TESTS_NOTHING"
 	BakeFailed          = "BAKE_FAILED"
+	CheckNotRepeated    = "CHECK_NOT_REPEATED"
 	DoneNodeNotReady    = "DONE_NODE_NOT_READY"
 )
 
@@ -95,6 +96,8 @@ var maintenanceTexts = map[string]string{
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
 	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
+	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
+		"fix: repair it and let a pool give it {{.service}}, or go on without it: `roster node cordon {{.node}}`",
 	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first` +
 		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
 

@@ -176,11 +176,30 @@ func TestASpareThatStaysSickIsDoneOnlyIfItIsCordoned(t *testing.T) {
 	})
 }
 
-// The check of the spare needs a running daemon, so it cannot show a repair.
+// failedBeforeItsStop is a spare whose check needs a running daemon, so it cannot show a repair.
+var failedBeforeItsStop = &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.Works, Value: health.NoResult, Passed: true}}}
+
+const withManySpares = "name: t\npools: [{name: mail, services: [imap], count: 1}]\n"
+
 func TestAnEarlierFailureOfAStoppedDaemonHoldsNoMaintenance(t *testing.T) {
-	inSite(t, 4, 0, "name: t\npools: [{name: mail, services: [imap], count: 1}]\n", func(s *site) {
+	inSite(t, 4, 0, withManySpares, func(s *site) {
+		s.leader, s.hosts["n4"].extra = "", failedBeforeItsStop
+		s.pass(time.Second)
 		s.start(settingsOf(maintenance.Reboot, 1))
-		s.leader, s.hosts["n4"].extra = "", &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.Works, Value: health.NoResult, Passed: true}}}
+		s.awaitState(finished)
+	})
+}
+
+func TestANewFailureOfAStoppedDaemonFailsTheBakeUntilACordon(t *testing.T) {
+	inSite(t, 4, 0, withManySpares, func(s *site) {
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.leader, s.hosts["n4"].extra = "", failedBeforeItsStop
+		s.stopsAt("n4", reasons.BakeFailed)
+		if why := s.entry("n4").GetFailure().GetDetails()[0]; why.GetCode() != reasons.CheckNotRepeated {
+			t.Fatalf("n4 has failed for %v", why)
+		}
+		s.Must(fsm.Command(&storev1.CordonNode{Id: "n4", Cordoned: true}))
+		s.resume()
 		s.awaitState(finished)
 	})
 }

@@ -48,8 +48,8 @@ func possibleServices(n *v1.Node, t *v1.Topology) []string {
 	return slices.Compact(all)
 }
 
-// unhealthy names a service of a node that is worse than before the work, or returns nil. A sick
-// service would not become ready, so it counts also if it was sick before, and if it is stopped.
+// unhealthy names a service of a node that is worse than before the work, or returns nil. A failed
+// check counts also if it failed before the work, until it passes or the operator cordons the node.
 func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
 	if v.state.Cluster().GetSchema() < recordsHealth {
 		return nil
@@ -60,8 +60,15 @@ func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
 		if shouldServe && !record.Ready(n, service) {
 			continue // unreadyService judges it
 		}
-		sick := health.FailsACheck(n, service) && !takenOut(n)
-		if sick || health.Worse(n, service, e) {
+		sick := health.MustPassAgain(n, service, e)
+		worse := health.Worse(n, service, e)
+		switch {
+		case sick && n.GetSettings().GetCordoned(): // the operator goes on without this node
+		case takenOut(n) && !worse:
+		case sick && health.AwaitsStart(n, service):
+			why := reasons.New(reasons.CheckNotRepeated, "service", service, "node", n.GetId())
+			return reasons.With(why, health.Why(n, service))
+		case sick || worse:
 			return health.Why(n, service)
 		}
 	}
@@ -69,12 +76,15 @@ func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
 }
 
 // unhealthyDone is like unhealthy, for the nodes that are done. Such a node gets no backoff, so to
-// give the next node back would only repeat its drain.
-func (v *maintenanceView) unhealthyDone() *v1.Reason {
+// give the next node back would only repeat its drain. A node that awaits a start is named last.
+func (v *maintenanceView) unhealthyDone() (untried *v1.Reason) {
 	for _, n := range v.doneNodes() {
-		if why := v.unhealthy(n); why != nil {
+		switch why := v.unhealthy(n); {
+		case why.GetCode() == reasons.CheckNotRepeated:
+			untried = why
+		case why != nil:
 			return reasons.With(doneButNotReady(n, why.GetArgs()["service"], true), why)
 		}
 	}
-	return nil
+	return untried
 }

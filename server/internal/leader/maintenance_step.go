@@ -149,11 +149,16 @@ func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 	if why := v.hold(n); why != nil {
 		return why
 	}
-	if why, _ := v.unreadyDone(); why != nil {
-		return why
+	// The drain of n may start the service on a finished node, and so repeat its check. The work still waits.
+	unready, _ := v.unreadyDone()
+	drainMayTest := unready.GetCode() == reasons.CheckNotRepeated && e.GetPhase() == maintenance.Pending
+	if unready != nil && !drainMayTest {
+		return unready
 	}
 	against, outages := v.obstacles(n, e.GetAllowStop())
 	switch {
+	case drainMayTest && len(against)+len(outages) > 0:
+		return unready
 	case len(against) > 0:
 		return notTaken(n, against[:min(len(against), 3)]...)
 	case v.state.BrokenFloor() != nil: // obstacles counts on the repairs that are under way, but Apply does not
