@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
@@ -20,7 +18,6 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/measure"
-	"roster/agent/internal/report"
 	"roster/agent/probe"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
@@ -135,38 +132,6 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		own.Inspect(ctx, c)
 	}
 	return c, nil
-}
-
-// inspectHealth runs the check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
-	cfg, has := config.Check(a.cfg.settings(), c.GetConfig(), spec, driver)
-	if !has {
-		return nil
-	}
-	health, err := check.New(cfg, spec.Services)
-	if err != nil {
-		return fmt.Errorf("daemon %s: %w", spec.Name, err)
-	}
-	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
-	answers := slices.ContainsFunc(c.GetServices(), func(s *filev1.ServiceCheck) bool {
-		return slices.ContainsFunc(s.GetEndpoints(), (*filev1.EndpointCheck).GetAnswers)
-	})
-	if !c.GetRunning() && !answers {
-		return nil
-	}
-	switch err := health.Once(ctx); {
-	case err == nil:
-		c.Works = new(true)
-		// A user who may not enter the data folder cannot know whether the agent waits.
-		if err := check.EndWait(config.CheckRecord(filepath.Join(a.cfg.Dir, "daemons", spec.Name))); err != nil && !errors.Is(err, os.ErrPermission) {
-			c.Faults = append(c.Faults, err.Error())
-		}
-	case errors.Is(err, check.ErrUnhealthy):
-		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+reasons.CheckMessage(err.Error()))
-	default:
-		c.Notices = append(c.Notices, report.UnknownHealth(err))
-	}
-	return nil
 }
 
 // inspectEndpoints probes the endpoints of a service. A port without a listener is a fault

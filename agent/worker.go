@@ -97,7 +97,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 			return nil, err
 		}
 	}
-	if err := w.openCheck(d, spec); err != nil {
+	if err := errors.Join(w.openCheck(d, spec), w.openParts(a.checkParts(d, w.driver), spec)); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}

@@ -10,24 +10,20 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/monitor"
+	"roster/internal/checkpart"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// openCheck passes the daemon's check to the monitor, if there is one.
-func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error) {
+// openCheck passes the check of the operator or the driver to the monitor, if there is one.
+func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	cfg, has := config.Check(w.a.cfg.settings(), d, spec, w.driver)
 	if !has {
 		return nil
 	}
-	c := monitor.CheckConfig{
-		Interval: cfg.Interval, Fingerprint: checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
-		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE, Observe: w.awaitStep,
-	}
-	if c.Check, err = check.New(cfg, spec.Services); err != nil {
-		return err
-	}
-	if c.LastPassed, err = checkrecord.Read(cfg.Record); err != nil {
+	c, err := w.newCheck(cfg, spec)
+	if err != nil {
 		return err
 	}
 	if idle, has := config.IdleCheck(w.a.cfg.settings(), d); has {
@@ -37,8 +33,53 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) (err error)
 		}
 		c.Idle, c.IsCommand = separate.Once, true
 	}
-	w.health.SetCheck(c)
+	w.health.AddCheck(c)
 	return nil
+}
+
+// checkParts returns the parts of a daemon's default check.
+func (a *Agent) checkParts(d *filev1.DaemonConfig, driver daemon.Driver) []checkpart.Part {
+	var offered []checkpart.Part
+	if own, has := driver.(checkpart.Provider); has {
+		offered = own.CheckParts()
+	}
+	return config.ChooseParts(d, offered)
+}
+
+// openParts passes the parts of the daemon's default check to the monitor.
+func (w *worker) openParts(parts []checkpart.Part, spec daemon.Spec) error {
+	if len(parts) == 0 {
+		return nil
+	}
+	names := slice.Map(parts, func(p checkpart.Part) string { return p.Name })
+	added := checkrecord.Added(config.CheckRecord(spec.Dir), names, config.RanBefore(w.a.cfg.settings()))
+	attempt := func() checkpart.Attempt { return checkpart.Attempt{Observes: w.a.observes()} }
+	for _, p := range parts {
+		if p.Try == nil {
+			w.health.AddCheck(monitor.CheckConfig{Part: p})
+			continue
+		}
+		cfg := config.PartCheck(p, spec.Dir, attempt)
+		c, err := w.newCheck(cfg, spec)
+		if err != nil {
+			return err
+		}
+		c.Part, c.Added = p, slices.Contains(added, p.Name)
+		w.health.AddCheck(c)
+	}
+	return nil
+}
+
+func (w *worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {
+	c = monitor.CheckConfig{
+		Interval: cfg.Interval, Fingerprint: checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
+		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE, Observe: w.awaitStep,
+	}
+	if c.Check, err = check.New(cfg, spec.Services); err != nil {
+		return c, err
+	}
+	c.LastPassed, err = checkrecord.Read(cfg.Record)
+	return c, err
 }
 
 // awaitStep makes the worker observe and probe its daemon again, and waits for that.

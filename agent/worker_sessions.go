@@ -197,7 +197,7 @@ func (w *worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered
 	if hangs {
 		return !s.answersNow(ctx)
 	}
-	return w.health.FailsAgain(ctx, ordered)
+	return s.health.FailsAgain(ctx, ordered)
 }
 
 // askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the

@@ -20,6 +20,7 @@ import (
 
 	"roster/agent/internal/checkrecord"
 	"roster/agent/probe"
+	"roster/internal/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -289,7 +290,7 @@ func (c *Check) limited(ctx context.Context, run func(context.Context) error) er
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	err := run(ctx)
-	if err != nil && !time.Now().Before(deadline) {
+	if err != nil && !checkpart.Skipped(err) && !time.Now().Before(deadline) {
 		return fmt.Errorf("%w: %w: the check took more than %s", ErrUnhealthy, errLate, c.cfg.Timeout)
 	}
 	return err
@@ -305,7 +306,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 	c.waitsSince.Store(nil)
 	now := time.Now()
 	state := State{Status: status, Err: err, Began: began}
-	if was := c.State(); status == Unknown && was.Began.IsZero() && c.history.Cause != "" {
+	if was := c.State(); status == Unknown && !checkpart.Skipped(err) && was.Began.IsZero() && c.history.Cause != "" {
 		// A check without a result does not end the failure from before the restart.
 		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", c.history.err(), err)}
 	}
@@ -333,6 +334,8 @@ func (c *Check) statusOf(err error) Status {
 	switch {
 	case err == nil:
 		return Works
+	case checkpart.Skipped(err):
+		return Unknown
 	case !c.passed, errors.Is(err, ErrLogin):
 		return Misconfigured
 	case errors.Is(err, ErrUnhealthy):
@@ -345,7 +348,7 @@ func (c *Check) statusOf(err error) Status {
 // a first failure, and for a first check without a result: the daemon may have just started.
 func (c *Check) mustRepeat(status Status, err error) bool {
 	switch {
-	case status == Works, errors.Is(err, ErrLogin):
+	case status == Works, errors.Is(err, ErrLogin), checkpart.Skipped(err):
 		c.failed, c.unclear = 0, 0
 	case status == Fails:
 		c.failed, c.unclear = c.failed+1, 0

@@ -12,7 +12,7 @@ import (
 // The names of the files beside Config.Record end with these suffixes.
 const (
 	refusedSuffix = "-refused"
-	failedSuffix  = "-failed"
+	failedSuffix  = checkrecord.FailedSuffix
 )
 
 // loadFailures restores the failure or the hold that an earlier agent process saved, unless the

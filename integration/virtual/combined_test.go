@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"roster/agent"
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/integration/virtual/internal/story"
+	"roster/internal/checkpart"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -64,7 +66,12 @@ func (c combined) addTo(cfg *agent.Config) {
 	}
 	cfg.Daemons = append(cfg.Daemons, config)
 	cfg.Drivers[combinedName] = c
-	c[0].addChecks(cfg, combinedName)
+}
+
+// CheckParts gives the daemon a default check. Those with one service have the check of a driver.
+func (c combined) CheckParts() []checkpart.Part {
+	try := func(ctx context.Context, _ checkpart.Attempt) error { return c[0].check(ctx) }
+	return []checkpart.Part{{Name: checkpart.UserLookup, Try: try, StallAfter: check.QuickStall}}
 }
 
 func (c combined) Set(ctx context.Context, want daemon.Set) (err error) {

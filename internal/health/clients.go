@@ -1,6 +1,8 @@
 package health
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/lookup"
@@ -55,10 +57,20 @@ func FailsSince(a *v1.Assignment) *timestamppb.Timestamp {
 // check, or with an older agent, cannot show that.
 func (p Peers) Confirmed(n *v1.Node, service string) bool {
 	t, since := p.of(n, service), FailsSince(lookup.Assignment(n, service))
-	if !lookup.Report(n, service).GetCheckFailed() || t.checked == 0 || since == nil {
+	r := lookup.Report(n, service)
+	if !r.GetCheckFailed() || since == nil {
 		return true
 	}
-	return !t.knownFailure.Before(since.AsTime())
+	passedSince := func(check string) bool {
+		after, tried := t.passedAfter[check]
+		return !tried || !after.Before(since.AsTime())
+	}
+	if !hasParts(r) {
+		return passedSince(Works)
+	}
+	return slices.ContainsFunc(FailedParts(r), func(s *v1.Signal) bool {
+		return readingOf(s).counts() && !s.GetUncompared() && passedSince(s.GetName())
+	})
 }
 
 // FailedChecks returns the number of failed checks in the groups of a node, and when the last of them

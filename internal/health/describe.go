@@ -27,6 +27,7 @@ func Describe(n *v1.Node, service string) *v1.ServiceHealth {
 			Passed: passedHere(s.report, kind.name), PassedElsewhere: reported.GetPassedElsewhere(),
 		})
 	}
+	out.Parts = describeParts(s.report)
 	return out
 }
 

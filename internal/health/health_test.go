@@ -35,6 +35,9 @@ func nodesOf(words string) (nodes []*v1.Node) {
 			map[string]func(){
 				"good":         func() {},
 				"no-check":     func() { r.Signals = nil },
+				"part":         func() { check.Name = PartSignal("lookup") },
+				"not-tried":    func() { check.Value, check.Passed, check.Detail = NotApplicable, false, "a rate limit" },
+				"added":        func() { check.Added = true },
 				"unknown":      func() { check.Value = NoResult },
 				"never-passed": func() { check.Value, check.Passed = False, false },
 				"sick":         func() { check.Value, r.CheckFailed, a.UnreadyTime = False, true, timestamppb.New(drainedAt) },
@@ -106,7 +109,7 @@ func TestACheckCountsOnceItHasPassedInTheGroup(t *testing.T) {
 		if got := Of(nodes[0], "imap").Grade; got != want || Serves(r) != (want == Unknown) {
 			t.Errorf("beside %s: %v with %v", other, got, r)
 		}
-		if passes := FindPasses(nodes[:1]); len(passes) > 0 {
+		if passes := FindPasses(nodes[:1]); len(passes.ever) > 0 {
 			t.Errorf("beside %s, its own report proves %v", other, passes)
 		}
 	}

@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"roster/internal/lookup"
 	"roster/internal/unplaced"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -10,7 +11,12 @@ import (
 
 // Passes knows which checks have passed in which group. A check that has only ever failed may be wrong.
 // It counts against a node once it has passed there, or on another node of the group.
-type Passes map[checkOfGroup]bool
+type Passes struct {
+	ever map[checkOfGroup]bool
+	// running counts the peers whose service runs, and results what they report for each part now.
+	running map[Group]int
+	results map[checkOfGroup]*partResults
+}
 
 type checkOfGroup struct {
 	Group
@@ -18,66 +24,137 @@ type checkOfGroup struct {
 	check, config string
 }
 
+// partResults counts the peers that try a part, and those of them on which it passes.
+type partResults struct{ tried, passing int }
+
+func (p *partResults) add(s *v1.Signal, by int) {
+	if s.GetValue() != NotApplicable {
+		p.tried += by
+	}
+	if s.GetValue() == True {
+		p.passing += by
+	}
+}
+
 // FindPasses reads the last reports of all nodes. Those of idle and lost nodes count too: a replacement
 // may have no other node to compare with.
 func FindPasses(nodes []*v1.Node) Passes {
-	all := Passes{}
+	all := Passes{map[checkOfGroup]bool{}, map[Group]int{}, map[checkOfGroup]*partResults{}}
 	for _, n := range unplaced.Without(nodes) {
 		if n.GetRenamedTo() != "" {
 			continue
 		}
 		for _, r := range n.GetReports() {
-			for i := range signals {
-				if name := signals[i].name; passedHere(r, name) {
-					g := GroupOf(n, r.GetService())
-					all[checkOfGroup{g, name, ""}] = true
-					all[checkOfGroup{g, name, Reported(r, name).GetConfig()}] = true
-				}
-			}
+			all.add(n, r)
 		}
 	}
 	return all
+}
+
+func (p Passes) add(n *v1.Node, r *v1.ServiceReport) {
+	g, runs := GroupOf(n, r.GetService()), runsAsPeer(n, r.GetService())
+	if runs {
+		p.running[g]++
+	}
+	if passedHere(r, Works) {
+		p.ever[checkOfGroup{g, Works, ""}] = true
+	}
+	for _, s := range r.GetSignals() {
+		if s.GetPassed() {
+			p.ever[checkOfGroup{g, s.GetName(), ""}] = true
+			p.ever[checkOfGroup{g, s.GetName(), s.GetConfig()}] = true
+		}
+		if runs && isPart(s) {
+			entry(p.results, checkOfGroup{g, s.GetName(), ""}).add(s, 1)
+		}
+	}
+}
+
+func runsAsPeer(n *v1.Node, service string) bool {
+	return lookup.Live(n) && isPeer(n, lookup.Assignment(n, service)) && Runs(lookup.Report(n, service))
 }
 
 func passedHere(r *v1.ServiceReport, check string) bool {
 	if s := Reported(r, check); s != nil {
 		return s.GetPassed()
 	}
-	return check == Works && r.GetCheckFailed() // released agents set it only for a check that has passed before
+	return check == Works && r.GetCheckFailed() && !hasParts(r) // released agents set it only for a check that has passed before
 }
 
-// Complete adds to a new report of a node what its agent cannot know: whether a check that has only
-// failed there has passed elsewhere. A service that is sick then is not ready either. Members store the
-// result, so all later questions need only the node's own record. passes is rarely called.
+// hasPassed reports whether the check of an entry has passed on a node of a group.
+func (p Passes) hasPassed(g Group, s *v1.Signal) bool {
+	same := checkOfGroup{Group: g, check: s.GetName()}
+	if s.GetEdited() {
+		same.config = s.GetConfig()
+	}
+	return p.ever[same]
+}
+
+// cannotCompare reports whether a part that fails on a node may fail on most peers, unnoticed. That is so
+// if some peers do not try it, as in a rolling upgrade, and it passes on fewer than half of the rest.
+func (p Passes) cannotCompare(n *v1.Node, service, part string) bool {
+	g := GroupOf(n, service)
+	peers, results := p.running[g], partResults{}
+	if counted := p.results[checkOfGroup{g, part, ""}]; counted != nil {
+		results = *counted
+	}
+	if runsAsPeer(n, service) { // the counts include its own last report
+		peers--
+		results.add(Reported(lookup.Report(n, service), part), -1)
+	}
+	failing := results.tried - results.passing + 1
+	return results.tried < peers && results.passing < failing
+}
+
+// Complete adds to a new report of a node what its agent cannot know: how a check that fails there does
+// on other nodes. That decides whether the service is sick, and so not ready. Members store the result,
+// so all later questions need only the node's own record. passes is rarely called.
 func Complete(r *v1.ServiceReport, n *v1.Node, passes func() Passes) {
+	g := GroupOf(n, r.GetService())
+	if s := checkOfReleasedAgent(r); s != nil && passes().hasPassed(g, s) {
+		r.Signals = append(r.Signals, s)
+	}
 	for _, s := range r.GetSignals() {
-		s.PassedElsewhere = false
-	}
-	for i := range signals {
-		kind := &signals[i]
-		if !kind.isCheck() {
+		s.PassedElsewhere, s.Uncompared = false, false
+		if s.GetValue() != False || !isCheck(s) {
 			continue
 		}
-		is := kind.readFrom(subject{report: r})
-		if is.value != False || !is.neverPassed {
-			continue
-		}
-		same := checkOfGroup{Group: GroupOf(n, r.GetService()), check: kind.name}
-		if own := Reported(r, kind.name); own.GetEdited() {
-			same.config = own.GetConfig()
-		}
-		if !passes()[same] {
-			continue
-		}
-		if Reported(r, kind.name) == nil {
-			r.Signals = append(r.Signals, &v1.Signal{Name: kind.name, Value: False, Detail: is.detail})
-		}
-		Reported(r, kind.name).PassedElsewhere = true
+		s.PassedElsewhere = !s.GetPassed() && passes().hasPassed(g, s)
+		s.Uncompared = isPart(s) && readingOf(s).counts() && passes().cannotCompare(n, r.GetService(), s.GetName())
 	}
-	if len(r.GetSignals()) > 0 && Serves(r) && OfReport(r).Sick {
-		r.CheckFailed, r.Unchecked = true, false
-		r.Notices = slices.DeleteFunc(r.Notices, func(n *v1.Notice) bool { return n.GetCode() == reasons.CheckNeverPassed })
+	if len(r.GetSignals()) > 0 && Runs(r) {
+		completeFlags(r)
 	}
+}
+
+// checkOfReleasedAgent returns an entry for a check that has never passed, if the agent sends none.
+func checkOfReleasedAgent(r *v1.ServiceReport) *v1.Signal {
+	if slices.ContainsFunc(r.GetSignals(), ofWorks) || !NeverPassed(r) {
+		return nil
+	}
+	return &v1.Signal{Name: Works, Value: False, Detail: healthNotice(r).GetText()}
+}
+
+// completeFlags makes the released fields of a report agree with its signals.
+func completeFlags(r *v1.ServiceReport) {
+	uncompared := slices.IndexFunc(r.GetSignals(), (*v1.Signal).GetUncompared)
+	if uncompared >= 0 && !worstOfWorks(r).counts() {
+		r.CheckFailed, r.CheckFailedLong = false, false
+		text := "its check fails, and too few other nodes try that part: " + r.GetSignals()[uncompared].GetDetail()
+		r.Notices = append(withoutNeverPassed(r.GetNotices()), &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: text})
+	}
+	if !r.GetCheckFailed() && OfReport(r).Sick {
+		r.CheckFailed, r.Unchecked, r.Notices = true, false, withoutNeverPassed(r.GetNotices())
+	}
+}
+
+// WarnAddedPart is the code of the notice that a part which came with an upgrade has not passed yet.
+const WarnAddedPart = "NEW_CHECK_FAILS"
+
+func withoutNeverPassed(all []*v1.Notice) []*v1.Notice {
+	return slices.DeleteFunc(all, func(n *v1.Notice) bool {
+		return n.GetCode() == reasons.CheckNeverPassed || n.GetCode() == WarnAddedPart
+	})
 }
 
 // MayBeRefused reports whether members may take the clients of a service with this report. That
@@ -88,7 +165,7 @@ func MayBeRefused(r *v1.ServiceReport) bool {
 			return true
 		}
 	}
-	return false
+	return len(FailedParts(r)) > 0
 }
 
 // NeverPassed reports whether the check of a service fails, and has passed on no node of its group.

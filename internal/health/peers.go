@@ -26,10 +26,9 @@ type tally struct {
 	// failedChecks counts the sick nodes that answer. The last of them failed at lastFailure.
 	failedChecks int
 	lastFailure  time.Time
-	// checked counts the ready nodes that report the results of a check. One of them has passed a check
-	// that began after knownFailure.
-	checked      int
-	knownFailure time.Time
+	// passedAfter has the checks and parts that ready nodes try, by the name of their signal. On one of
+	// these nodes, an attempt has passed that began after the failure at this time.
+	passedAfter map[string]time.Time
 }
 
 // byGrade has a number of nodes for each grade.
@@ -118,9 +117,14 @@ func (t *tally) addReady(s subject, by int) {
 	case False:
 		t.expired += by
 	}
-	if check := Reported(s.report, Works); check.GetValue() != NotApplicable {
-		t.checked += by
-		t.knownFailure = later(t.knownFailure, check.GetKnownFailureTime())
+	for _, check := range s.report.GetSignals() {
+		if !ofWorks(check) || check.GetValue() == NotApplicable {
+			continue
+		}
+		if t.passedAfter == nil {
+			t.passedAfter = map[string]time.Time{}
+		}
+		t.passedAfter[check.GetName()] = later(t.passedAfter[check.GetName()], check.GetKnownFailureTime())
 	}
 }
 

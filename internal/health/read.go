@@ -59,7 +59,7 @@ func readAnswers(s subject) reading {
 }
 
 func readWorks(s subject) reading {
-	r, notice := readingOf(Reported(s.report, Works)), healthNotice(s.report)
+	r, notice := worstOfWorks(s.report), healthNotice(s.report)
 	switch {
 	case s.report.GetCheckFailed():
 		return reading{value: False, since: r.since, detail: cmp.Or(r.detail, s.report.GetDetail())}

@@ -1,6 +1,8 @@
 package health
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	v1 "roster/proto/roster/v1"
@@ -18,6 +20,8 @@ const (
 	Works = "works"
 	// IdleCheck: that check passes while the daemon is stopped. Many checks cannot do that.
 	IdleCheck = "idle-check"
+	// Space: the store of its mailboxes has space for new mail.
+	Space = "space"
 	// Certificate: clients accept its certificate.
 	Certificate = "certificate"
 	// Sender: receivers accept mail from its node.
@@ -34,6 +38,7 @@ var signals = []signal{
 	{name: Answers, ifFalse: Impaired, effect: replaces, read: readAnswers},
 	{name: Works, ifFalse: Impaired, ifNeverPassed: Unknown, effect: replaces, read: readWorks},
 	{name: IdleCheck, ifFalse: Impaired, ifNeverPassed: Good},
+	{name: Space, ifFalse: Impaired},
 	{name: Certificate, ifFalse: Impaired, effect: takesClients, read: readCertificate},
 	{name: Sender, ifFalse: Impaired, read: readSender},
 	{name: Guard, ifFalse: Impaired, read: readGuard},
@@ -76,6 +81,11 @@ type reading struct {
 func (r reading) counts() bool { return r.value == False && !r.neverPassed }
 
 func (k *signal) isCheck() bool { return k.ifNeverPassed != v1.Grade_GRADE_UNSPECIFIED }
+
+// isCheck reports whether an entry of a report is a check, or a part of one.
+func isCheck(s *v1.Signal) bool {
+	return isPart(s) || slices.ContainsFunc(signals, func(k signal) bool { return k.name == s.GetName() && k.isCheck() })
+}
 
 func (k *signal) readFrom(s subject) reading {
 	if k.read != nil {

@@ -16,7 +16,7 @@ import (
 const maxCode = 64
 
 // maxSignals is how many signals of one service are stored. Their details have at most maxSignalDetail bytes.
-const maxSignals, maxSignalDetail = 16, 256
+const maxSignals, maxSignalDetail = 24, 256
 
 // sanitize prepares an agent's message for the log. It cleans and shortens the texts of
 // daemons, and refuses a message that is still too large. Nothing of a refused message

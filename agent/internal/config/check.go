@@ -9,6 +9,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/probe"
+	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -25,7 +26,7 @@ func Check(c Config, d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Dri
 		cfg = own.HealthCheck()
 	}
 	written := d.GetCheck()
-	if written == nil && cfg.Func == nil {
+	if cfg.Func == nil && (written == nil || adjustsDefault(d, driver)) {
 		return cfg, false
 	}
 	if len(written.GetCommand()) > 0 || written.GetUser() != "" {
@@ -34,6 +35,14 @@ func Check(c Config, d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Dri
 	cfg.Interval = cmp.Or(written.GetInterval().AsDuration(), cfg.Interval, check.DefaultInterval)
 	cfg.Record, cfg.Prober = CheckRecord(spec.Dir), NewProber(d)
 	return cfg, true
+}
+
+// adjustsDefault reports whether the section `check` of a daemon has only settings for its default check.
+func adjustsDefault(d *filev1.DaemonConfig, driver daemon.Driver) bool {
+	_, hasParts := driver.(checkpart.Provider)
+	namesParts := len(d.GetCheck().GetParts()) > 0 || d.GetCheck().GetRecipient() != ""
+	hasDefault := hasParts || namesParts || d.GetPreset() != ""
+	return hasDefault && !hasOwnCheck(d)
 }
 
 // IdleCheck returns the check for a daemon that is stopped. It reports false if there is none:

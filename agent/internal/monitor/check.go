@@ -8,14 +8,17 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
-	"roster/internal/health"
+	"roster/internal/checkpart"
 )
 
-// CheckConfig says how a daemon is checked.
+// CheckConfig describes one check of a daemon: the operator's own, or a part of the default check.
 type CheckConfig struct {
-	// Check is nil if the daemon has none. Interval is its pause.
+	// Check is nil for a part that is never tried. Interval is its pause.
 	Check    *check.Check
 	Interval time.Duration
+	// Part is zero for the operator's own check. Added means that the part came with an upgrade.
+	Part  checkpart.Part
+	Added bool
 	// Fingerprint is that of its config. LastPassed is that of the config that has last passed, or empty.
 	Fingerprint, LastPassed string
 	// IsCommand is true if the check is a command. Gated is true if the daemon keeps its ports open for
@@ -28,9 +31,31 @@ type CheckConfig struct {
 }
 
 // needsNoService reports whether the check may pass while its daemon has no service. A login needs a port.
-func (c CheckConfig) needsNoService() bool { return c.IsCommand || c.Gated }
+func (c CheckConfig) needsNoService() bool { return c.IsCommand || c.Gated || c.isPartOfDaemon() }
 
-// mode says how a daemon is checked.
+// isPartOfDaemon reports whether the check is a part that uses no port of a service.
+func (c CheckConfig) isPartOfDaemon() bool { return c.Part.Name != "" && c.Part.Service == "" }
+
+// daemonCheck runs one check, and has its results.
+type daemonCheck struct {
+	m      *Monitor
+	daemon *Daemon
+	cfg    CheckConfig
+	// mode says how it runs now. round counts the changes of mode.
+	mode  mode
+	round int
+	// state, result and knownFailure are those of report.Part.
+	state        check.State
+	result       report.Result
+	knownFailure time.Time
+	// passesAsSpare is true if its command has passed while the daemon ran without a service.
+	passesAsSpare bool
+	idleResult    report.Result
+	// idleDue has one element if the pause before the next idle check must end.
+	idleDue chan struct{}
+}
+
+// mode says how a check runs.
 type mode uint8
 
 const (
@@ -39,7 +64,7 @@ const (
 	notChecked
 	// inUse: clients depend on the daemon, so its check runs.
 	inUse
-	// asSpare: the daemon runs without a service, and so does its check.
+	// asSpare: no client depends on the check, and it runs too.
 	asSpare
 	// onTrial: the same, but its command may need a port that is closed. So no failure counts yet.
 	onTrial
@@ -49,64 +74,82 @@ const (
 
 func (m mode) runsCheck() bool { return m == inUse || m == asSpare }
 
-// SetCheck gives the daemon its check. Call it before Monitor.Recall.
-func (d *Daemon) SetCheck(cfg CheckConfig) {
+// AddCheck gives the daemon a check. Call it before Monitor.Recall.
+func (d *Daemon) AddCheck(cfg CheckConfig) {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
-	d.cfg, d.state = cfg, cfg.Check.State()
+	if cfg.Check == nil {
+		d.untried = append(d.untried, cfg.Part)
+		return
+	}
+	c := &daemonCheck{m: d.m, daemon: d, cfg: cfg, state: cfg.Check.State(), idleDue: make(chan struct{}, 1)}
+	d.checks, d.m.checks = append(d.checks, c), append(d.m.checks, c)
 }
 
-func (d *Daemon) wantedMode() mode {
-	if d.cfg.Check == nil {
-		return notChecked
-	}
-	needed := d.cfg.needsNoService() && !d.down && slices.ContainsFunc(d.dependents, (*Daemon).hasClients)
+func (c *daemonCheck) wantedMode() mode {
+	d := c.daemon
 	switch {
-	case d.hasClients(), needed:
+	case c.hasClients():
 		return inUse
-	case d.m.unprobed > 0 && d.mode == undecided:
+	case c.m.unprobed > 0 && c.mode == undecided:
 		return undecided
-	case d.activity.Spare && d.allAre(stopped):
-		return d.spareMode()
+	case d.activity.Spare && d.allAre(stopped), c.idlesBesideOthers():
+		return c.spareMode()
 	}
 	return notChecked
 }
 
-// hasClients reports whether the daemon may get clients, or has some that a failed check would move.
-func (d *Daemon) hasClients() bool {
-	return d.activity.Lingers || d.usersLeave() ||
-		slices.ContainsFunc(d.services, func(s *Service) bool { return s.answers() || s.drainsSick() })
+// hasClients reports whether clients depend on the result of the check.
+func (c *daemonCheck) hasClients() bool {
+	d := c.daemon
+	if s := c.m.Service(c.cfg.Part.Service); s != nil {
+		return s.hasClients() || s.lingers()
+	}
+	needed := c.cfg.needsNoService() && !d.down && slices.ContainsFunc(d.dependents, (*Daemon).hasClients)
+	return d.hasClients() || needed
+}
+
+// idlesBesideOthers reports whether the check is for a stopped service of a daemon that has clients.
+func (c *daemonCheck) idlesBesideOthers() bool {
+	s := c.m.Service(c.cfg.Part.Service)
+	return s != nil && s.state() == stopped && c.daemon.hasClients()
 }
 
 // setMode stores a mode, and reports whether it is new. A check that ends loses its value.
-func (d *Daemon) setMode(next mode) bool {
-	if next == d.mode {
+func (c *daemonCheck) setMode(next mode) bool {
+	if next == c.mode {
 		return false
 	}
-	d.mode = next
-	d.round++
+	c.mode = next
+	c.round++
 	if !next.runsCheck() {
-		d.result = d.result.Ended()
+		c.result = c.result.Ended()
 	}
 	if next != whileStopped {
-		d.idleResult = d.idleResult.Ended()
+		c.idleResult = c.idleResult.Ended()
 	}
 	return true
 }
 
-// RunChecks checks the daemon as its mode says, until ctx ends. It reports each result at once, also while
-// the worker waits for a daemon that hangs.
+// RunChecks runs each check of the daemon as its mode says, until ctx ends. It reports each result at
+// once, also while the worker waits for a daemon that hangs.
 func (d *Daemon) RunChecks(ctx context.Context) {
-	for d.cfg.Check != nil && ctx.Err() == nil {
-		d.runRound(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, c := range d.checks {
+		running.Go(func() {
+			for ctx.Err() == nil {
+				c.runRound(ctx)
+			}
+		})
 	}
 }
 
-// runRound checks the daemon until its mode changes.
-func (d *Daemon) runRound(ctx context.Context) {
-	d.m.mu.Lock()
-	mode, round, started := d.mode, d.round, d.started
-	d.m.mu.Unlock()
+// runRound runs the check until its mode changes.
+func (c *daemonCheck) runRound(ctx context.Context) {
+	c.m.mu.Lock()
+	mode, round, started := c.mode, c.round, c.daemon.started
+	c.m.mu.Unlock()
 
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -114,108 +157,47 @@ func (d *Daemon) runRound(ctx context.Context) {
 	defer cancel()
 	switch mode {
 	case inUse:
-		running.Go(func() { _ = d.cfg.Check.Run(ctx) }) // it returns only the error of ctx
+		running.Go(func() { _ = c.cfg.Check.Run(ctx) }) // it returns only the error of ctx
 	case asSpare:
-		running.Go(func() { d.checkAsSpare(ctx, started) })
+		running.Go(func() { c.checkAsSpare(ctx, started) })
 	case onTrial:
-		running.Go(func() { d.checkOnTrial(ctx, round) })
+		running.Go(func() { c.checkOnTrial(ctx, round) })
 	case whileStopped:
-		running.Go(func() { d.checkWhileStopped(ctx, round) })
+		running.Go(func() { c.checkWhileStopped(ctx, round) })
 	}
 	for ctx.Err() == nil {
-		d.m.mu.Lock()
-		updated, over := d.m.updated, d.round != round
-		d.m.mu.Unlock()
+		c.m.mu.Lock()
+		updated, over := c.m.updated, c.round != round
+		c.m.mu.Unlock()
 		if over {
 			return
 		}
 		select {
 		case <-ctx.Done():
 		case <-updated:
-		case <-d.cfg.Check.Changed():
-			d.putState(d.cfg.Check.State())
+		case <-c.cfg.Check.Changed():
+			c.putState(c.cfg.Check.State())
 		}
 	}
 }
 
 // putState takes a new state of the check.
-func (d *Daemon) putState(is check.State) {
-	d.m.mu.Lock()
-	defer d.m.mu.Unlock()
-	d.state, d.result = is, d.result.After(report.ValueOf(is), is.Err, time.Now())
-	if !d.mode.runsCheck() {
-		d.result = d.result.Ended()
+func (c *daemonCheck) putState(is check.State) {
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	c.state, c.result = is, c.result.After(report.ValueOf(is), is.Err, time.Now())
+	if !c.mode.runsCheck() {
+		c.result = c.result.Ended()
 	}
-	if is.Status == check.Works && !is.Began.Before(d.m.failureHeard) {
-		d.knownFailure = d.m.failure
+	if is.Status == check.Works && !is.Began.Before(c.m.failureHeard) {
+		c.knownFailure = c.m.failure
 	}
-	d.m.updateAll()
+	c.m.updateAll()
 }
 
-// parts returns the daemons whose checks count for this one's services.
-func (d *Daemon) parts() (all []*Daemon) {
-	if d.cfg.Check != nil {
-		all = append(all, d)
-	}
-	for _, other := range d.needs {
-		if other.cfg.needsNoService() || other.mode.runsCheck() {
-			all = append(all, other)
-		}
-	}
-	return all
-}
-
-func (d *Daemon) checks() (c report.Checks) {
-	if i := slices.IndexFunc(d.needs, func(other *Daemon) bool { return other.down }); i >= 0 {
-		c.Missing = d.needs[i].name
-	}
-	for _, other := range d.parts() {
-		p := report.Part{State: other.state, Result: other.result, KnownFailure: other.knownFailure}
-		if other != d {
-			p.Needed = other.name
-		}
-		c.Parts = append(c.Parts, p)
-	}
-	return c
-}
-
-func (d *Daemon) fails() bool { return d.checks().State(time.Now()).Status == check.Fails }
-
-// stalled reports whether a check that counts for the daemon waits for its store.
-func (d *Daemon) stalled() bool {
-	return slices.ContainsFunc(d.parts(), func(other *Daemon) bool { return other.cfg.Check.Stalled() })
-}
-
-// hurry ends the pause of the daemon's own check.
-func (d *Daemon) hurry() {
-	if d.mode.runsCheck() {
-		d.cfg.Check.Hurry()
-	}
-}
-
-func (d *Daemon) hurryParts() {
-	for _, other := range d.parts() {
-		other.hurry()
-	}
-}
-
-// FailsAgain checks again, and waits for the result until ctx ends. It reports whether the newest result
-// is a failure of a check that began after the order to end sessions.
-func (d *Daemon) FailsAgain(ctx context.Context, ordered time.Time) bool {
-	asked := time.Now()
-	d.m.mu.Lock()
-	d.hurryParts()
-	d.m.mu.Unlock()
-	for {
-		d.m.mu.Lock()
-		updated, s := d.m.updated, d.checks().State(time.Now())
-		d.m.mu.Unlock()
-		if ctx.Err() != nil || !s.Began.Before(asked) {
-			return report.ValueOf(s) == health.False && !s.Held && !s.Began.Before(ordered)
-		}
-		select {
-		case <-updated:
-		case <-ctx.Done():
-		}
+// hurry ends the pause of the check.
+func (c *daemonCheck) hurry() {
+	if c.mode.runsCheck() {
+		c.cfg.Check.Hurry()
 	}
 }

@@ -20,6 +20,8 @@ type clients struct {
 	refuses, closing bool
 	// These are the times of decide.Standing.
 	closed, closedAlone, lastRefused, lastFault time.Time
+	// passedInDelay is true if its checks have passed during the present drain_delay, or when that began.
+	passedInDelay bool
 	// wasUnready is true if the service was not ready at its last announced report.
 	wasUnready bool
 	// readySince is when it last became ready. It is zero if it was at its first report.
@@ -38,7 +40,7 @@ func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
 		Closed: s.closed, ClosedAlone: s.closedAlone, LastRefused: s.lastRefused, LastFault: s.lastFault,
-		FailsInDelay: s.daemon.passedInDelay && s.daemon.fails(),
+		FailsInDelay: s.passedInDelay && s.checkFails(),
 	}
 }
 
@@ -78,7 +80,7 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 // weight returns the weight of a service that takes clients. That of the last acknowledgement counts,
 // however old it is.
 func (s *Service) weight() uint32 {
-	if s.standing().Impaired() || s.daemon.stalled() {
+	if s.standing().Impaired() || s.stalled() {
 		return 1 // if all nodes have this fault, their shares stay equal
 	}
 	full := time.Duration(min(cmp.Or(s.m.ack.GetWeights()[s.name()], 100), 100))

@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
+	"roster/internal/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,25 +28,13 @@ type Daemon struct {
 	started time.Time
 	// down is true if it has failed, and certainly does not run.
 	down bool
-	// passedInDelay is true if the check has passed during the present drain_delay, or when that began.
-	passedInDelay bool
 	// hasUsers is true while it owns groups of users.
 	hasUsers bool
 	block    report.Block
 
-	cfg CheckConfig
-	// mode says how it is checked now. round counts the changes of mode.
-	mode  mode
-	round int
-	// state, result and knownFailure are those of report.Part.
-	state        check.State
-	result       report.Result
-	knownFailure time.Time
-	// passesAsSpare is true if its command has passed while the daemon ran without a service.
-	passesAsSpare bool
-	idleResult    report.Result
-	// idleDue has one element if the pause before the next idle check must end.
-	idleDue chan struct{}
+	checks []*daemonCheck
+	// untried has the parts of its default check that never run.
+	untried []checkpart.Part
 }
 
 // Activity is what a worker knows about its daemon before it acts.
@@ -67,10 +56,12 @@ func (d *Daemon) Needs(other *Daemon) {
 func (d *Daemon) PutActivity(is Activity) {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
-	if !is.Lingers {
-		d.passedInDelay = false
-	} else if d.checks().State(time.Now()).Status == check.Works {
-		d.passedInDelay = true
+	for _, s := range d.services {
+		if !is.Lingers {
+			s.passedInDelay = false
+		} else if s.checkState(time.Now()).Status == check.Works {
+			s.passedInDelay = true
+		}
 	}
 	if is.Runs && !d.activity.Runs && d.services[0].seen {
 		d.started = time.Now()
@@ -122,7 +113,12 @@ func (d *Daemon) HasUnprobedUsers() bool {
 func (d *Daemon) FailsWhileUsersLeave() bool {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
-	return d.usersLeave() && d.fails()
+	return d.usersLeave() && d.resultsFor("").State(time.Now()).Status == check.Fails
+}
+
+// hasClients reports whether the daemon may get clients, or has some that a failed check would move.
+func (d *Daemon) hasClients() bool {
+	return d.activity.Lingers || d.usersLeave() || slices.ContainsFunc(d.services, (*Service).hasClients)
 }
 
 func (d *Daemon) usersLeave() bool {

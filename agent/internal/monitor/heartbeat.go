@@ -68,9 +68,9 @@ func (m *Monitor) Begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 			})
 		}
 	}
-	for _, d := range m.daemons {
-		if d.mode == whileStopped && set.GetEmpty() { // work on the host may have ended
-			wake(d.idleDue)
+	for _, c := range m.checks {
+		if c.mode == whileStopped && set.GetEmpty() { // work on the host may have ended
+			wake(c.idleDue)
 		}
 	}
 	m.host.Epoch, m.host.Generation = set.GetEpoch(), set.GetGeneration()
@@ -87,10 +87,10 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	if at := ack.GetFailureTime(); at != nil && !at.AsTime().Equal(m.failure) {
 		m.failure, m.failureHeard, newFailure = at.AsTime(), m.acked, true
 	}
-	for _, d := range m.daemons {
+	for _, c := range m.checks {
 		// If the shared store has failed, all nodes must find out before one ends sessions.
-		if newFailure && d.state.Status != check.Fails {
-			d.hurry()
+		if newFailure && c.state.Status != check.Fails {
+			c.hurry()
 		}
 	}
 	for _, s := range m.services {

@@ -22,6 +22,7 @@ type Monitor struct {
 	// services are those of the config, sorted by name.
 	services []*Service
 	daemons  []*Daemon
+	checks   []*daemonCheck
 	// due has one element if members must get a heartbeat.
 	due chan struct{}
 	// probed is closed when each service has its first report.
@@ -56,7 +57,7 @@ func New(claims []*v1.ServiceClaim) *Monitor {
 	for _, c := range claims {
 		d := m.Daemon(c.GetDaemon())
 		if d == nil {
-			d = &Daemon{m: m, name: c.GetDaemon(), idleDue: make(chan struct{}, 1)}
+			d = &Daemon{m: m, name: c.GetDaemon()}
 			m.daemons = append(m.daemons, d)
 		}
 		empty := &v1.ServiceReport{Service: c.GetName()}
@@ -81,8 +82,8 @@ func (m *Monitor) Daemon(name string) *Daemon {
 func (m *Monitor) update(services ...*Service) {
 	now := time.Now()
 	var changed, announced bool
-	for _, d := range m.daemons {
-		if d.setMode(d.wantedMode()) {
+	for _, c := range m.checks {
+		if c.setMode(c.wantedMode()) {
 			changed, services = true, m.services
 		}
 	}

@@ -113,7 +113,7 @@ func TestAGatedSpareIsCheckedWithoutAHeartbeatForEachCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.SetCheck(CheckConfig{Check: c, Fingerprint: "a", Gated: true})
+		d.AddCheck(CheckConfig{Check: c, Fingerprint: "a", Gated: true})
 		m.Recall(nil, nil)
 		go d.RunChecks(t.Context())
 		m.Service("imap").PutProbe(1, &v1.ServiceReport{Service: "imap", State: stopped})

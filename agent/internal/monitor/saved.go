@@ -26,7 +26,9 @@ type Saved struct {
 	// Refused means that the last acknowledgement with a leader refused it.
 	Refused bool                    `json:",omitzero"`
 	Signals map[string]report.Entry `json:",omitempty"`
-	// The other fields are about its daemon.
+	// Parts has the results of the default check, by the name of each part.
+	Parts map[string]report.Result `json:",omitempty"`
+	// The other fields are about the operator's check of its daemon.
 	Check, IdleCheck report.Result `json:",omitzero"`
 	PassesAsSpare    bool          `json:",omitzero"`
 }
@@ -47,7 +49,14 @@ func (m *Monitor) Recall(all map[string]Saved, held *v1.AssignmentSet) {
 			}
 			s.recall(was)
 		}
-		d.recall(ofDaemon)
+		d.down = ofDaemon.Down
+		for _, c := range d.checks {
+			if service := c.cfg.Part.Service; service != "" {
+				c.recall(all[service])
+			} else {
+				c.recall(ofDaemon)
+			}
+		}
 	}
 	m.updateAll()
 }
@@ -67,25 +76,36 @@ func (s *Service) recall(was Saved) {
 	maps.Copy(s.earlier, was.Signals)
 }
 
-func (d *Daemon) recall(was Saved) {
-	d.down, d.mode = was.Down, undecided
-	if d.cfg.Check == nil {
+func (c *daemonCheck) recall(was Saved) {
+	c.mode = undecided
+	if name := c.cfg.Part.Name; name != "" {
+		was = Saved{Check: was.Parts[name]}
+	}
+	config := c.cfg.Fingerprint
+	if was.Check.Config == config {
+		c.result, c.passesAsSpare = was.Check, was.PassesAsSpare
+	} else if c.state.Err != nil { // a released agent has stored it only in the files of the check
+		c.result = c.result.After(report.ValueOf(c.state), c.state.Err, time.Now())
+		c.result.Failure = "" // a spare may have been repaired long ago, and an upgrade must not lower its grade
+	}
+	c.result.Config, c.result.Passed = config, c.cfg.LastPassed == config
+	c.result.Edited = !c.result.Passed && c.cfg.LastPassed != ""
+
+	c.idleResult = was.IdleCheck
+	if was.IdleCheck.Config != config {
+		c.idleResult = report.Result{Config: config, Edited: was.IdleCheck.Passed || was.IdleCheck.Edited}
+	}
+}
+
+func (c *daemonCheck) saveIn(is *Saved) {
+	if c.cfg.Part.Name == "" {
+		is.Check, is.IdleCheck, is.PassesAsSpare = c.result, c.idleResult, c.passesAsSpare
 		return
 	}
-	config := d.cfg.Fingerprint
-	if was.Check.Config == config {
-		d.result, d.passesAsSpare = was.Check, was.PassesAsSpare
-	} else if d.state.Err != nil { // a released agent has stored it only in the files of the check
-		d.result = d.result.After(report.ValueOf(d.state), d.state.Err, time.Now())
-		d.result.Failure = "" // a spare may have been repaired long ago, and an upgrade must not lower its grade
+	if is.Parts == nil {
+		is.Parts = map[string]report.Result{}
 	}
-	d.result.Config, d.result.Passed = config, d.cfg.LastPassed == config
-	d.result.Edited = !d.result.Passed && d.cfg.LastPassed != ""
-
-	d.idleResult = was.IdleCheck
-	if was.IdleCheck.Config != config {
-		d.idleResult = report.Result{Config: config, Edited: was.IdleCheck.Passed || was.IdleCheck.Edited}
-	}
+	is.Parts[c.cfg.Part.Name] = c.result
 }
 
 // KeepsProcess reports whether pid may be the process that the last agent process saw. If not, it
@@ -123,7 +143,11 @@ func (m *Monitor) saved() map[string]Saved {
 		is := Saved{
 			State: s.report.GetState(), PID: s.report.GetPid(), Gone: s.report.GetGone(), Down: d.down,
 			Refuses: s.refuses, Refused: !s.lastRefused.IsZero(), Certificate: s.certificate,
-			Check: d.result, IdleCheck: d.idleResult, PassesAsSpare: d.passesAsSpare,
+		}
+		for _, c := range d.checks {
+			if countsFor(c.cfg.Part, s.name()) {
+				c.saveIn(&is)
+			}
 		}
 		if len(s.earlier) > 0 {
 			is.Signals = maps.Clone(s.earlier)

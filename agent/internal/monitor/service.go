@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -56,8 +57,8 @@ func (s *Service) name() string { return s.claim.GetName() }
 func (s *Service) facts(now time.Time) report.Facts {
 	return report.Facts{
 		Probed: s.probed, Recalled: !s.seen,
-		Checks: s.daemon.checks(), AwaitsCheck: s.awaitsCheck(now), CheckFailedSince: s.checkFailedSince,
-		IdleCheck: s.daemon.idleResult, Certificate: s.certificate, Blocks: s.daemon.blocks(),
+		Checks: s.daemon.resultsFor(s.name()), AwaitsCheck: s.awaitsCheck(now), CheckFailedSince: s.checkFailedSince,
+		IdleCheck: s.daemon.idleResult(), Certificate: s.certificate, Blocks: s.daemon.blocks(),
 		DrainsSick: s.drainsSick(), RefusesClients: s.refuses,
 		Signals: s.signals, Earlier: s.earlier,
 	}
@@ -100,22 +101,24 @@ func (s *Service) awaitsCheck(now time.Time) bool {
 	if s.answered.IsZero() {
 		return false
 	}
-	is := s.daemon.checks().State(now)
+	is := s.checkState(now)
 	if is.Began.Before(s.answered) {
 		return true
 	}
-	neverPassed := is.Status == check.Misconfigured && report.ValueOf(is) == health.False
-	return neverPassed && s.awaitsComparison(now)
+	return is.Status != check.Fails && s.awaitsComparison(now)
 }
 
-// awaitsComparison reports whether members may still answer that the failed check passes on other nodes.
+// awaitsComparison reports whether members may still answer that a failed check passes on other nodes.
 // If the gate opened meanwhile, the first clients of a broken node would fail.
 func (s *Service) awaitsComparison(now time.Time) bool {
 	if !s.m.ack.GetHasLeader() || !s.lastRefused.IsZero() {
 		return false
 	}
-	reported := s.earlier[health.Works]
-	return reported.Value != health.False || now.Sub(reported.Since) < comparedWithin
+	return slices.ContainsFunc(s.checks(), func(c *daemonCheck) bool {
+		reported := s.earlier[health.PartSignal(c.cfg.Part.Name)]
+		isNews := reported.Value != health.False || now.Sub(reported.Since) < comparedWithin
+		return c.result.Value == health.False && isNews
+	})
 }
 
 func (s *Service) state() v1.ServiceState {
@@ -127,13 +130,19 @@ func (s *Service) state() v1.ServiceState {
 
 func (s *Service) answers() bool { return s.state() == serving }
 
+// hasClients reports whether the service may get clients, or has some that a failed check would move.
+func (s *Service) hasClients() bool { return s.answers() || s.drainsSick() }
+
+// lingers reports whether the service may be in its drain_delay.
+func (s *Service) lingers() bool { return s.state() == draining && s.daemon.activity.Lingers }
+
 // drainsSick reports whether the service drains, and has refused its clients since before that,
 // or still accepts them with a failed check.
 func (s *Service) drainsSick() bool {
 	if s.probed.GetState() != draining {
 		return false
 	}
-	acceptsSick := s.daemon.activity.Lingers && s.daemon.fails()
+	acceptsSick := s.daemon.activity.Lingers && s.checkFails()
 	return s.refuses || acceptsSick
 }
 
@@ -216,5 +225,5 @@ func (s *Service) AwaitCheck() {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
 	s.answered = time.Now()
-	s.daemon.hurryParts()
+	s.hurryChecks()
 }

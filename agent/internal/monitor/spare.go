@@ -20,71 +20,73 @@ const (
 	startsWithin = 5 * time.Second
 )
 
-// spareMode returns the mode of a daemon that has no service.
-func (d *Daemon) spareMode() mode {
+// spareMode returns the mode of a check on which no client depends.
+func (c *daemonCheck) spareMode() mode {
 	switch {
-	case !d.activity.Runs && d.cfg.Idle != nil:
-		return whileStopped
-	case !d.activity.Runs:
-		return notChecked
-	case d.cfg.Gated, d.passesAsSpare:
+	case c.cfg.Part.NeedsNoDaemon:
 		return asSpare
-	case d.cfg.IsCommand:
+	case !c.daemon.activity.Runs && c.cfg.Idle != nil:
+		return whileStopped
+	case !c.daemon.activity.Runs:
+		return notChecked
+	case c.cfg.Gated, c.cfg.isPartOfDaemon(), c.passesAsSpare:
+		return asSpare
+	case c.cfg.IsCommand:
 		return onTrial
 	}
 	return notChecked
 }
 
-func (d *Daemon) checkAsSpare(ctx context.Context, started time.Time) {
+func (c *daemonCheck) checkAsSpare(ctx context.Context, started time.Time) {
 	if pause.For(ctx, time.Until(started.Add(startsWithin))) {
-		_ = d.cfg.Check.Run(ctx) // it returns only the error of ctx
+		_ = c.cfg.Check.Run(ctx) // it returns only the error of ctx
 	}
 }
 
 // checkOnTrial repeats the command until it passes. That shows that it needs no service.
-func (d *Daemon) checkOnTrial(ctx context.Context, round int) {
-	for ctx.Err() == nil && d.cfg.Check.Once(ctx) != nil {
-		d.pauseIdle(ctx)
+func (c *daemonCheck) checkOnTrial(ctx context.Context, round int) {
+	for ctx.Err() == nil && c.cfg.Check.Once(ctx) != nil {
+		c.pauseIdle(ctx)
 	}
-	d.putInRound(ctx, round, func() { d.passesAsSpare = true })
+	c.putInRound(ctx, round, func() { c.passesAsSpare = true })
 }
 
 // checkWhileStopped repeats the idle check until ctx ends.
-func (d *Daemon) checkWhileStopped(ctx context.Context, round int) {
-	for passed := false; ctx.Err() == nil; d.pauseIdle(ctx) {
-		err := d.cfg.Idle(ctx)
+func (c *daemonCheck) checkWhileStopped(ctx context.Context, round int) {
+	for passed := false; ctx.Err() == nil; c.pauseIdle(ctx) {
+		err := c.cfg.Idle(ctx)
 		if err != nil && passed && pause.For(ctx, repeatAfter) {
-			err = d.cfg.Idle(ctx)
+			err = c.cfg.Idle(ctx)
 		}
 		if err == nil && !passed {
 			// Somebody may have started the daemon. If the check passed only for that reason, its
 			// failures would count against every spare from now on.
-			d.cfg.Observe(ctx)
+			c.cfg.Observe(ctx)
 		}
 		passed = err == nil
-		d.putInRound(ctx, round, func() {
-			d.idleResult = d.idleResult.After(report.ValueOf(check.State{Err: err}), err, time.Now())
+		c.putInRound(ctx, round, func() {
+			c.idleResult = c.idleResult.After(report.ValueOf(check.State{Err: err}), err, time.Now())
 			if passed {
-				d.result.Failure = ""
+				c.result.Failure = ""
 			}
 		})
 	}
 }
 
 // putInRound stores a result, unless the mode has changed since its check began.
-func (d *Daemon) putInRound(ctx context.Context, round int, store func()) {
-	d.m.mu.Lock()
-	defer d.m.mu.Unlock()
-	if ctx.Err() == nil && d.round == round {
+func (c *daemonCheck) putInRound(ctx context.Context, round int, store func()) {
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	if ctx.Err() == nil && c.round == round {
 		store()
-		d.m.updateAll()
+		c.m.updateAll()
 	}
 }
 
-func (d *Daemon) pauseIdle(ctx context.Context) {
+func (c *daemonCheck) pauseIdle(ctx context.Context) {
 	select {
-	case <-time.After(max(d.cfg.Interval, shortestIdlePause)):
-	case <-d.idleDue:
+	case <-time.After(max(c.cfg.Interval, shortestIdlePause)):
+	case <-c.idleDue:
 	case <-ctx.Done():
 	}
 }

@@ -1,10 +1,12 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"roster/agent/check"
+	"roster/internal/checkpart"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -25,26 +27,30 @@ type Result struct {
 	DetailTime time.Time `json:",omitzero"`
 	// Failure is the detail of the last failure. It is empty if a check has passed since.
 	Failure string
+	// Full means that the last attempt found no space for mail.
+	Full bool `json:",omitzero"`
 }
 
 // After returns the result after a check that has ended now.
 func (r Result) After(value v1.SignalValue, err error, now time.Time) Result {
 	outdated := causeOf(err) != r.Detail && now.Sub(r.DetailTime) >= detailLasts
-	if value != r.Value || outdated {
-		r.Value, r.Detail, r.DetailTime = value, causeOf(err), now
+	if full := errors.Is(err, checkpart.ErrFull); value != r.Value || full != r.Full || outdated {
+		r.Value, r.Detail, r.DetailTime, r.Full = value, causeOf(err), now, full
 	}
 	switch value {
 	case health.True:
 		r.Passed, r.Edited, r.Failure = true, false, ""
 	case health.False:
 		r.Failure = r.Detail
+	case health.NotApplicable:
+		r.Failure = ""
 	}
 	return r
 }
 
 // Ended returns the result of a check that no longer runs.
 func (r Result) Ended() Result {
-	r.Value, r.Detail, r.DetailTime = health.NotApplicable, "", time.Time{}
+	r.Value, r.Detail, r.DetailTime, r.Full = health.NotApplicable, "", time.Time{}, false
 	return r
 }
 
@@ -55,20 +61,28 @@ func ValueOf(s check.State) v1.SignalValue {
 		return health.False
 	case s.Status == check.Works, s.Err == nil:
 		return health.True
+	case checkpart.Skipped(s.Err):
+		return health.NotApplicable
 	}
 	return health.NoResult
 }
 
-// Checks are the checks that count for a service: that of its daemon, and those of the daemons that it needs.
+// Checks are the checks that count for a service: those of its daemon, and of the daemons that it needs.
 type Checks struct {
 	Parts []Part
+	// Untried has the parts of the default check that never run.
+	Untried []checkpart.Part
 	// Missing names a needed daemon that does not run, or is empty.
 	Missing string
 }
 
-// Part is the check of one daemon.
+// Part is the operator's check of a daemon, or one part of its default check.
 type Part struct {
-	// Needed names that daemon. It is empty for the service's own.
+	// Name and Does are those of checkpart.Part. They are empty for the operator's check.
+	Name, Does string
+	// Added means that it came with an upgrade.
+	Added bool
+	// Needed names its daemon. It is empty for the service's own.
 	Needed string
 	State  check.State
 	Result Result
@@ -84,6 +98,9 @@ func (p Part) prefix() string {
 	return "it needs daemon " + p.Needed + ": "
 }
 
+// onlyWarns reports whether the part came with an upgrade, and has not passed on this node.
+func (p Part) onlyWarns() bool { return p.Added && !p.Result.Passed }
+
 // State returns the worst state among the parts. Unless it is a failure, Began is that of the oldest result.
 func (c Checks) State(now time.Time) check.State {
 	if c.Missing != "" {
@@ -92,13 +109,16 @@ func (c Checks) State(now time.Time) check.State {
 	worst, oldest := check.State{}, now
 	for _, p := range c.Parts {
 		s := p.State
+		if p.onlyWarns() || ValueOf(s) == health.NotApplicable {
+			s = check.State{Status: check.Works, Began: s.Began} // it says nothing against the service
+		}
 		if s.Err != nil {
 			s.Err = fmt.Errorf("%s%w", p.prefix(), s.Err)
 		}
 		if s.Status == check.Fails {
 			return s
 		}
-		if worst.Err == nil {
+		if worst.Err == nil || health.WorseValue(ValueOf(s), ValueOf(worst)) {
 			s.SlowerThan = max(s.SlowerThan, worst.SlowerThan)
 			worst = s
 		}

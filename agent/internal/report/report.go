@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
+	"roster/internal/checkpart"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -66,6 +67,7 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 	r, checked := proto.CloneOf(f.Probed), f.Checks.State(now)
 	if r.GetState() == serving {
 		addCheck(r, checked, f.AwaitsCheck)
+		r.Notices = append(r.Notices, f.Checks.warnings()...)
 	}
 	for _, b := range f.Blocks {
 		addBlock(r, b)
@@ -112,7 +114,8 @@ func causeOf(err error) string {
 	if err == nil {
 		return ""
 	}
-	return strings.Replace(err.Error(), check.ErrUnhealthy.Error()+": ", "", 1)
+	text := strings.Replace(err.Error(), checkpart.ErrNotTried.Error()+": ", "", 1)
+	return strings.Replace(text, check.ErrUnhealthy.Error()+": ", "", 1)
 }
 
 // addBlock keeps a service that accepts connections from being ready.

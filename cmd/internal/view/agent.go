@@ -43,6 +43,11 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 			}
 		}
 		out.WriteString("\n" + t.String())
+		var parts triedParts
+		for _, s := range d.GetServices() {
+			parts.addService(s.GetName(), s.GetParts())
+		}
+		parts.write(&out, look, "  ")
 		t = certificateTable(look, &v1.DaemonReport{Name: d.GetName(), Certificates: d.GetCertificates()})
 		t.Indent = "  "
 		section(&out, t)

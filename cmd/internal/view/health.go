@@ -18,7 +18,9 @@ import (
 func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
 	t := look.table("SERVICE", "GRADE", "SIGNALS")
 	var faults namesByText
+	var parts triedParts
 	for _, h := range all {
+		parts.addService(h.GetService(), h.GetParts())
 		var signals []string
 		for _, s := range h.GetSignals() {
 			if s.GetValue() == health.True {
@@ -34,6 +36,7 @@ func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
 	for _, text := range faults.texts {
 		look.forText().text(out, "• ", strings.Join(faults.names[text], ", ")+": "+text)
 	}
+	parts.write(out, look, "")
 }
 
 func gradeText(h *v1.ServiceHealth) string {

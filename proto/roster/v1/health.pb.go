@@ -142,7 +142,8 @@ func (SignalValue) EnumDescriptor() ([]byte, []int) {
 // Signal is one fact about a service, such as whether its check passes.
 type Signal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Such as `heard`, `answers` or `works`. Later releases may add names.
+	// Such as `heard`, `answers` or `works`. Later releases may add names. In a
+	// report, `works/NAME` is a part of the default check.
 	Name  string      `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Value SignalValue `protobuf:"varint,2,opt,name=value,proto3,enum=roster.v1.SignalValue" json:"value,omitempty"`
 	// When the value last changed. Null if that is not known.
@@ -161,7 +162,13 @@ type Signal struct {
 	Config string `protobuf:"bytes,8,opt,name=config,proto3" json:"config,omitempty"`
 	// For a check that has not passed: an earlier config did. The edit may be a
 	// mistake, so only nodes with the same config are compared.
-	Edited        bool `protobuf:"varint,9,opt,name=edited,proto3" json:"edited,omitempty"`
+	Edited bool `protobuf:"varint,9,opt,name=edited,proto3" json:"edited,omitempty"`
+	// For a part of a check that has not passed here: it came with an upgrade. It
+	// only warns until it has passed on some node.
+	Added bool `protobuf:"varint,10,opt,name=added,proto3" json:"added,omitempty"`
+	// For a part of a check that fails: too few peers try it to show that the fault
+	// is this node's own. It counts as unknown. Members set it.
+	Uncompared    bool `protobuf:"varint,11,opt,name=uncompared,proto3" json:"uncompared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -259,18 +266,36 @@ func (x *Signal) GetEdited() bool {
 	return false
 }
 
+func (x *Signal) GetAdded() bool {
+	if x != nil {
+		return x.Added
+	}
+	return false
+}
+
+func (x *Signal) GetUncompared() bool {
+	if x != nil {
+		return x.Uncompared
+	}
+	return false
+}
+
 // ServiceHealth is the health of one service on one node.
 type ServiceHealth struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
 	// The worst grade among the signals.
 	Grade Grade `protobuf:"varint,2,opt,name=grade,proto3,enum=roster.v1.Grade" json:"grade,omitempty"`
-	// The signals that apply.
+	// The signals that apply. Status and spares have only the one that gives the
+	// grade.
 	Signals []*Signal `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`
 	// The service is not assigned, so the grade is what a start would probably get.
 	Idle bool `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`
 	// The grade is good, and the last check has passed.
-	KnownToWork   bool `protobuf:"varint,5,opt,name=known_to_work,json=knownToWork,proto3" json:"known_to_work,omitempty"`
+	KnownToWork bool `protobuf:"varint,5,opt,name=known_to_work,json=knownToWork,proto3" json:"known_to_work,omitempty"`
+	// The parts of the default check. One without a value was not tried, and its
+	// detail says why.
+	Parts         []*Signal `protobuf:"bytes,6,rep,name=parts,proto3" json:"parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +363,13 @@ func (x *ServiceHealth) GetKnownToWork() bool {
 		return x.KnownToWork
 	}
 	return false
+}
+
+func (x *ServiceHealth) GetParts() []*Signal {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
 }
 
 // ServiceGrade is the grade of one service on one node.
@@ -459,7 +491,7 @@ var File_roster_v1_health_proto protoreflect.FileDescriptor
 
 const file_roster_v1_health_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x02\n" +
+	"\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x03\n" +
 	"\x06Signal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05value\x18\x02 \x01(\x0e2\x16.roster.v1.SignalValueR\x05value\x12;\n" +
@@ -470,13 +502,19 @@ const file_roster_v1_health_proto_rawDesc = "" +
 	"\x10passed_elsewhere\x18\x06 \x01(\bR\x0fpassedElsewhere\x12H\n" +
 	"\x12known_failure_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x10knownFailureTime\x12\x16\n" +
 	"\x06config\x18\b \x01(\tR\x06config\x12\x16\n" +
-	"\x06edited\x18\t \x01(\bR\x06edited\"\xb6\x01\n" +
+	"\x06edited\x18\t \x01(\bR\x06edited\x12\x14\n" +
+	"\x05added\x18\n" +
+	" \x01(\bR\x05added\x12\x1e\n" +
+	"\n" +
+	"uncompared\x18\v \x01(\bR\n" +
+	"uncompared\"\xdf\x01\n" +
 	"\rServiceHealth\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12&\n" +
 	"\x05grade\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05grade\x12+\n" +
 	"\asignals\x18\x03 \x03(\v2\x11.roster.v1.SignalR\asignals\x12\x12\n" +
 	"\x04idle\x18\x04 \x01(\bR\x04idle\x12\"\n" +
-	"\rknown_to_work\x18\x05 \x01(\bR\vknownToWork\"d\n" +
+	"\rknown_to_work\x18\x05 \x01(\bR\vknownToWork\x12'\n" +
+	"\x05parts\x18\x06 \x03(\v2\x11.roster.v1.SignalR\x05parts\"d\n" +
 	"\fServiceGrade\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12&\n" +
@@ -527,13 +565,14 @@ var file_roster_v1_health_proto_depIdxs = []int32{
 	6, // 2: roster.v1.Signal.known_failure_time:type_name -> google.protobuf.Timestamp
 	0, // 3: roster.v1.ServiceHealth.grade:type_name -> roster.v1.Grade
 	2, // 4: roster.v1.ServiceHealth.signals:type_name -> roster.v1.Signal
-	0, // 5: roster.v1.ServiceGrade.grade:type_name -> roster.v1.Grade
-	3, // 6: roster.v1.Spare.services:type_name -> roster.v1.ServiceHealth
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	2, // 5: roster.v1.ServiceHealth.parts:type_name -> roster.v1.Signal
+	0, // 6: roster.v1.ServiceGrade.grade:type_name -> roster.v1.Grade
+	3, // 7: roster.v1.Spare.services:type_name -> roster.v1.ServiceHealth
+	8, // [8:8] is the sub-list for method output_type
+	8, // [8:8] is the sub-list for method input_type
+	8, // [8:8] is the sub-list for extension type_name
+	8, // [8:8] is the sub-list for extension extendee
+	0, // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_health_proto_init() }

@@ -19,10 +19,12 @@ func (x *ServiceReport) SameState(y *ServiceReport) bool {
 		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult)
 }
 
-// sameResult reports whether two signals differ at most in their details and the times of their change.
+// sameResult reports whether two signals differ at most in the words of their details and the times of their change.
 func sameResult(x, y *Signal) bool {
 	return x.GetName() == y.GetName() && x.GetValue() == y.GetValue() &&
 		x.GetPassed() == y.GetPassed() && x.GetPassedElsewhere() == y.GetPassedElsewhere() &&
 		x.GetConfig() == y.GetConfig() && x.GetEdited() == y.GetEdited() &&
+		x.GetAdded() == y.GetAdded() && x.GetUncompared() == y.GetUncompared() &&
+		(x.GetDetail() == "") == (y.GetDetail() == "") && // only a part that cannot be tried has a detail and no value
 		x.GetKnownFailureTime().AsTime().Equal(y.GetKnownFailureTime().AsTime())
 }

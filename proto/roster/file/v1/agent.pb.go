@@ -604,8 +604,8 @@ func (x *SenderConfig) GetRelayHost() string {
 	return ""
 }
 
-// CheckConfig tests that a daemon works. It runs a command, or logs in as a
-// user.
+// CheckConfig tests that a daemon works. It runs a command, logs in as a
+// user, or adjusts the default check.
 type CheckConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Exits with 0 if the daemon works, with 1 if it does not work, and with any
@@ -614,7 +614,11 @@ type CheckConfig struct {
 	User         string   `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
 	PasswordFile string   `protobuf:"bytes,3,opt,name=password_file,json=passwordFile,proto3" json:"password_file,omitempty"`
 	// Default 30s.
-	Interval      *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	Interval *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	// Turns parts of the default check on or off, by name.
+	Parts map[string]bool `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The local address for the part `envelope`. No mail is sent to it.
+	Recipient     string `protobuf:"bytes,6,opt,name=recipient,proto3" json:"recipient,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -675,6 +679,20 @@ func (x *CheckConfig) GetInterval() *durationpb.Duration {
 		return x.Interval
 	}
 	return nil
+}
+
+func (x *CheckConfig) GetParts() map[string]bool {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *CheckConfig) GetRecipient() string {
+	if x != nil {
+		return x.Recipient
+	}
+	return ""
 }
 
 // SystemdConfig names the units that run a daemon.
@@ -1588,12 +1606,18 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
 	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
 	"\n" +
-	"relay_host\x18\x03 \x01(\tR\trelayHost\"\x97\x01\n" +
+	"relay_host\x18\x03 \x01(\tR\trelayHost\"\xad\x02\n" +
 	"\vCheckConfig\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12#\n" +
 	"\rpassword_file\x18\x03 \x01(\tR\fpasswordFile\x125\n" +
-	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"\xad\x01\n" +
+	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12<\n" +
+	"\x05parts\x18\x05 \x03(\v2&.roster.file.v1.CheckConfig.PartsEntryR\x05parts\x12\x1c\n" +
+	"\trecipient\x18\x06 \x01(\tR\trecipient\x1a8\n" +
+	"\n" +
+	"PartsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\xad\x01\n" +
 	"\rSystemdConfig\x12\x12\n" +
 	"\x04unit\x18\x01 \x01(\tR\x04unit\x12\x1d\n" +
 	"\n" +
@@ -1687,7 +1711,7 @@ func file_roster_file_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_agent_proto_rawDescData
 }
 
-var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*AgentConfig)(nil),         // 0: roster.file.v1.AgentConfig
 	(*BalancerConfig)(nil),      // 1: roster.file.v1.BalancerConfig
@@ -1705,24 +1729,25 @@ var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*AdoptConfig)(nil),         // 13: roster.file.v1.AdoptConfig
 	(*ExecConfig)(nil),          // 14: roster.file.v1.ExecConfig
 	nil,                         // 15: roster.file.v1.AgentConfig.LabelsEntry
-	nil,                         // 16: roster.file.v1.StalwartConfig.EnvEntry
-	nil,                         // 17: roster.file.v1.ProcessConfig.EnvEntry
-	nil,                         // 18: roster.file.v1.ExecConfig.EnvEntry
-	(*durationpb.Duration)(nil), // 19: google.protobuf.Duration
-	(v1.AgentMode)(0),           // 20: roster.v1.AgentMode
-	(v1.ChangeMode)(0),          // 21: roster.v1.ChangeMode
-	(v1.Tls)(0),                 // 22: roster.v1.Tls
-	(v1.ProxyProtocol)(0),       // 23: roster.v1.ProxyProtocol
+	nil,                         // 16: roster.file.v1.CheckConfig.PartsEntry
+	nil,                         // 17: roster.file.v1.StalwartConfig.EnvEntry
+	nil,                         // 18: roster.file.v1.ProcessConfig.EnvEntry
+	nil,                         // 19: roster.file.v1.ExecConfig.EnvEntry
+	(*durationpb.Duration)(nil), // 20: google.protobuf.Duration
+	(v1.AgentMode)(0),           // 21: roster.v1.AgentMode
+	(v1.ChangeMode)(0),          // 22: roster.v1.ChangeMode
+	(v1.Tls)(0),                 // 23: roster.v1.Tls
+	(v1.ProxyProtocol)(0),       // 24: roster.v1.ProxyProtocol
 }
 var file_roster_file_v1_agent_proto_depIdxs = []int32{
 	7,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
 	15, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
-	19, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
-	19, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
-	20, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
+	20, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
+	20, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
+	21, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
 	2,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
 	1,  // 6: roster.file.v1.AgentConfig.balancer:type_name -> roster.file.v1.BalancerConfig
-	21, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
+	22, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
 	8,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
 	4,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
 	11, // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
@@ -1730,25 +1755,26 @@ var file_roster_file_v1_agent_proto_depIdxs = []int32{
 	14, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
 	6,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
 	3,  // 14: roster.file.v1.DaemonConfig.sender:type_name -> roster.file.v1.SenderConfig
-	19, // 15: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
-	16, // 16: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
-	10, // 17: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
-	9,  // 18: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
-	22, // 19: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
-	23, // 20: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	17, // 21: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
-	12, // 22: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
-	19, // 23: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
-	13, // 24: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
-	18, // 25: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
-	19, // 26: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
-	19, // 27: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
-	19, // 28: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	20, // 15: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
+	16, // 16: roster.file.v1.CheckConfig.parts:type_name -> roster.file.v1.CheckConfig.PartsEntry
+	17, // 17: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
+	10, // 18: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
+	9,  // 19: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
+	23, // 20: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
+	24, // 21: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	18, // 22: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
+	12, // 23: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
+	20, // 24: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
+	13, // 25: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
+	19, // 26: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
+	20, // 27: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
+	20, // 28: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
+	20, // 29: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_agent_proto_init() }
@@ -1763,7 +1789,7 @@ func file_roster_file_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_agent_proto_rawDesc), len(file_roster_file_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

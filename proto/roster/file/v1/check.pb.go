@@ -298,9 +298,11 @@ type ServiceCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Not set if sessions are not counted.
-	Sessions      *uint32          `protobuf:"varint,2,opt,name=sessions,proto3,oneof" json:"sessions,omitempty"`
-	Endpoints     []*EndpointCheck `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
-	Metrics       []*MetricCheck   `protobuf:"bytes,50,rep,name=metrics,proto3" json:"metrics,omitempty"`
+	Sessions  *uint32          `protobuf:"varint,2,opt,name=sessions,proto3,oneof" json:"sessions,omitempty"`
+	Endpoints []*EndpointCheck `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	Metrics   []*MetricCheck   `protobuf:"bytes,50,rep,name=metrics,proto3" json:"metrics,omitempty"`
+	// As in roster.v1.ServiceHealth.
+	Parts         []*v1.Signal `protobuf:"bytes,51,rep,name=parts,proto3" json:"parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -359,6 +361,13 @@ func (x *ServiceCheck) GetEndpoints() []*EndpointCheck {
 func (x *ServiceCheck) GetMetrics() []*MetricCheck {
 	if x != nil {
 		return x.Metrics
+	}
+	return nil
+}
+
+func (x *ServiceCheck) GetParts() []*v1.Signal {
+	if x != nil {
+		return x.Parts
 	}
 	return nil
 }
@@ -493,7 +502,7 @@ var File_roster_file_v1_check_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a roster/v1/mail_certificate.proto\x1a\x14roster/v1/node.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"W\n" +
+	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/health.proto\x1a roster/v1/mail_certificate.proto\x1a\x14roster/v1/node.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"W\n" +
 	"\n" +
 	"AgentCheck\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
@@ -524,12 +533,13 @@ const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\n" +
 	"user_lines\x18\x14 \x03(\tR\tuserLinesB\x12\n" +
 	"\x10_queued_messagesB\b\n" +
-	"\x06_works\"\xc4\x01\n" +
+	"\x06_works\"\xed\x01\n" +
 	"\fServiceCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\bsessions\x18\x02 \x01(\rH\x00R\bsessions\x88\x01\x01\x12;\n" +
 	"\tendpoints\x18\x03 \x03(\v2\x1d.roster.file.v1.EndpointCheckR\tendpoints\x125\n" +
-	"\ametrics\x182 \x03(\v2\x1b.roster.file.v1.MetricCheckR\ametricsB\v\n" +
+	"\ametrics\x182 \x03(\v2\x1b.roster.file.v1.MetricCheckR\ametrics\x12'\n" +
+	"\x05parts\x183 \x03(\v2\x11.roster.v1.SignalR\x05partsB\v\n" +
 	"\t_sessions\"\\\n" +
 	"\vMetricCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -566,6 +576,7 @@ var file_roster_file_v1_check_proto_goTypes = []any{
 	(*v1.MailCertificate)(nil), // 8: roster.v1.MailCertificate
 	(*v1.Sender)(nil),          // 9: roster.v1.Sender
 	(*v1.UserGuard)(nil),       // 10: roster.v1.UserGuard
+	(*v1.Signal)(nil),          // 11: roster.v1.Signal
 }
 var file_roster_file_v1_check_proto_depIdxs = []int32{
 	1,  // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
@@ -578,11 +589,12 @@ var file_roster_file_v1_check_proto_depIdxs = []int32{
 	10, // 7: roster.file.v1.DaemonCheck.user_guard:type_name -> roster.v1.UserGuard
 	4,  // 8: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
 	3,  // 9: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	11, // 10: roster.file.v1.ServiceCheck.parts:type_name -> roster.v1.Signal
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_check_proto_init() }

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"roster/internal/checkpart"
+	filev1 "roster/proto/roster/file/v1"
+	"roster/proto/strictyaml"
+)
+
+func TestTheConfigChoosesThePartsThatRun(t *testing.T) {
+	try := func(context.Context, checkpart.Attempt) error { return nil }
+	offered := []checkpart.Part{{Name: "usual", Try: try}, {Name: "beside", Try: try, BesideOwn: true}, {Name: "optional", Try: try, OptIn: true}}
+	for _, c := range []struct {
+		check *filev1.CheckConfig
+		want  []string
+	}{
+		{nil, []string{"usual", "beside"}},
+		{&filev1.CheckConfig{Command: []string{"true"}}, []string{"beside"}},
+		{&filev1.CheckConfig{User: "u", Parts: map[string]bool{"usual": true}}, []string{"usual", "beside"}},
+		{&filev1.CheckConfig{Parts: map[string]bool{"beside": false, "optional": true}}, []string{"usual", "optional"}},
+	} {
+		var got []string
+		for _, p := range ChooseParts(&filev1.DaemonConfig{Check: c.check}, offered) {
+			if p.Try != nil {
+				got = append(got, p.Name)
+			} else if p.Does == "" {
+				t.Errorf("%v: nothing says why %s is not tried", c.check, p.Name)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%v: %v run, want %v", c.check, got, c.want)
+		}
+	}
+}
+
+func TestWrongPartsAndRecipientsAreRefused(t *testing.T) {
+	for check, want := range map[*filev1.CheckConfig]int{
+		{Parts: map[string]bool{checkpart.Queue: false}, Recipient: "ann+tag@example.org"}: 0,
+		{Parts: map[string]bool{"envelop": false}}:                                         1,
+		{Recipient: "ann@example.org>\r\nDATA"}:                                            1,
+	} {
+		c := &checker{}
+		if c.checkParts(&filev1.DaemonConfig{Check: check}, strictyaml.Path{}); len(c.Findings) != want {
+			t.Errorf("%v: %v", check, c.Findings)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package health
+
+import (
+	"slices"
+	"strings"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// The signal works has parts. A report has the operator's own check under the name "works", and each part
+// of a default check under a name such as "works/envelope". The worst of them is the value of the signal.
+
+const partPrefix = Works + "/"
+
+// PartSignal returns the name that a part of a default check has in a report. For "", it returns Works.
+func PartSignal(part string) string {
+	if part == "" {
+		return Works
+	}
+	return partPrefix + part
+}
+
+func isPart(s *v1.Signal) bool { return strings.HasPrefix(s.GetName(), partPrefix) }
+
+func hasParts(r *v1.ServiceReport) bool { return slices.ContainsFunc(r.GetSignals(), isPart) }
+
+// ofWorks reports whether an entry is the operator's check, or a part of a default check.
+func ofWorks(s *v1.Signal) bool { return s.GetName() == Works || isPart(s) }
+
+// worstOfWorks returns the worst reading among the entries of the signal works.
+func worstOfWorks(r *v1.ServiceReport) reading {
+	var worst reading
+	worstRank := -1
+	for _, s := range r.GetSignals() {
+		if !ofWorks(s) || leftOut(s) {
+			continue
+		}
+		is := readingOf(s)
+		if s.GetUncompared() {
+			is.value = NoResult
+		}
+		if is.value == True {
+			is.detail = "" // it describes only one part
+		}
+		if rank := rankOf(is); rank > worstRank {
+			worst, worstRank = is, rank
+		}
+	}
+	return worst
+}
+
+// leftOut reports whether a part says nothing about health: it cannot be tried on its host, or it came
+// with an upgrade and has passed nowhere.
+func leftOut(s *v1.Signal) bool {
+	notTried := s.GetValue() == NotApplicable && s.GetDetail() != ""
+	onlyWarns := s.GetAdded() && !s.GetPassedElsewhere()
+	return notTried || onlyWarns
+}
+
+// bestFirst orders the values of parts. A part that does not run now keeps the whole check from passing.
+var bestFirst = []v1.SignalValue{True, NotApplicable, NoResult, False}
+
+// WorseValue reports whether the first value of a check is worse than the second.
+func WorseValue(a, b v1.SignalValue) bool {
+	return slices.Index(bestFirst, a) > slices.Index(bestFirst, b)
+}
+
+func rankOf(r reading) int {
+	if r.counts() {
+		return len(bestFirst)
+	}
+	return slices.Index(bestFirst, r.value)
+}
+
+// FailedParts returns the entries of the signal works that are false, whether or not they count.
+func FailedParts(r *v1.ServiceReport) (all []*v1.Signal) {
+	for _, s := range r.GetSignals() {
+		if ofWorks(s) && s.GetValue() == False {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// describeParts returns the parts of a default check under their own names.
+func describeParts(r *v1.ServiceReport) (all []*v1.Signal) {
+	for _, s := range r.GetSignals() {
+		if name, is := strings.CutPrefix(s.GetName(), partPrefix); is {
+			all = append(all, &v1.Signal{
+				Name: name, Value: s.GetValue(), ChangeTime: s.GetChangeTime(), Detail: s.GetDetail(),
+				Passed: s.GetPassed(), PassedElsewhere: s.GetPassedElsewhere(), Added: s.GetAdded(), Uncompared: s.GetUncompared(),
+			})
+		}
+	}
+	return all
+}
