@@ -28,7 +28,7 @@ func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
 				continue
 			}
 			signals = append(signals, s.GetName()+": "+word.Of(s.GetValue()))
-			faults.add(signalText(s, true), h.GetService())
+			faults.add(signalText(s, true)+passedNowhere(h, s), h.GetService())
 		}
 		t.Row(h.GetService(), table.Paint(look.StateStyle(h.GetGrade()), gradeText(h)), strings.Join(signals, ", "))
 	}
@@ -37,6 +37,14 @@ func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
 		look.forText().text(out, "• ", strings.Join(faults.names[text], ", ")+": "+text)
 	}
 	parts.write(out, look, "")
+}
+
+// passedNowhere says why a false signal has not made a service impaired, or returns "".
+func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
+	if s.GetValue() != health.False || h.GetGrade() >= health.Impaired {
+		return ""
+	}
+	return ". This check has passed on no node yet, so it may be wrong"
 }
 
 func gradeText(h *v1.ServiceHealth) string {
