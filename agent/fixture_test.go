@@ -71,6 +71,7 @@ type member struct {
 	revoked []*v1.Revocation
 	// failure and refused are in each acknowledgement too.
 	failure *timestamppb.Timestamp
+	drained bool
 	refused []*v1.RefusedService
 	// refuse, if set, is the answer to a Hello.
 	refuse error
@@ -144,7 +145,7 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 		}
 		m.mu.Lock()
 		m.heartbeats = append(m.heartbeats, r.GetHeartbeat())
-		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused, FailureTime: m.failure}
+		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused, FailureTime: m.failure, Drained: m.drained}
 		if len(m.revoked) > 0 {
 			ack.Members, ack.RevokedMembers = m.members, m.revoked
 		}

@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/agent/check"
 	"roster/agent/internal/monitor"
 	"roster/internal/health"
@@ -131,4 +133,18 @@ func TestTheIdleCheckRunsTheCommandReadOnly(t *testing.T) {
 	r.net.member(t, "127.0.0.1:1").sendSet(set(1))
 	r.start()
 	wait(t, "it passes", func() bool { return health.Reported(r.report("imap"), health.IdleCheck).GetPassed() })
+}
+
+func TestASpareIsCheckedAtOnceAfterWorkOnItsHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newSpare(t)
+		h.cfg.Daemons[0].Check = &filev1.CheckConfig{Interval: durationpb.New(time.Hour)}
+		h.member.with(func() { h.member.drained = true })
+		h.start()
+		h.signals(soon, health.IdleCheck, result{health.True, true})
+		h.checks("imap/idle", check.ErrUnhealthy)
+		h.signals(soon, health.IdleCheck, result{health.True, true})
+		h.member.with(func() { h.member.drained = false })
+		h.signals(soon, health.IdleCheck, result{health.False, true})
+	})
 }

@@ -88,11 +88,16 @@ func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
 
 // answersChanged reports whether a daemon waits for an answer that the last acknowledgement lacks.
 func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
+	if isDrained(node) != acked.GetDrained() {
+		return true
+	}
 	if t := userTable(all.state, node); t != nil && t != acked.GetUserTable() {
 		return true
 	}
 	return !slices.EqualFunc(storeAnswers(all, node), acked.GetStoreAnswers(), func(a, b *v1.StoreAnswer) bool { return proto.Equal(a, b) })
 }
+
+func isDrained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
 
 // userTable returns the value of HeartbeatAck.user_table.
 func userTable(state *fsm.State, node *v1.Node) *v1.UserTable {

@@ -68,11 +68,6 @@ func (m *Monitor) Begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 			})
 		}
 	}
-	for _, c := range m.checks {
-		if c.mode == whileStopped && set.GetEmpty() { // work on the host may have ended
-			wake(c.idleDue)
-		}
-	}
 	m.host.Epoch, m.host.Generation = set.GetEpoch(), set.GetGeneration()
 	wake(m.due)
 }
@@ -82,6 +77,7 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	newFailure := ack.GetFailedChecks() > 0 && m.ack.GetFailedChecks() == 0 // older members send no time
+	workEnded := m.ack.GetDrained() && !ack.GetDrained()
 	m.ack, m.acked = ack, time.Now()
 	// After a restore, a new time may be older than the last one.
 	if at := ack.GetFailureTime(); at != nil && !at.AsTime().Equal(m.failure) {
@@ -91,6 +87,10 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 		// If the shared store has failed, all nodes must find out before one ends sessions.
 		if newFailure && c.state.Status != check.Fails {
 			c.hurry()
+		}
+		if workEnded {
+			c.hurry()
+			wake(c.idleDue)
 		}
 	}
 	for _, s := range m.services {

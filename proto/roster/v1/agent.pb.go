@@ -840,7 +840,10 @@ type HeartbeatAck struct {
 	UserTable *UserTable `protobuf:"bytes,79,opt,name=user_table,json=userTable,proto3" json:"user_table,omitempty"`
 	// When the newest of the failed_checks began to fail; the leader's time. For a
 	// new value, the agent runs its checks at once; see Signal.known_failure_time.
-	FailureTime   *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=failure_time,json=failureTime,proto3" json:"failure_time,omitempty"`
+	FailureTime *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=failure_time,json=failureTime,proto3" json:"failure_time,omitempty"`
+	// The node is drained. When that ends, the agent runs its checks at once, since
+	// work on the host may have changed their results.
+	Drained       bool `protobuf:"varint,81,opt,name=drained,proto3" json:"drained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1008,6 +1011,13 @@ func (x *HeartbeatAck) GetFailureTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HeartbeatAck) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1145,7 +1155,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xa6\a\n" +
+	"expireTime\"\xc0\a\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1169,7 +1179,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0eguards_reloads\x18N \x01(\bR\rguardsReloads\x123\n" +
 	"\n" +
 	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x12=\n" +
-	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x1a:\n" +
+	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x12\x18\n" +
+	"\adrained\x18Q \x01(\bR\adrained\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
