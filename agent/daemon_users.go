@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
-	"roster/agent/internal/dovecot"
+	"roster/agent/internal/dovecot/groups"
 	"roster/agent/internal/report"
 	"roster/agent/internal/users"
 	"roster/internal/health"
@@ -29,9 +29,9 @@ import (
 
 const defaultPeerPort = 7430
 
-func (a *Agent) dovecotConfig(d *filev1.DaemonConfig, spec daemon.Spec) dovecot.Config {
+func (a *Agent) dovecotConfig(d *filev1.DaemonConfig, spec daemon.Spec) groups.Config {
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
-	return dovecot.Config{
+	return groups.Config{
 		Daemon: d, Runner: runnerOf(d, spec), Include: filepath.Join(dir, "dovecot-users.conf"),
 		Dir:     filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
 		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
@@ -54,7 +54,7 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
 	own := a.dovecotConfig(d, w.spec)
 	c := users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
-		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.MayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
+		Server: groups.New(own), Fence: w.fence, Acts: a.held.MayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
 		Set: a.held.Newest, Unprobed: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
 	}
 	if isSimulated {
@@ -115,8 +115,8 @@ func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec da
 	if config.KeepsUsers(a.cfg.settings(), c.GetConfig()) {
 		cfg := a.dovecotConfig(c.GetConfig(), spec)
 		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
-		server := dovecot.New(cfg)
-		c.Unlisted = slices.DeleteFunc(c.GetUnlisted(), func(address string) bool { return dovecot.IsPeerPort(cfg.Address, address) })
+		server := groups.New(cfg)
+		c.Unlisted = slices.DeleteFunc(c.GetUnlisted(), func(address string) bool { return groups.IsPeerPort(cfg.Address, address) })
 		if c.UserGuard = server.Guard(ctx, nil); c.GetUserGuard().GetFault() != "" {
 			c.UserLines = server.Lines(ctx)
 		}

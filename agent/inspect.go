@@ -17,6 +17,8 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailcert"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
 	"roster/proto/hostport"
@@ -95,6 +97,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		return nil, err
 	}
 	defer func() { _ = driver.Close() }()
+	server := known.Server(mailserver.Daemon{Config: d, Spec: spec, Driver: driver})
 	seen, err := driver.Observe(ctx)
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
@@ -120,7 +123,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 			c.Notices = append(c.Notices, n.Notice)
 		}
 	}
-	if err := a.inspectHealth(ctx, c, spec, driver); err != nil {
+	if err := a.inspectHealth(ctx, c, spec, driver, server); err != nil {
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {
@@ -130,6 +133,9 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	}
 	if own, has := driver.(inspector); has && c.GetRunning() {
 		own.Inspect(ctx, c)
+	}
+	if own, has := server.(mailserver.Inspector); has {
+		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: a.cfg.ProbeInterval, Balancer: a.cfg.Balancer}, c)
 	}
 	return c, nil
 }

@@ -11,6 +11,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
 	"roster/internal/checkpart"
 	"roster/proto/reasons"
@@ -18,7 +19,7 @@ import (
 )
 
 // inspectHealth runs each check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
+func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver, server mailserver.Server) error {
 	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
 	runs := c.GetRunning() || slices.ContainsFunc(c.GetServices(), answers)
 	var results []error
@@ -31,7 +32,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 			results = append(results, a.inspectOwnCheck(ctx, c, own))
 		}
 	}
-	for _, p := range a.checkParts(c.GetConfig(), driver) {
+	for _, p := range a.checkParts(c.GetConfig(), server) {
 		err := a.inspectPart(ctx, p, spec, runs)
 		for _, s := range c.GetServices() {
 			if p.Service == "" || p.Service == s.GetName() {

@@ -17,6 +17,8 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
 	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	"roster/proto/enum"
@@ -49,6 +51,7 @@ type worker struct {
 	software daemon.Software
 	services []*service
 	driver   daemon.Driver
+	server   mailserver.Server
 	prober   *probe.Prober
 	meter    *meter
 	watch    *daemonWatch
@@ -97,7 +100,8 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 			return nil, err
 		}
 	}
-	if err := errors.Join(w.openCheck(d, spec), w.openParts(a.checkParts(d, w.driver), spec)); err != nil {
+	w.server = known.Server(mailserver.Daemon{Config: d, Spec: spec, Driver: w.driver})
+	if err := errors.Join(w.openCheck(d, spec), w.openParts(a.checkParts(d, w.server), spec)); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/internal/checkpart"
 	"roster/internal/slice"
@@ -38,9 +39,9 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 }
 
 // checkParts returns the parts of a daemon's default check.
-func (a *Agent) checkParts(d *filev1.DaemonConfig, driver daemon.Driver) []checkpart.Part {
+func (a *Agent) checkParts(d *filev1.DaemonConfig, server mailserver.Server) []checkpart.Part {
 	var offered []checkpart.Part
-	if own, has := driver.(checkpart.Provider); has {
+	if own, has := server.(mailserver.Checker); has {
 		offered = own.CheckParts()
 	}
 	return config.ChooseParts(d, offered)

@@ -1,55 +1,57 @@
-// Package dovecot keeps each user of a stock Dovecot 2.3 or 2.4 on one node. It implements
-// [usergroup.Server] with three files. The operator includes the first in Dovecot's config. It adds
-// passdbs that look the user's group up in the file "routes", and userdbs that refuse the user
-// unless the group is in the file "owned".
+// Package dovecot is the home of all that Roster knows about Dovecot 2.3 and 2.4. Each file implements
+// one interface of package mailserver. Only package doveconf reads the config files.
 //
-// The package never reloads Dovecot, and never edits the operator's files. It must not know how
-// owners are chosen. Begin reading at [Server.Route], [Server.Release] and [Server.Guard]. Linux only.
+// The package must not know members, workers or how a daemon is started. Begin reading at Server.
 package dovecot
 
 import (
-	"sync/atomic"
-	"time"
+	"cmp"
+	"path/filepath"
+	"strings"
+	"sync"
 
-	"roster/agent/daemon/command"
-	"roster/internal/usergroup"
-	filev1 "roster/proto/roster/file/v1"
+	"roster/agent/internal/dovecot/doveconf"
+	"roster/agent/internal/hosttool"
+	"roster/agent/internal/mailserver"
 )
 
-// askWithin limits a question to a running Dovecot.
-const askWithin = 2 * time.Second
+// Name is the name of the preset.
+const Name = "dovecot"
 
-// Config describes one Dovecot.
-type Config struct {
-	Daemon *filev1.DaemonConfig
-	Runner command.Runner
-	// Include is the path of Roster's part of Dovecot's config.
-	Include string
-	// Dir is the folder for the routes and the owned groups. It must be on tmpfs. The server
-	// lets all users enter it and its parent.
-	Dir string
-	// Address is the first of the six ports for other nodes, as IP:port.
-	Address string
-	// ReadOnly makes the server write no file and signal no process.
-	ReadOnly bool
-}
-
-// Server is the Dovecot of this host.
+// Server is one Dovecot.
 type Server struct {
-	cfg     Config
-	finder  finder
-	guard   guard
-	files   files
-	release release
-	// listsDeliveries is true if `doveadm who` is known to list LMTP.
-	listsDeliveries atomic.Bool
+	daemon mailserver.Daemon
+	// conf returns the reader of its settings. The first call may ask systemd for the config file.
+	conf func() *doveconf.Reader
 }
 
-var _ usergroup.Server = (*Server)(nil)
+// New returns the server of a daemon.
+func New(d mailserver.Daemon) *Server {
+	conf := func() *doveconf.Reader { return doveconf.New(configOf(d), hosttool.With(d.Runner())) }
+	return &Server{daemon: d, conf: sync.OnceValue(conf)}
+}
 
-// New returns a server. It reads and writes nothing.
-func New(cfg Config) *Server {
-	cfg.Runner.Within = 10 * time.Second
-	cfg.Runner.Spec.Dir = "/" // the daemon's folder may not exist yet
-	return &Server{cfg: cfg, release: release{finishWithin: 20 * time.Second, goodbyeWithin: 4 * time.Second}}
+// Tool returns the command that runs one of Dovecot's programs, such as doveadm, for this server.
+func (s *Server) Tool(name string, args ...string) []string { return s.conf().Tool(name, args...) }
+
+// configOf returns the config file of a Dovecot, or "" for the default one.
+func configOf(d mailserver.Daemon) string {
+	argv := d.Config.GetProcess().GetArgv()
+	if unit := d.Config.GetSystemd().GetUnit(); unit != "" {
+		_, start, _ := strings.Cut(hosttool.Unit(unit, "ExecStart")["ExecStart"], "argv[]=")
+		argv = strings.Fields(start)
+	}
+	return cmp.Or(configIn(argv), d.Runner().Env["CONFIG_FILE"])
+}
+
+// configIn returns the file in a command such as `nice dovecot -c FILE`, or "".
+func configIn(argv []string) string {
+	for i, word := range argv {
+		file := hosttool.Option(argv[i:], "-c")
+		isVariable := strings.Contains(file, "$") // systemd shows it unexpanded
+		if filepath.Base(word) == "dovecot" && !isVariable {
+			return file
+		}
+	}
+	return ""
 }

@@ -1,4 +1,4 @@
-package dovecot
+package groups
 
 import (
 	"cmp"
