@@ -31,6 +31,7 @@ const (
 	AgentLags           = "AGENT_LAGS"
 	DrainTookTooLong    = "DRAIN_TOOK_TOO_LONG"
 	WorkFailed          = "WORK_FAILED"
+	SpareMustPass       = "SPARE_MUST_PASS"
 	NodeNotBack         = "NODE_NOT_BACK"
 	BakeTestsNothing    = "BAKE_TESTS_NOTHING"
 	BakeFailed          = "BAKE_FAILED"
@@ -61,6 +62,8 @@ const (
 )
 
 var maintenanceTexts = map[string]string{
+	SpareMustPass: "{{.node}} is not done until that check passes; fix: repair it, or go on without it: `roster node cordon {{.node}}`",
+
 	MaintenanceActive:  "the maintenance by {{.actor}} has not ended; fix: `roster maintenance status` says what it waits for",
 	MaintenanceBlocked: `the maintenance cannot start` + afterColon,
 	NoMaintenance: "{{if .run}}the cluster does not know run {{.run}} of a maintenance; if it was restored, it has also lost the drains of that run; " +

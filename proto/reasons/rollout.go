@@ -53,6 +53,7 @@ const (
 	ServiceDraining    = "SERVICE_DRAINING"
 	ServiceQueued      = "SERVICE_QUEUED"
 	StartRetried       = "START_RETRIED"
+	StandInDue         = "STAND_IN_DUE"
 	RepairWaits        = "REPAIR_WAITS"
 	ServiceDrained     = "SERVICE_DRAINED"
 	ServiceStays       = "SERVICE_STAYS"
@@ -128,9 +129,10 @@ var rolloutTexts = map[string]string{
 	ServiceHasGrade: `{{list .service}} on {{list .node}} {{if several .service}}have{{else}}has{{end}} the grade {{.grade}}, since the signal "{{.signal}}" is {{.result}}`,
 	FloorNeedsNode:  `{{.service}} needs {{.node}} for a floor of {{.floor}}`,
 	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
-	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since it is not known to work on {{list .others}}` +
+	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since ` +
+		`it {{with .grade}}would start with the grade {{.}}{{else}}is not known to work{{end}} on {{list .others}}` +
 		`{{with .signal}} (see the signal "{{.}}" in roster node get){{end}}; ` +
-		`repair that or drain {{list .others}} first, or drain {{.node}} with --allow-stop`,
+		`repair that or {{if .grade}}add a node{{else}}drain {{list .others}}{{end}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
 		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,
@@ -148,6 +150,7 @@ var rolloutTexts = map[string]string{
 		`{{else}}{{if or .sessions .messages}}: ` + leftThere + `{{end}}; its sessions end{{end}} by {{.until}}`,
 	ServiceQueued:      `{{.service}} on {{.node}} keeps running until its queue is empty: {{plural .messages "queued message"}} left`,
 	StartRetried:       `its agent tries again at {{.until}}` + inLeft,
+	StandInDue:         `a spare stands in for {{.node}} if its check still fails at {{.until}}` + inLeft,
 	RepairWaits:        `a failed check may have a cause that all nodes share, so no stand-in starts before {{.until}}` + inLeft,
 	ServiceDrained:     `{{.service}} on {{.node}} has drained, and has not stopped yet`,
 	ServiceStays:       `{{.service}} stays on {{.node}} for now`,

@@ -9,6 +9,8 @@ const (
 	NodesSilent       = "NODES_SILENT"
 	QuorumLost        = "QUORUM_LOST"
 
+	OutBeforeLoss         = "OUT_BEFORE_LOSS"
+	WorseNodesLeftOut     = "WORSE_NODES_LEFT_OUT"
 	MembersLeftOut        = "MEMBERS_LEFT_OUT"
 	PairsLeftOut          = "PAIRS_LEFT_OUT"
 	HarmlessLossesLeftOut = "HARMLESS_LOSSES_LEFT_OUT"
@@ -22,6 +24,7 @@ const (
 	PromiseLeftToSurvive = "PROMISE_LEFT_TO_SURVIVE"
 	PromiseNotChecked    = "PROMISE_NOT_CHECKED"
 
+	FixRepairService = "FIX_REPAIR_SERVICE"
 	FixStartNodes    = "FIX_START_NODES"
 	FixRepairAuto    = "FIX_REPAIR_AUTO"
 	FixSpread        = "FIX_SPREAD"
@@ -61,6 +64,10 @@ var whatIfTexts = map[string]string{
 	NodesSilent:       `{{nodes . "is" "are"}} silent, and will be marked down after {{.duration}} of silence`,
 	QuorumLost:        `{{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
 
+	OutBeforeLoss: `{{.service}} has no ready node already, before any loss`,
+	WorseNodesLeftOut: `{{.service}} is ready on {{plural .ready "node"}}, and this answer counts only the {{.count}} with the best grade` +
+		`{{with .floor}}; that is below its floor of {{.}} already, so a loss stays broken only if it leaves fewer{{end}}`,
+
 	MembersLeftOut:        `"survives.members" is not checked, because these nodes are not a running cluster`,
 	PairsLeftOut:          `losses of two nodes are examined for at most {{.most}} nodes, and there are {{.count}}`,
 	HarmlessLossesLeftOut: `{{plural .count "kind"}} of losses that break no floor are not listed`,
@@ -85,6 +92,7 @@ var whatIfTexts = map[string]string{
 
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
+	FixRepairService: "repair {{.service}} or its check on {{list .nodes}}; see the signal \"{{.signal}}\" in `roster node get {{.node}}`",
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
