@@ -25,8 +25,8 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within StartDeadline,
-// or stopped being ready down_after ago. A failed check must last at least 60 s. A
-// service that ended together with its agent is lost at once.
+// or stopped being ready down_after ago. A failed check must last at least 60 s, except after
+// a start beside a ready peer. A service that ended together with its agent is lost at once.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || drained(n) {
 		return true
@@ -124,7 +124,7 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 	case r.GetPortClosed():
 		return changedSince(a, r, now), 0, true
 	case CheckFailed(r):
-		return health.CheckFailedAt(a), health.CheckLimit(r, policy.GetDownAfter().AsDuration()), true
+		return health.CheckFailedAt(a), checkLimit(a, r, policy, now), true
 	}
 	since, limit = changedSince(a, r, now), StartDeadline
 	failing := r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
@@ -137,6 +137,17 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 		}
 	}
 	return since, limit, true
+}
+
+// checkLimit returns how long a check may fail. A start that fails alone has down_after from its first answer.
+func checkLimit(a *v1.Assignment, r *v1.ServiceReport, policy *v1.Policy, now time.Time) time.Duration {
+	downAfter := policy.GetDownAfter().AsDuration()
+	limit := health.CheckLimit(r, downAfter)
+	if !health.StartFailsAlone(a, r) {
+		return limit
+	}
+	startTook := changedSince(a, r, now).Sub(health.CheckFailedAt(a))
+	return min(limit, startTook+downAfter)
 }
 
 // changedSince returns when the state of a service last changed: when its assignment changed,

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/eligible"
+	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,6 +28,10 @@ func (f *facts) countExpected(service string) uint32 {
 		switch t.phase {
 		case ready, starting, draining, queued, drained:
 			n++
+		case stuck:
+			if f.awaitsStandIn(t) {
+				n++
+			}
 		case absent:
 			if eligible.OnNode(t.host.Node) == eligible.Yes {
 				n++
@@ -34,4 +39,11 @@ func (f *facts) countExpected(service string) uint32 {
 		}
 	}
 	return n
+}
+
+// awaitsStandIn reports whether a start has failed, and does not count as lost yet. Only after that does
+// the target show whether a spare can stand in. No time passes in a plan, so a plan does not wait.
+func (f *facts) awaitsStandIn(t *task) bool {
+	n, isPlan := t.host.Node, f.Heard == nil
+	return !isPlan && !record.WasReady(n, t.service) && !record.Lost(n, t.service, f.policy, f.Now)
 }
