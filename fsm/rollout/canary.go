@@ -71,15 +71,24 @@ func (w *wave) canaryFails() *v1.Reason {
 			if since, worse := w.madeWorse(t); worse && !w.Now.Before(since.Add(StartDeadline)) {
 				return health.Why(h.Node, t.service)
 			}
-			if !t.serves() || t.phase == ready {
-				continue
-			}
-			if t.phase == stuck && !health.Of(h.Node, t.service).Sick || record.Lost(h.Node, t.service, w.policy, w.Now) {
+			if t.serves() && t.phase != ready && w.failedTooLong(t) {
 				return record.Failing(h.Node, t.assignment)
 			}
 		}
 	}
 	return nil
+}
+
+// failedTooLong reports whether a service that is not ready fails the canary. A failed check has more
+// time than down_after only while its peers may share the cause.
+func (w *wave) failedTooLong(t *task) bool {
+	n := t.host.Node
+	startTimedOut := t.phase == stuck && !health.Of(n, t.service).Sick
+	if startTimedOut || record.Lost(n, t.service, w.policy, w.Now) {
+		return true
+	}
+	overdue := w.Now.Sub(health.CheckFailedAt(t.assignment)) >= w.policy.GetDownAfter().AsDuration()
+	return overdue && w.peers().FailsAlone(n, t.service, w.Nodes)
 }
 
 // canaryHealthy reports whether the canary nodes are up, serve everything that they

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/eligible"
+	"roster/internal/health"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -59,6 +60,9 @@ func listHeld(held []Held, add func(func() *v1.Reason)) {
 func (w *wave) listHost(h *host, add func(func() *v1.Reason)) {
 	var changes, starts, drains []string
 	for _, t := range h.tasks {
+		if _, worse := w.madeWorse(t); worse {
+			add(func() *v1.Reason { return health.Why(h.Node, t.service) })
+		}
 		switch wanted := t.wantedHere(); {
 		case w.hasMove(t), w.of(t).held && t.phase != stuck:
 		case t.phase == starting, t.phase == stuck && wanted, t.phase == draining, t.phase == queued, t.phase == drained && !wanted:

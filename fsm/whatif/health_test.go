@@ -203,6 +203,10 @@ func TestACanaryPassesWithAFaultFromBeforeItsRollout(t *testing.T) {
 		if got.GetPassed() != passes || !passes && got.GetFailure().GetCode() != reasons.ServiceHasGrade {
 			t.Errorf("it began %s after the fault: %v", began, got)
 		}
+		cause := slice.Find(rollout.Next(view).Waiting, (*v1.Reason).GetCode, reasons.ServiceHasGrade)
+		if passes != (cause == nil) {
+			t.Errorf("it began %s after the fault, and waits for %v", began, cause)
+		}
 	}
 }
 

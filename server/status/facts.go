@@ -154,7 +154,7 @@ func leftToOperator(r *v1.Reason) bool {
 // service is not ready, a node is down, or the rollout is paused.
 func (f *facts) alreadyReported(r *v1.Reason) bool {
 	switch r.GetCode() {
-	case reasons.SenderFault:
+	case reasons.SenderFault, reasons.ServiceHasGrade:
 		return true
 	case reasons.ChangesWaitForNode:
 		return r.GetArgs()["state"] == "down"
