@@ -24,13 +24,14 @@ const maxTried = 200
 type fixer struct {
 	s     *lossAnalysis
 	short int // see shortages
-	// Cached results of search and try.
-	found map[string]*v1.Reason
-	tried map[string]*lossAnalysis
+	// Cached results of repair, search and try.
+	repairOf map[string]*v1.Reason
+	found    map[string]*v1.Reason
+	tried    map[string]*lossAnalysis
 }
 
 func (s *lossAnalysis) fixer() *fixer {
-	return &fixer{s: s, found: map[string]*v1.Reason{}, tried: map[string]*lossAnalysis{}, short: -1}
+	return &fixer{s: s, repairOf: map[string]*v1.Reason{}, found: map[string]*v1.Reason{}, tried: map[string]*lossAnalysis{}, short: -1}
 }
 
 // shortages returns the number of shortages without any change. Most clusters need no fix,
@@ -46,7 +47,7 @@ func (m *fixer) shortages() int {
 }
 
 // fixes returns changes that make the losses of g survivable. The list begins with a missing DNS
-// record, nodes and members that are down, and a store, where these apply. Then it has one change
+// record or another repair, nodes and members that are down, and a store, where these apply. Then it has one change
 // that protects all services or, if there is none, one change for each service that can be
 // protected.
 func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
@@ -54,10 +55,14 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 	slices.Sort(broken)
 	broken = slices.Compact(broken)
 	each := m.refusedSender(g)
+	if len(each) == 0 {
+		each = m.repairs(broken)
+	}
 	if down := m.down(g, broken); len(down) > 0 {
 		each = append(each, reasons.New(reasons.FixStartNodes, "nodes", reasons.List(down)))
 	}
 	each = slices.Concat(each, m.silentMembers(g), storeFixes(g.gone))
+	broken = slices.DeleteFunc(broken, m.needsRepairFirst)
 	if len(broken) == 0 {
 		return each
 	}

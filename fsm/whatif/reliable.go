@@ -38,11 +38,20 @@ func (r reliable) without(nodes []*v1.Node) uncounted {
 		return out
 	}
 	for n, a := range health.Assigned(nodes) {
-		if record.Ready(n, a.GetService()) && !r.peers.Reliable(n, a.GetService()) {
+		if record.Ready(n, a.GetService()) && !r.includes(n, a.GetService()) {
 			out.add(n, a.GetService())
 		}
 	}
 	return out
+}
+
+// includes reports whether a service counts on a node once it is ready there. If no peer is ready, nothing
+// shows that an impaired one would work.
+func (r reliable) includes(n *v1.Node, service string) bool {
+	if !r.peers.AnyReady(n, service) {
+		return health.Of(n, service).Outlook < health.Impaired
+	}
+	return r.peers.Reliable(n, service)
 }
 
 // counts is like readyCounts.

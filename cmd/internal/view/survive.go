@@ -8,6 +8,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,6 +26,8 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 	switch {
 	case len(r.GetUnkept()) > 0:
 		verdict = look.Paint.Bad("What `survives` promises is not kept.")
+	case slice.Find(r.GetLeftOut(), (*v1.Reason).GetCode, reasons.OutBeforeLoss) != nil:
+		verdict = look.Paint.Bad("A service is out already.")
 	case len(r.GetFatalAtOnce())+len(r.GetFatal()) > 0:
 		verdict = look.Paint.Warn("Some losses cost a service.")
 	}
