@@ -18,6 +18,9 @@ const keptDaemonDown = "KEPT_DAEMON_DOWN"
 // baking waits until everything that a node has or is about to get has been ready for the bake time.
 func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	why, failed := v.unready(n)
+	if why.GetCode() == reasons.ServiceHasGrade {
+		why = cmp.Or(v.sickSpare(n), why)
+	}
 	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
 	switch {
 	case why == nil:

@@ -168,8 +168,13 @@ func TestASpareThatStaysSickIsDoneOnlyIfItIsCordoned(t *testing.T) {
 	inSite(t, 5, 0, "name: t\npools: [{name: mail, services: [imap], count: 3}]\n", func(s *site) {
 		s.leader, s.hosts["n5"].extra = "", failedIdleCheck
 		s.pass(time.Second)
+		notices := reasons.Keys(s.plan(settingsOf(maintenance.Reboot, 1)).GetNotices())
 		s.start(settingsOf(maintenance.Reboot, 1))
 		s.stopsFor("n5", health.IdleCheck)
+		why := s.entry("n5").GetFailure().GetDetails()[0]
+		if len(notices) != 1 || notices[0] != reasons.Key(why) || why.GetDetails()[0].GetCode() != reasons.SpareMustPass {
+			t.Errorf("the plan says %q, and the bake %v", notices, why)
+		}
 		s.Must(fsm.Command(&storev1.CordonNode{Id: "n5", Cordoned: true}))
 		s.resume()
 		s.awaitState(finished)

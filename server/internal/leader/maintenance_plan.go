@@ -80,6 +80,9 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 		}
 		plan.Notices = append(plan.Notices, reasons.With(reasons.New(reasons.NodeHasOutage, "node", n.GetId()), outages...))
 	}
+	if why := v.sickSpare(n); why != nil {
+		plan.Notices = append(plan.Notices, why)
+	}
 	onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
 	if names := slice.Map(onHost, v.memberName); len(names) > 0 {
 		plan.Notices = append(plan.Notices, reasons.New(reasons.MemberOnHost, "node", n.GetId(), "members", reasons.List(names)))
