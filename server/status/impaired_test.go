@@ -137,3 +137,17 @@ func TestSparesHaveTheirHealthAndLeaveTheStateOK(t *testing.T) {
 		}
 	})
 }
+
+func TestAFindingSaysWhenASickNodeGetsItsStandIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", dovecotHosts)
+		s.fail("mail-1", true, lostStore)
+		for _, want := range []bool{true, false} {
+			actions := s.findings()[0].GetActions()
+			if due := slice.Find(actions, (*v1.Reason).GetCode, reasons.StandInDue); (due != nil) != want {
+				t.Errorf("want %v: %v", want, actions)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}

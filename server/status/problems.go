@@ -109,6 +109,7 @@ func (t *sentenceWriter) failureReason(x serviceFailure) *v1.Reason {
 	}
 	if t.willReplace(x) {
 		r.Args["replaceable"] = reasons.Flag(true) // --wait goes on for it
+		reasons.With(r, t.standInDue(x))
 	}
 	return r
 }

@@ -3,8 +3,14 @@ package status
 import (
 	"slices"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
 )
 
 // poolsWithSpares returns the pools in which a further node gets a slot, if the services that fail now
@@ -37,4 +43,26 @@ func (t *sentenceWriter) willReplace(x serviceFailure) bool {
 	pool := record.Assignment(t.in.State.Node(x.node), x.service).GetPool()
 	latest := t.in.Now.Add(t.f.policy.GetReplaceAfter().AsDuration())
 	return t.f.poolsWithSpares[pool] && t.forbidsReplacement(pool, latest) == nil
+}
+
+// standInDue says when a service whose check fails gets a stand-in, or returns nil. A broken floor, safe
+// mode and a canary have their own sentences.
+func (t *sentenceWriter) standInDue(x serviceFailure) *v1.Reason {
+	n, row := t.in.State.Node(x.node), t.s.GetServices()[x.service]
+	if row.GetReady() < row.GetFloorInForce() || t.s.GetSafeMode() != nil || t.s.GetRollout().GetCanary() != nil {
+		return nil
+	}
+	at := record.LostAt(n, x.service, t.f.policy, t.in.Now)
+	if !x.failsCheck() || !at.After(t.in.Now) || t.forbidsReplacement(record.Assignment(n, x.service).GetPool(), at) != nil {
+		return nil
+	}
+	for _, spare := range t.s.GetSpares() {
+		other := t.in.State.Node(spare.GetNode())
+		_, inBackoff := record.BackoffUntil(other, x.service, at)
+		canRun := slice.Find(spare.GetServices(), (*v1.ServiceHealth).GetService, x.service) != nil
+		if canRun && !inBackoff && health.GroupOf(n, x.service).MayBeIn(health.GroupOf(other, x.service)) {
+			return reasons.New(reasons.StandInDue, t.until(timestamppb.New(at), "node", x.node)...)
+		}
+	}
+	return nil
 }

@@ -159,7 +159,7 @@ func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
 		advice = cmp.Or(advice, reasons.New(reasons.FixSharedStore))
 	}
 	l := loss{&v1.Finding{
-		Cause: cause, Actions: slice.Filter(first.GetDetails(), is(reasons.StartRetried)), Fix: advise(advice, run("roster agent check", "on", nodes[0])),
+		Cause: cause, Actions: slice.Filter(first.GetDetails(), is(reasons.StartRetried, reasons.StandInDue)), Fix: advise(advice, run("roster agent check", "on", nodes[0])),
 	}, map[string][]string{}}
 	for _, r := range failures {
 		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], r.GetArgs()["service"])
