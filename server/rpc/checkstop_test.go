@@ -173,6 +173,11 @@ func TestAStopAfterADrainCountsTheCertificateOfTheSpare(t *testing.T) {
 			if against := cmp.Or(stop.Outages(answer.GetReasons())...).GetCode(); answer.GetOk() != (c.against == "") || against != c.against {
 				t.Errorf("ok %v, want %q: %v", answer.GetOk(), c.against, reasons.Keys(answer.GetReasons()))
 			}
+			for _, why := range stop.Only(answer.GetReasons(), reasons.OthersUnproven) {
+				if why.GetArgs()["grade"] != "impaired" {
+					t.Errorf("the spare is not named as one: %v", why)
+				}
+			}
 		})
 	}
 }

@@ -2,6 +2,7 @@ package stop
 
 import (
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -11,6 +12,8 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/slice"
+	"roster/proto/enum"
+	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,6 +50,18 @@ func withReplacements(c *whatif.Cluster, ids []string) ([]*v1.Node, map[string]*
 		others = append(others, n)
 	}
 	return others, floors
+}
+
+// gradeSpares adds a grade to the reasons that name only nodes which do not have the service yet. The
+// text then advises no drain of those.
+func gradeSpares(all []*v1.Reason, nodes []*v1.Node) {
+	for _, why := range Only(all, reasons.OthersUnproven) {
+		service, ids := why.GetArgs()["service"], strings.Split(why.GetArgs()["others"], ",")
+		others := slice.Map(ids, func(id string) *v1.Node { return slice.Find(nodes, (*v1.Node).GetId, id) })
+		if !slices.ContainsFunc(others, func(n *v1.Node) bool { return record.Assignment(n, service) != nil }) {
+			why.Args["grade"] = enum.Word(health.Of(others[0], service).Grade)
+		}
+	}
 }
 
 // Unserved returns, for the chosen nodes, the services whose users have no ready node, and that the

@@ -79,6 +79,7 @@ func (s Site) Check(q Question) (Answer, error) {
 	if q.Drain && (!check.OK || hasOutage || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
 		nodes, floors = withReplacements(s.Cluster, ids)
 		check, _ = waiting.checkStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
+		gradeSpares(check.Reasons, s.Cluster.Nodes)
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
