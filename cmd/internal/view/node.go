@@ -52,15 +52,30 @@ func assigned(node *v1.Node) string {
 	var services []string
 	for _, a := range node.GetAssignments() {
 		text := a.GetService()
-		switch {
-		case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
-			text += " (draining)"
-		case a.GetStandIn():
-			text += " (stand-in)"
+		if notes := serviceNotes(node, a); len(notes) > 0 {
+			text += " (" + strings.Join(notes, ", ") + ")"
 		}
 		services = append(services, text)
 	}
 	return word.List(services)
+}
+
+// serviceNotes returns the special conditions of a service. The reports of a node that is down are old.
+func serviceNotes(node *v1.Node, a *v1.Assignment) (notes []string) {
+	if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
+		return []string{"draining"}
+	}
+	if a.GetStandIn() {
+		notes = append(notes, "stand-in")
+	}
+	switch is := health.Of(node, a.GetService()); {
+	case !record.Live(node), is.Outlook == health.Good:
+		return notes
+	case is.Sick && is.Grade != health.Gone:
+		return append(notes, "sick")
+	default:
+		return append(notes, "grade "+word.Of(is.Grade))
+	}
 }
 
 // Node returns all details of one node.
