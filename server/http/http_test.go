@@ -269,6 +269,8 @@ func metricsOf(t *testing.T) string {
 		n.Services = []string{"imap"}
 	}
 	p.status.Nodes[0].Health = []*v1.ServiceHealth{{Service: "imap", Grade: health.Gone, Signals: []*v1.Signal{{Name: health.Heard}}}}
+	impaired := &v1.ServiceHealth{Service: "imap", Grade: health.Impaired, Signals: []*v1.Signal{{Name: health.IdleCheck}}}
+	p.status.Spares = []*v1.Spare{{Node: "spare", Services: []*v1.ServiceHealth{impaired}}}
 	code, body := p.call(t, "GET", "/metrics", "", "")
 	if code != 200 {
 		t.Fatalf("%d %s", code, body)
@@ -282,7 +284,9 @@ func TestMetricsHaveTheWordsOfStatusAndTheSeriesOfRaft(t *testing.T) {
 		`roster_status{state="safe_mode"} 1`, `roster_status{state="ok"} 0`, `roster_status{state="floor_broken"} 0`,
 		`roster_service_ready_nodes{service="imap"} 2`, `roster_service_floor{service="imap"} 3`, `roster_service_floor_in_force{service="imap"} 2`,
 		`roster_service_stand_in_nodes{service="imap"} 1`, `roster_nodes{state="down"} 1`, `roster_nodes{state="up"} 1`, `roster_nodes_drained 1`,
-		`roster_service_health_nodes{grade="gone",service="imap",signal="heard"} 1`, `roster_service_health_nodes{grade="good",service="imap",signal=""} 1`,
+		`roster_service_health_nodes{grade="gone",role="assigned",service="imap",signal="heard"} 1`,
+		`roster_service_health_nodes{grade="impaired",role="spare",service="imap",signal="idle-check"} 1`,
+		`roster_service_health_nodes{grade="good",role="assigned",service="imap",signal=""} 1`,
 		`roster_safe_mode 1`, `roster_plans_pending 1`, `roster_sessions 3`, `roster_applied_index 42`, `roster_leads 1`,
 		`roster_members{state="silent"} 1`, `roster_members{state="up"} 1`, `roster_stranded_messages 3`, `roster_stranded_unknown_nodes 1`,
 		`roster_rollout{state="paused"} 1`, `roster_rollout{state="running"} 0`, `roster_canary_failed 0`,

@@ -188,28 +188,34 @@ var raftSeries = sync.OnceValue(func() *prometheus.Registry {
 	return registry
 })
 
-// serviceHealth counts the nodes that should serve each service, by grade and by the signal that gives it.
+// serviceHealth counts the nodes that should serve each service and its spares, by grade and by the signal that gives it.
 func (g gauges) serviceHealth(s *v1.Status) {
 	type series struct {
-		service, signal string
-		grade           v1.Grade
+		service, role, signal string
+		grade                 v1.Grade
 	}
 	counts := map[series]float64{}
 	for name := range s.GetServices() {
-		counts[series{service: name, grade: health.Good}] = 0
+		counts[series{service: name, role: "assigned", grade: health.Good}] = 0
+		counts[series{service: name, role: "spare", grade: health.Good}] = 0
 	}
 	for _, n := range s.GetNodes() {
 		for _, name := range n.GetServices() {
-			key := series{service: name, grade: health.Good}
+			key := series{service: name, role: "assigned", grade: health.Good}
 			if h := slice.Find(n.GetHealth(), (*v1.ServiceHealth).GetService, name); h != nil {
 				key.grade, key.signal = h.GetGrade(), cmp.Or(h.GetSignals()...).GetName()
 			}
 			counts[key]++
 		}
 	}
+	for _, spare := range s.GetSpares() {
+		for _, h := range spare.GetServices() {
+			counts[series{service: h.GetService(), role: "spare", grade: h.GetGrade(), signal: cmp.Or(h.GetSignals()...).GetName()}]++
+		}
+	}
 	for key, count := range counts {
-		g.put("service_health_nodes", "Nodes that should serve a service, by grade and by the signal that gives it.", count,
-			"service", key.service, "grade", enum.Word(key.grade), "signal", key.signal)
+		g.put("service_health_nodes", "Nodes that should serve a service or are its spares, by grade and by the signal that gives it.", count,
+			"service", key.service, "role", key.role, "grade", enum.Word(key.grade), "signal", key.signal)
 	}
 }
 
