@@ -87,6 +87,26 @@ func Daemons(t testing.TB) {
 	}
 }
 
+// Platform skips the test unless the servers that the test platform's mail hosts depend on are installed.
+func Platform(t testing.TB) {
+	t.Helper()
+	Daemons(t)
+	HAProxy(t)
+	installed(t, "/usr/lib/postgresql", "/usr/sbin/slapd", "/usr/sbin/unbound", "/usr/sbin/opendkim", "/usr/sbin/postgrey",
+		"/usr/bin/fail2ban-client", "/usr/bin/sievec", "/usr/lib/dovecot/lmtp",
+		"/usr/lib/postfix/postfix-pgsql.so", "/usr/lib/dovecot/modules/auth/libdriver_pgsql.so",
+		"/usr/lib/postfix/postfix-ldap.so", "/usr/lib/dovecot/modules/auth/libauthdb_ldap.so")
+}
+
+func installed(t testing.TB, paths ...string) {
+	t.Helper()
+	for _, path := range paths {
+		if _, err := os.Stat(path); err != nil {
+			skipOrFail(t, WordDaemons, path+" is not installed (scripts/install-test-daemons.sh installs it)")
+		}
+	}
+}
+
 // Systemd skips the test unless it can boot a system with mail daemons.
 func Systemd(t testing.TB) {
 	t.Helper()
