@@ -9,6 +9,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/config"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
+	"roster/agent/internal/simulated"
 	"roster/client/identity"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -87,16 +90,12 @@ type SimulatedHost struct {
 // settings returns the part that package config works with. Config is not an alias of that type, since a
 // released type must keep its package.
 func (c Config) settings() config.Config {
-	s := config.Config{
+	return config.Config{
 		Node: c.Node, Dir: c.Dir, FreezeFile: c.FreezeFile, Members: c.Members,
 		NeverStop: c.NeverStop, Fence: c.Fence, TLS: c.TLS, Claims: c.Claims,
 		Daemons: c.Daemons, Balancer: c.Balancer, ProbeInterval: c.ProbeInterval, Heartbeat: c.Heartbeat,
 		Drivers: c.Drivers,
 	}
-	if c.Host != nil {
-		s.Simulated, s.Checks = true, c.Host.Checks
-	}
-	return s
 }
 
 // Validate returns all mistakes of the config at once, as strictyaml.Errors with paths.
@@ -108,6 +107,15 @@ func (c Config) Tolerated() error { return c.settings().Tolerated() }
 
 // Mode returns the mode of the agent. The last set in its data folder says whether the node was activated.
 func (c Config) Mode() v1.AgentMode { return c.settings().Mode() }
+
+// server returns the mail server of a daemon. driver is the one inside any gate.
+func (c Config) server(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) mailserver.Server {
+	of := mailserver.Daemon{Config: d, Spec: spec, Driver: driver, KeepsUsers: config.KeepsUsers(c.settings(), d)}
+	if c.Host != nil {
+		return append(simulated.Server(of, c.Host.Checks), known.Server(of)...)
+	}
+	return known.Server(of)
+}
 
 // bootID returns the id of the present boot of the host.
 func (c Config) bootID() string {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/preset"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailcert"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/sender"
 	"roster/agent/probe"
 	"roster/internal/health"
@@ -24,27 +24,34 @@ import (
 
 // A daemon shows a certificate to its clients, and an address and a name to receivers.
 
-func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) mailcert.Config {
+func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, server mailserver.Server) mailcert.Config {
+	own := mailcert.Daemon{Config: d, Runner: runnerOf(d, spec)}
+	own.Driver, _ = mailserver.As[daemon.Driver](server)
+	own.Source, _ = mailserver.As[mailserver.CertificateSource](server)
+	own.Reloader, _ = mailserver.As[mailserver.Reloader](server)
+	own.Guard, _ = mailserver.As[mailserver.ReloadGuard](server)
 	return mailcert.Config{
-		Ports: mailcert.Ports(spec.Endpoints(nil)), Daemon: mailcert.Daemon{Config: d, Runner: runnerOf(d, spec), Driver: driver},
+		Ports: mailcert.Ports(spec.Endpoints(nil)), Daemon: own,
 		Reloads: d.GetReloadCertificate(), ProbedWithin: a.cfg.ProbeInterval + 2*probe.Timeout,
 	}
 }
 
 // senderConfig reports false for a daemon that does not send to other hosts.
-func senderConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (sender.Config, bool) {
+func senderConfig(d *filev1.DaemonConfig, spec daemon.Spec, server mailserver.Server) (sender.Config, bool) {
 	sends := d.GetDriver() != DriverBuiltin && d.GetDriver() != "" || d.GetSender() != nil
-	return sender.Config{Runner: runnerOf(d, spec), Given: d.GetSender(), Postfix: preset.PostfixFolder(d), Driver: driver},
-		sends && slices.Contains(spec.Names(), traits.Outbound)
+	c := sender.Config{Runner: runnerOf(d, spec), Given: d.GetSender()}
+	c.Daemon, _ = mailserver.As[mailserver.Sender](server)
+	c.DNS, _ = mailserver.As[mailserver.Resolver](server)
+	return c, sends && slices.Contains(spec.Names(), traits.Outbound)
 }
 
 // beginIdentity prepares the reports on certificates and sending.
-func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, driver daemon.Driver) {
-	c := w.a.certificateConfig(d, w.spec, driver)
+func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, server mailserver.Server) {
+	c := w.a.certificateConfig(d, w.spec, server)
 	c.MayReload = w.mayReload
 	c.Report = w.putCertificates
 	w.certificates = mailcert.New(c)
-	if c, sends := senderConfig(d, w.spec, driver); sends {
+	if c, sends := senderConfig(d, w.spec, server); sends {
 		c.Report = w.putSender
 		w.sender = sender.New(c)
 	}
@@ -95,7 +102,7 @@ func (w *daemonWatch) putSender(s *v1.Sender) {
 }
 
 // inspectIdentity adds the findings about certificates and sending to those of `roster agent check`.
-func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) {
+func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, server mailserver.Server) {
 	add := func(isFault bool, all ...*v1.Reason) {
 		for _, r := range all {
 			if isFault {
@@ -109,7 +116,7 @@ func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec
 		refused := slices.ContainsFunc(spec.Services, func(s *v1.ServiceClaim) bool { return mailcert.OfService(s, c.GetCertificates()[i:i+1]).Refused() })
 		add(refused || one.GetFileError()+one.GetReloadError() != "", reasons.OfCertificate(one, a.cfg.Node, spec.Name)...)
 	}
-	if cfg, sends := senderConfig(c.GetConfig(), spec, driver); sends {
+	if cfg, sends := senderConfig(c.GetConfig(), spec, server); sends {
 		cfg.Runner.Spec.Dir = filepath.Join(a.cfg.Dir, "daemons", spec.Name) // for the domains that the agent has stored
 		c.Sender = sender.Once(ctx, cfg)
 		for _, f := range c.GetSender().GetFaults() {

@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
-	"roster/agent/internal/dovecot/groups"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
 	"roster/agent/internal/users"
 	"roster/internal/health"
@@ -25,40 +24,34 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// This file connects a Dovecot on a shared store to the packages that keep each user on one node.
+// This file connects a daemon on a shared store to the packages that keep each user on one node.
 
 const defaultPeerPort = 7430
 
-func (a *Agent) dovecotConfig(d *filev1.DaemonConfig, spec daemon.Spec) groups.Config {
+// usersPlace returns the part of a keeper's config that says where it is.
+func (a *Agent) usersPlace(d *filev1.DaemonConfig, spec daemon.Spec) users.Config {
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
-	return groups.Config{
-		Daemon: d, Runner: runnerOf(d, spec), Include: filepath.Join(dir, "dovecot-users.conf"),
-		Dir:     filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
+	return users.Config{
+		Node: a.cfg.Node, Store: d.GetStorage(), DataDir: dir, BootID: a.cfg.bootID(),
+		RunDir:  filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
 		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
 	}
 }
 
-// simulatedUsers is a driver that simulates a Dovecot, and the command `fence`.
-type simulatedUsers interface {
-	usergroup.Server
-	Fence(ctx context.Context, node string) error
-}
-
 // beginUsers prepares the keeper of the daemon's users, if it needs one.
-func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
-	a := w.a
-	simulated, isSimulated := driver.(simulatedUsers)
-	if !isSimulated && !config.KeepsUsers(a.cfg.settings(), d) {
+func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, server mailserver.Server) {
+	own, can := mailserver.As[mailserver.UserKeeper](server)
+	if !can {
 		return
 	}
-	own := a.dovecotConfig(d, w.spec)
-	c := users.Config{
-		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
-		Server: groups.New(own), Fence: w.fence, Acts: a.held.MayEndUsers, Report: w.putUsers, Logger: a.log.With("daemon", w.spec.Name),
-		Set: a.held.Newest, Unprobed: w.health.HasUnprobedUsers, CheckFails: w.health.FailsWhileUsersLeave,
-	}
-	if isSimulated {
-		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
+	a := w.a
+	c := a.usersPlace(d, w.spec)
+	c.Set, c.Acts = a.held.Newest, a.held.MayEndUsers
+	c.Unprobed, c.CheckFails = w.health.HasUnprobedUsers, w.health.FailsWhileUsersLeave
+	c.Fence, c.Report, c.Logger = w.fence, w.putUsers, a.log.With("daemon", w.spec.Name)
+	c = own.Users(c)
+	if c.Server == nil {
+		return
 	}
 	if len(a.cfg.Fence) == 0 {
 		c.Fence = nil
@@ -82,7 +75,7 @@ func (w *daemonWatch) runUsers(ctx context.Context) {
 
 func (w *daemonWatch) fence(ctx context.Context, node string) error {
 	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, config.FencedNode, node) })
-	_, err := command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Output(ctx, argv) // Run would write to Dovecot's log
+	_, err := command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Output(ctx, argv) // Run would write to the daemon's log
 	return err
 }
 
@@ -110,16 +103,11 @@ func (d *daemonState) unsafe() string {
 }
 
 // inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.
-func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec) {
+func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, server mailserver.Server) {
 	by := v1.Grouping_GROUPING_OFF
-	if config.KeepsUsers(a.cfg.settings(), c.GetConfig()) {
-		cfg := a.dovecotConfig(c.GetConfig(), spec)
-		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
-		server := groups.New(cfg)
-		c.Unlisted = slices.DeleteFunc(c.GetUnlisted(), func(address string) bool { return groups.IsPeerPort(cfg.Address, address) })
-		if c.UserGuard = server.Guard(ctx, nil); c.GetUserGuard().GetFault() != "" {
-			c.UserLines = server.Lines(ctx)
-		}
+	if own, can := mailserver.As[mailserver.UserInspector](server); can && config.KeepsUsers(a.cfg.settings(), c.GetConfig()) {
+		by = users.Grouping(a.cfg.Dir)
+		own.InspectUsers(ctx, a.usersPlace(c.GetConfig(), spec), c)
 	}
 	if fault := usergroup.Fault(c.GetUserGuard(), by); fault != "" {
 		c.Faults = append(c.Faults, fault)

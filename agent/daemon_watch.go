@@ -8,12 +8,12 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/preset"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/handover"
 	"roster/agent/internal/mailcert"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/monitor"
 	"roster/agent/internal/pidwatch"
 	"roster/agent/internal/queue"
@@ -50,23 +50,18 @@ type daemonWatch struct {
 	certificates *mailcert.Watch
 	// sender is nil unless the daemon can send.
 	sender *sender.Watch
-	// users is nil unless the daemon is a Dovecot with a shared store.
+	// users is nil unless the daemon can keep each user of a shared store on one node.
 	users *users.Keeper
 }
 
 // runnerOf returns the runner for the commands that ask a daemon.
 func runnerOf(d *filev1.DaemonConfig, spec daemon.Spec) command.Runner {
-	runner := command.Runner{Spec: spec, Env: d.GetProcess().GetEnv()}
-	if d.GetDriver() == DriverExec {
-		runner.Env, runner.PassEnv = d.GetExec().GetEnv(), d.GetExec().GetPassEnv()
-	}
-	return runner
+	return mailserver.Daemon{Config: d, Spec: spec}.Runner()
 }
 
 // begin prepares the reports.
-func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
-	runner := runnerOf(d, w.spec)
-	w.versions = versions.New(versionsConfig(d, software, runner))
+func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software, server mailserver.Server) {
+	w.versions = versions.New(versionsConfig(d, software, server, runnerOf(d, w.spec)))
 	w.writesConfig, w.configSeries = len(config.Commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
 	if software.NeedsPermit && (software.Own || d.GetStorage() != config.LocalStorage) {
 		store := ""
@@ -77,20 +72,24 @@ func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
 			w.health.PutReport(func(r *v1.DaemonReport) { r.StoreUse = use })
 		})
 	}
-	w.beginQueue(queue.Config{Runner: runner, Flush: d.GetFlushQueue(), List: d.GetListQueue(), Move: d.GetMoveQueue(), Postfix: preset.PostfixFolder(d)})
 	w.health.PutReport(func(r *v1.DaemonReport) { r.Software = cmp.Or(software.Name, d.GetPreset(), w.spec.Name) })
 }
 
-// beginSimulated prepares only the reports on the queue, for a driver that simulates a Postfix.
-func (w *daemonWatch) beginSimulated(s handover.Simulation) {
-	w.beginQueue(queue.Config{Runner: command.Runner{Spec: w.spec}, List: []string{"postqueue", "-j"}, Postfix: w.spec.Dir, Simulation: s})
-}
-
-func (w *daemonWatch) beginQueue(c queue.Config) {
+// beginQueue prepares the keeper of the queue. The config's commands run only for a daemon that is watched.
+func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, server mailserver.Server, watched bool) {
 	if !hasLocalQueue(w.spec) {
 		return
 	}
-	c.Logger = w.a.log.With("daemon", w.spec.Name)
+	c := queue.Config{Runner: runnerOf(d, w.spec), Logger: w.a.log.With("daemon", w.spec.Name)}
+	if watched {
+		c.Flush, c.List, c.Move = d.GetFlushQueue(), d.GetListQueue(), d.GetMoveQueue()
+	}
+	if own, has := mailserver.As[mailserver.QueueKeeper](server); has {
+		c = own.Queue(c)
+	}
+	if !watched && len(c.List) == 0 {
+		return
+	}
 	c.Report = func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
 		w.health.PutReport(func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
 	}
@@ -112,19 +111,18 @@ func (w *daemonWatch) run(ctx context.Context) {
 	}
 }
 
-func versionsConfig(d *filev1.DaemonConfig, software daemon.Software, runner command.Runner) versions.Config {
+func versionsConfig(d *filev1.DaemonConfig, software daemon.Software, server mailserver.Server, runner command.Runner) versions.Config {
+	clock, _ := mailserver.As[mailserver.ReloadClock](server)
 	c := versions.Config{
-		Runner: runner, Command: d.GetVersion(), Files: d.GetConfigFiles(), Names: preset.Executables(d),
-		Reloaded: versions.Reloads(runner, d.GetPreset(), d.GetSystemd().GetUnit()),
+		Runner: runner, Command: d.GetVersion(), Files: d.GetConfigFiles(), Names: known.Home(d).Executables,
+		Reloaded: versions.Reloads(runner, clock, d.GetSystemd().GetUnit()),
 	}
 	for i, word := range d.GetProcess().GetArgv() {
 		if i == 0 || filepath.IsAbs(word) {
 			c.Scripts = append(c.Scripts, word)
 		}
 	}
-	if d.GetPreset() == "radicale" {
-		c.Scripts = append(c.Scripts, "radicale")
-	}
+	c.Scripts = append(c.Scripts, known.Home(d).Scripts...)
 	if len(c.Command) == 0 && software.VersionFlag != "" {
 		c.Command = []string{versions.Placeholder, software.VersionFlag}
 	}

@@ -18,7 +18,6 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
 	"roster/proto/hostport"
@@ -97,13 +96,13 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		return nil, err
 	}
 	defer func() { _ = driver.Close() }()
-	server := known.Server(mailserver.Daemon{Config: d, Spec: spec, Driver: driver})
+	server := a.cfg.server(d, spec, driver)
 	seen, err := driver.Observe(ctx)
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
-	watch := a.certificateConfig(d, spec, driver)
+	watch := a.certificateConfig(d, spec, server)
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
 	certificates, prober := mailcert.New(watch), config.NewProber(d)
 	prober.Saw = certificates.Saw
@@ -115,15 +114,15 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		c.Services = append(c.Services, one)
 	}
 	certificates.Once(ctx)
-	a.inspectIdentity(ctx, c, spec, driver)
+	a.inspectIdentity(ctx, c, spec, server)
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
-	a.inspectUsers(ctx, c, spec)
+	a.inspectUsers(ctx, c, spec, server)
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
 			c.Notices = append(c.Notices, n.Notice)
 		}
 	}
-	if err := a.inspectHealth(ctx, c, spec, driver, server); err != nil {
+	if err := a.inspectHealth(ctx, c, spec, server); err != nil {
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {
@@ -134,7 +133,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	if own, has := driver.(inspector); has && c.GetRunning() {
 		own.Inspect(ctx, c)
 	}
-	if own, has := server.(mailserver.Inspector); has {
+	if own, has := mailserver.As[mailserver.Inspector](server); has {
 		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: a.cfg.ProbeInterval, Balancer: a.cfg.Balancer}, c)
 	}
 	return c, nil

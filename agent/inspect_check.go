@@ -19,11 +19,11 @@ import (
 )
 
 // inspectHealth runs each check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver, server mailserver.Server) error {
+func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, server mailserver.Server) error {
 	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
 	runs := c.GetRunning() || slices.ContainsFunc(c.GetServices(), answers)
 	var results []error
-	if cfg, has := config.Check(a.cfg.settings(), c.GetConfig(), spec, driver); has {
+	if cfg, has := config.Check(c.GetConfig(), spec, server); has {
 		own, err := check.New(cfg, spec.Services)
 		if err != nil {
 			return fmt.Errorf("daemon %s: %w", spec.Name, err)

@@ -15,10 +15,8 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/handover"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	"roster/proto/enum"
@@ -100,7 +98,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 			return nil, err
 		}
 	}
-	w.server = known.Server(mailserver.Daemon{Config: d, Spec: spec, Driver: w.driver})
+	w.server = a.cfg.server(d, spec, w.driver)
 	if err := errors.Join(w.openCheck(d, spec), w.openParts(a.checkParts(d, w.server), spec)); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -109,13 +107,12 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 		w.software = describer.Software()
 	}
 	if watched {
-		w.watch.begin(d, w.software)
-	} else if simulated, is := w.driver.(handover.Simulation); is && a.cfg.Host != nil {
-		w.watch.beginSimulated(simulated)
+		w.watch.begin(d, w.software, w.server)
 	}
+	w.watch.beginQueue(d, w.server, watched)
 	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)
-	w.watch.beginIdentity(d, w.driver)
-	w.watch.beginUsers(d, w.driver)
+	w.watch.beginIdentity(d, w.server)
+	w.watch.beginUsers(d, w.server)
 	w.prober.Saw = w.watch.certificates.Saw
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)

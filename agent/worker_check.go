@@ -19,7 +19,7 @@ import (
 
 // openCheck passes the check of the operator or the driver to the monitor, if there is one.
 func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
-	cfg, has := config.Check(w.a.cfg.settings(), d, spec, w.driver)
+	cfg, has := config.Check(d, spec, w.server)
 	if !has {
 		return nil
 	}
@@ -27,7 +27,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	if err != nil {
 		return err
 	}
-	if idle, has := config.IdleCheck(w.a.cfg.settings(), d); has {
+	if idle, has := config.IdleCheck(d, w.server); has {
 		separate, err := check.New(idle, spec.Services)
 		if err != nil {
 			return err
@@ -41,7 +41,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 // checkParts returns the parts of a daemon's default check.
 func (a *Agent) checkParts(d *filev1.DaemonConfig, server mailserver.Server) []checkpart.Part {
 	var offered []checkpart.Part
-	if own, has := server.(mailserver.Checker); has {
+	if own, has := mailserver.As[mailserver.Checker](server); has {
 		offered = own.CheckParts()
 	}
 	return config.ChooseParts(d, offered)

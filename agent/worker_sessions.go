@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/sockets"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/sessions"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -96,7 +97,7 @@ func (w *worker) trackDrain(ctx context.Context, s *service, asked decide.Reques
 
 // beginDrain returns the state of a new drain. It has drain_idle only if that is safe for the protocol.
 func (s *service) beginDrain(ctx context.Context, asked decide.Request) drain {
-	d := drain{ender: &sessions.Ender{Idle: asked.Idle}, since: asked.Since, idle: asked.Idle}
+	d := drain{ender: &sessions.Ender{Server: known.SessionProcesses(), Idle: asked.Idle}, since: asked.Since, idle: asked.Idle}
 	if asked.Idle == 0 {
 		return d
 	}
@@ -155,7 +156,7 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 			continue
 		}
 		if ender == nil {
-			ender, ordered = &sessions.Ender{Remote: true}, time.Now()
+			ender, ordered = &sessions.Ender{Server: known.SessionProcesses(), Remote: true}, time.Now()
 		}
 		if err := w.endSickShare(ctx, s, is.Report, ender, ordered); err != nil && ctx.Err() == nil {
 			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
@@ -166,13 +167,10 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 
 // endSickShare ends one round's share of the sessions, unless the check or probe passes again.
 func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
-	endpoints, count, simulated := w.endpointsOf(s, r.GetPid()), int(r.GetSessions()), w.a.cfg.Host != nil
-	if !simulated {
-		open, err := sockets.Connections(endpoints)
-		if err != nil {
-			return err
-		}
-		count = len(sockets.Remote(open))
+	endpoints := w.endpointsOf(s, r.GetPid())
+	count, err := w.sessionView().Remote(endpoints, int(r.GetSessions()))
+	if err != nil {
+		return err
 	}
 	asked, hangs := time.Now(), r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
 	if count == 0 || !w.failsAgain(ctx, s, hangs, ordered) {
@@ -183,7 +181,7 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 	}
 	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
 		// A sick daemon may be unable to say goodbye.
-		if answers := !hangs || simulated; !answers || w.askToEndSessions(ctx, s, most) != nil {
+		if resets := hangs && w.sessionView().CanReset(); resets || w.askToEndSessions(ctx, s, most) != nil {
 			return errors.ErrUnsupported
 		}
 		return nil
@@ -209,12 +207,14 @@ func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) err
 	return errors.ErrUnsupported
 }
 
-// endpointsOf returns every address at which a process of the daemon serves s. The kernel has none
-// of a simulated host.
+// endpointsOf returns every address at which a process of the daemon serves s.
 func (w *worker) endpointsOf(s *service, pid int64) []*v1.Endpoint {
-	if w.a.cfg.Host != nil {
-		return nil
+	return w.sessionView().Endpoints(w.watch.spec.Services, slices.Index(w.services, s), pid)
+}
+
+func (w *worker) sessionView() mailserver.SessionView {
+	if own, has := mailserver.As[mailserver.SessionView](w.server); has {
+		return own
 	}
-	claims, _ := sockets.Complete(w.watch.spec.Services, int(pid))
-	return claims[slices.Index(w.services, s)].GetEndpoints()
+	return sessions.Kernel{}
 }

@@ -1,6 +1,9 @@
 package preset
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -9,17 +12,27 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// answer makes each question that contains a key get its value.
+// answer replaces the host's programs. Each command that contains a key prints its value.
 func answer(t *testing.T, answers map[string]string) {
-	before := ask
-	t.Cleanup(func() { ask = before })
-	ask = func(argv ...string) (string, error) {
-		for part, text := range answers {
-			if strings.Contains(strings.Join(argv, " "), part) {
-				return text, nil
-			}
+	dir, script := t.TempDir(), "#!/bin/sh\n"
+	for part, text := range answers {
+		script += fmt.Sprintf(`case "${0##*/} $*" in *'%s'*) echo '%s';; esac;`, part, text)
+	}
+	for _, program := range []string{"systemctl", "postmulti", "postconf", "doveconf"} {
+		if err := os.WriteFile(filepath.Join(dir, program), []byte(script), 0o700); err != nil {
+			t.Fatal(err)
 		}
-		return "", nil
+	}
+	t.Setenv("PATH", dir)
+}
+
+func TestTheConfigFileOfDovecotIsReadFromItsUnit(t *testing.T) {
+	for options, want := range map[string]string{"-F": "doveadm", "-F -c /srv/d.conf": "doveadm -c /srv/d.conf", "-c $FILE": "doveadm"} {
+		answer(t, map[string]string{"ExecStart": "ExecStart={ path=/usr/sbin/dovecot ; argv[]=/usr/sbin/dovecot " + options + " ; pid=0 }"})
+		d := &filev1.DaemonConfig{Systemd: &filev1.SystemdConfig{Unit: "dovecot.service"}}
+		if got := strings.Join(DovecotTool(d, "doveadm"), " "); got != want {
+			t.Errorf("%s: %s", options, got)
+		}
 	}
 }
 

@@ -2,46 +2,37 @@
 // and programs that this host has. An operator names a preset and lists the services with their
 // endpoints. The preset adds all settings that the operator did not write.
 //
-// Each preset is a daemon's config in presets/*.yaml, with a section for the
+// Each preset is a daemon's config in agent/internal/NAME/preset.yaml, with a section for the
 // driver systemd and one for the driver process. All presets use the gate to
 // change services, so no daemon is restarted, and the operator's files do not
 // change.
 //
-// The package owns these files. It must not know any driver. Begin reading at
+// The package owns how they are applied. It must not know any driver. Begin reading at
 // Apply. All functions are safe for concurrent use.
 package preset
 
 import (
-	"embed"
 	"fmt"
-	"io/fs"
-	"path"
-	"slices"
-	"strings"
+	"os/exec"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/internal/slice"
+	"roster/agent/internal/hosttool"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
 
-//go:embed presets/*.yaml
-var files embed.FS
-
-//go:embed dovecot-check.sh
-var dovecotCheck string
-
-const folder = "presets"
-
 // Names returns the names of all presets.
-func Names() []string {
-	entries, err := files.ReadDir(folder)
-	if err != nil {
-		panic(err) // embedded files can always be read
+func Names() (names []string) {
+	for _, home := range known.Homes() {
+		if home.Preset != "" {
+			names = append(names, home.Name)
+		}
 	}
-	return slice.Map(entries, func(e fs.DirEntry) string { return strings.TrimSuffix(e.Name(), ".yaml") })
+	return names
 }
 
 // Apply adds the settings of the named preset to a daemon's config, and reports whether
@@ -49,21 +40,13 @@ func Names() []string {
 // section in the config. Without a section, it chooses systemd if booted is true, and
 // otherwise process. schema describes a daemon's config.
 func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool {
-	file := path.Join(folder, d.GetPreset()+".yaml")
-	text, err := files.ReadFile(file)
-	if err != nil {
+	home := known.Home(d)
+	if home.Preset == "" {
 		return false
 	}
 	usual := &filev1.DaemonConfig{}
-	if err := schema.Read(file, text, usual).Check(nil); err != nil {
+	if err := schema.Read(home.Name+".yaml", []byte(home.Preset), usual).Check(nil); err != nil {
 		panic(fmt.Sprintf("preset: %v", err)) // tests read all presets
-	}
-	if d.GetPreset() == "dovecot" {
-		usual.Check = &filev1.CheckConfig{Command: []string{"sh", "-c", dovecotCheck}}
-		if config := dovecotConfig(d); config != "" {
-			usual.Check.Command = append(usual.Check.Command, "sh", config)
-			usual.ConfigFiles = []string{config}
-		}
 	}
 	switch {
 	case d.GetDriver() != "":
@@ -84,30 +67,32 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	if len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0 {
 		usual.ChangeMode = 0 // the operator's own command changes the services
 	}
-	adaptToHost(usual, d)
+	adaptToHost(home, usual, d)
 	own := proto.CloneOf(d)
 	fill(d.ProtoReflect(), usual.ProtoReflect())
-	if d.GetPreset() == "postfix" {
-		completePostfix(d, own)
+	if server, has := known.As[mailserver.Completer](d); has {
+		server.CompletePreset(own)
 	}
 	return true
 }
 
-// dovecotConfig returns the config file of a Dovecot, or "" for the default one.
-func dovecotConfig(d *filev1.DaemonConfig) string {
-	argv := d.GetProcess().GetArgv()
-	if i := slices.Index(argv, "-c"); i >= 0 && i+1 < len(argv) && path.Base(argv[0]) == "dovecot" {
-		return argv[i+1]
+// adaptToHost changes the unit or program of a preset to the one that this host has.
+func adaptToHost(home mailserver.Home, usual, own *filev1.DaemonConfig) {
+	if home.OtherUnit != "" && usual.GetSystemd() != nil && own.GetSystemd().GetUnit() == "" {
+		// A unit of the type oneshot only groups instances. Where the other unit is the real one, the
+		// usual one can still be loaded, but not started.
+		if is := hosttool.Unit(home.OtherUnit, "LoadState", "Type"); is["LoadState"] == "loaded" && is["Type"] != "oneshot" {
+			usual.Systemd.Unit = home.OtherUnit
+		}
 	}
-	return ""
+	if argv := usual.GetProcess().GetArgv(); len(argv) > 0 && !installed(argv[0]) && installed(home.OtherProgram) {
+		argv[0] = home.OtherProgram
+	}
 }
 
-// DovecotTool returns the command that runs doveadm or doveconf for a daemon.
-func DovecotTool(d *filev1.DaemonConfig, tool string, args ...string) []string {
-	if config := dovecotConfig(d); config != "" {
-		return append([]string{tool, "-c", config}, args...)
-	}
-	return append([]string{tool}, args...)
+func installed(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
 }
 
 // fill sets each unset field of `to` to its value in `from`. It merges nested messages,

@@ -3,11 +3,11 @@ package config
 import (
 	"context"
 	"fmt"
-	"os/exec"
-	"strings"
 	"time"
 
 	"roster/agent/daemon/gate"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -30,7 +30,7 @@ func ChangeModes(c Config) (map[string]ChosenMode, error) {
 	if err != nil {
 		return nil, err
 	}
-	return modes, c.checkDovecotReload(modes)
+	return modes, c.checkReloads(modes)
 }
 
 // changeModes returns the change mode of each daemon. If the config sets none, it chooses
@@ -99,20 +99,20 @@ func gateWorks() error {
 	return gate.Works(ctx)
 }
 
-// checkDovecotReload returns an error if a change of the services would end the
-// sessions of Dovecot. When Dovecot reloads, it ends all sessions unless its
-// shutdown_clients is `no`. Only an `apply` command reloads it.
-func (c Config) checkDovecotReload(modes map[string]ChosenMode) error {
+// checkReloads returns an error if a change of the services would end the sessions of a daemon. Only
+// an `apply` command reloads it.
+func (c Config) checkReloads(modes map[string]ChosenMode) error {
 	for _, d := range c.Daemons {
-		if d.GetPreset() != "dovecot" || modes[NameOf(d)].ChangeMode != v1.ChangeMode_CHANGE_MODE_LIVE {
+		guard, mayCut := known.As[mailserver.ReloadGuard](d)
+		if !mayCut || modes[NameOf(d)].ChangeMode != v1.ChangeMode_CHANGE_MODE_LIVE {
 			continue
 		}
-		output, err := exec.Command("doveconf", "-h", "shutdown_clients").Output()
+		fix, err := guard.ReloadCuts(context.Background())
 		if err != nil {
-			return fmt.Errorf("daemon %s: whether a reload ends its sessions is not known: doveconf: %w", NameOf(d), err)
+			return fmt.Errorf("daemon %s: whether a reload ends its sessions is not known: %w", NameOf(d), err)
 		}
-		if strings.TrimSpace(string(output)) != "no" {
-			return fmt.Errorf("daemon %s: `apply` reloads Dovecot, which then ends all sessions; fix: remove `apply`, so that the gate is used, or set `shutdown_clients = no` in Dovecot's config", NameOf(d))
+		if fix != "" {
+			return fmt.Errorf("daemon %s: `apply` reloads it, which ends all sessions; fix: remove `apply`, so that the gate is used, or %s", NameOf(d), fix)
 		}
 	}
 	return nil

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"roster/agent/internal/discover/discovertest"
+	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,6 +30,19 @@ func TestTheGateIsUsedWhereItCanRefuseClients(t *testing.T) {
 		modes, err := config.changeModes(func() error { return c.gate })
 		if err != nil || modes["mail"].ChangeMode != c.want {
 			t.Errorf("%s, %v: %v, %v; want %s", c.host, c.gate, modes, err, c.want)
+		}
+	}
+}
+
+func TestWhetherAReloadEndsSessionsIsReadFromTheDaemonsOwnFile(t *testing.T) {
+	require.Real(t)
+	require.Daemons(t)
+	for value, refused := range map[string]bool{"yes": true, "no": false} {
+		file := discovertest.Write(t, t.TempDir(), "dovecot.conf", "ssl = no\nshutdown_clients = "+value)
+		d := &filev1.DaemonConfig{Preset: "dovecot", Process: &filev1.ProcessConfig{Argv: []string{"dovecot", "-F", "-c", file}}}
+		live := map[string]ChosenMode{"dovecot": {ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE}}
+		if err := (Config{Daemons: []*filev1.DaemonConfig{d}}).checkReloads(live); (err != nil) != refused {
+			t.Errorf("%s: %v", value, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/internal/mailserver"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -30,7 +31,7 @@ func TestTheDriversPartWithoutALoginRunsBesideAnOperatorsLogin(t *testing.T) {
 		}}
 		spec := daemon.Spec{Dir: t.TempDir(), Services: []*v1.ServiceClaim{{Name: "imap", Endpoints: []*v1.Endpoint{{}}}}}
 		d := &filev1.DaemonConfig{Check: &filev1.CheckConfig{User: "ann", PasswordFile: filepath.Join(spec.Dir, "missing")}}
-		cfg, _ := Check(Config{}, d, spec, driver)
+		cfg, _ := Check(d, spec, mailserver.Server{driver})
 		c, err := check.New(cfg, spec.Services)
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +57,7 @@ func TestOnlyACommandThatNeedsNoDaemonIsAnIdleCheck(t *testing.T) {
 		raw := &filev1.AgentConfig{}
 		configFile.Read("agent.yaml", []byte("daemons: [{"+keys+"}]"), raw)
 		cfg := configOf(raw, "/")
-		if _, has := IdleCheck(cfg, cfg.Daemons[0]); has != want {
+		if _, has := IdleCheck(cfg.Daemons[0], nil); has != want {
 			t.Errorf("%s: has one: %t", keys, has)
 		}
 	}

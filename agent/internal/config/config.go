@@ -5,7 +5,6 @@ package config
 
 import (
 	"cmp"
-	"context"
 	"time"
 
 	"roster/agent/daemon"
@@ -14,7 +13,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Config has the fields of agent.Config that a file sets, and those that replace drivers and checks.
+// Config has the fields of agent.Config that a file sets, and the one that replaces drivers.
 type Config struct {
 	Node, Dir, FreezeFile     string
 	Members, NeverStop, Fence []string
@@ -25,9 +24,6 @@ type Config struct {
 	ProbeInterval, Heartbeat  time.Duration
 
 	Drivers map[string]daemon.Driver
-	// Simulated is true on an agent.SimulatedHost. Checks are those of that host.
-	Simulated bool
-	Checks    map[string]func(context.Context) error
 }
 
 // NameOf returns the daemon's name: the configured one, or else its preset, its

@@ -6,8 +6,9 @@ import (
 	"os"
 	"strings"
 
-	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/discover"
+	"roster/agent/internal/mailserver/known"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -28,10 +29,11 @@ var ErrUnanswered = errors.New("no answer")
 // Discover returns a config in observe mode for the daemons that run on this host, and its
 // text with comments. It changes nothing.
 func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, error) {
-	found, notes, err := discover.Find(ctx, q.Hosts)
+	found, notes, err := discover.Find(ctx, known.Discoverers(), q.Hosts)
 	if err != nil {
 		return nil, nil, err
 	}
+	Config{Daemons: slice.Map(found, func(d *discover.Daemon) *filev1.DaemonConfig { return d.Config })}.addPresetNeeds()
 	config := &filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: q.Node, Dir: DefaultDir, Region: q.Region, Zone: q.Zone, Labels: q.Labels}
 	if q.Node == "" {
 		config.Node, _ = os.Hostname() // an empty id is reported below
@@ -82,9 +84,8 @@ func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []
 			return nil, err
 		}
 	}
-	services := Claims(Config{Daemons: []*filev1.DaemonConfig{d.Config}}, nil).GetServices()
-	if d.Config.GetStalwart() != nil && missing == nil && stalwart.MarkProxied(ctx, d.Config, services) != nil {
-		d.Notes = append(d.Notes, "if it trusts a proxy, its endpoints need `proxy_protocol: v2`; reading that setting needs 0.16 and a working login")
+	if d.Answered != nil && missing == nil {
+		d.Answered(ctx, Claims(Config{Daemons: []*filev1.DaemonConfig{d.Config}}, nil).GetServices())
 	}
 	return missing, nil
 }

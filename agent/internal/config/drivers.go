@@ -105,8 +105,6 @@ type software struct {
 	// paths are the settings that name files. passwordFile is one of them.
 	paths        []*string
 	passwordFile string
-	// headerOptional is probe.Prober.HeaderOptional.
-	headerOptional bool
 }
 
 func softwareOf(d *filev1.DaemonConfig) software {
@@ -116,7 +114,7 @@ func softwareOf(d *filev1.DaemonConfig) software {
 	}
 	return software{
 		name: DriverStalwart, wraps: slices.Contains([]string{DriverSystemd, DriverExec, DriverExternal}, d.GetDriver()),
-		paths: []*string{&s.Config, &s.PasswordFile}, passwordFile: s.GetPasswordFile(), headerOptional: true,
+		paths: []*string{&s.Config, &s.PasswordFile}, passwordFile: s.GetPasswordFile(),
 	}
 }
 

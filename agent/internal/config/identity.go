@@ -3,7 +3,8 @@ package config
 import (
 	"slices"
 
-	"roster/agent/internal/mailcert"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	traits "roster/internal/service"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
@@ -22,7 +23,8 @@ func (c *checker) certificate(d *filev1.DaemonConfig, at strictyaml.Path) {
 	if d.GetCertificateName() != "" {
 		c.named(at.To("certificate_name"), naming.Domain, d.GetCertificateName())
 	}
-	known := d.GetStalwart() != nil || mailcert.ReloadCommand(&filev1.DaemonConfig{Preset: d.GetPreset()}) != nil
+	_, reloads := known.As[mailserver.Reloader](d)
+	reloads = reloads || SoftwareName(d) != "" // its driver reloads it
 	hasTLS := slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool {
 		return slices.ContainsFunc(s.GetEndpoints(), func(e *filev1.EndpointConfig) bool { return e.GetTls() > v1.Tls_TLS_NONE })
 	})
@@ -32,7 +34,7 @@ func (c *checker) certificate(d *filev1.DaemonConfig, at strictyaml.Path) {
 	case !d.GetReloadCertificate():
 	case !hasTLS:
 		c.add(at.To("reload_certificate"), "give an endpoint `tls: starttls` or `tls: implicit`", "no probe of daemon %s sees a certificate", NameOf(d))
-	case !known && (len(d.GetReload()) == 0 || d.GetCertificateFile() == ""):
+	case !reloads && (len(d.GetReload()) == 0 || d.GetCertificateFile() == ""):
 		c.add(at.To("reload_certificate"), "give `certificate_file`, `key_file` and `reload`, a command that cuts no session", "the agent does not know how to reload daemon %s", NameOf(d))
 	}
 }

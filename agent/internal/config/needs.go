@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/agent/daemon/preset"
+	"roster/agent/internal/mailserver/known"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -12,7 +12,7 @@ import (
 // addPresetNeeds adds the daemons that a preset's daemon uses on this host to its `needs`.
 func (c Config) addPresetNeeds() {
 	for _, d := range c.Daemons {
-		for _, other := range preset.Needs(d, c.Daemons) {
+		for _, other := range known.Needs(d, c.Daemons) {
 			if !slices.Contains(d.GetNeeds(), NameOf(other)) {
 				d.Needs = append(d.Needs, NameOf(other))
 			}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -15,7 +17,8 @@ import (
 const FencedNode = "{node}"
 
 func sharesUsers(d *filev1.DaemonConfig) bool {
-	return d.GetPreset() == "dovecot" && IsSharedStorage(d.GetStorage())
+	_, can := known.As[mailserver.UserKeeper](d)
+	return can && IsSharedStorage(d.GetStorage())
 }
 
 // KeepsUsers reports whether a daemon is the one that can be in a pool with `users`.
@@ -23,7 +26,7 @@ func KeepsUsers(c Config, d *filev1.DaemonConfig) bool {
 	return sharesUsers(d) && c.Daemons[slices.IndexFunc(c.Daemons, sharesUsers)] == d
 }
 
-// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
+// MixesUsers returns a warning for a daemon whose users other nodes may open at the same time, or nil.
 func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
 	if !sharesUsers(d) || d.GetUserProxy() {
 		return nil

@@ -6,6 +6,7 @@ package dovecot
 
 import (
 	"cmp"
+	_ "embed"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -17,6 +18,16 @@ import (
 
 // Name is the name of the preset.
 const Name = "dovecot"
+
+//go:embed preset.yaml
+var preset string
+
+// Home is the entry for the table of mail servers.
+var Home = mailserver.Home{
+	Name: Name, Preset: preset,
+	Executables: []string{"dovecot"}, NoHeaderHint: true,
+	New: func(d mailserver.Daemon) any { return New(d) },
+}
 
 // Server is one Dovecot.
 type Server struct {

@@ -1,17 +1,14 @@
 package mailcert
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
-	"io"
+	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/preset"
 	"roster/agent/internal/jsonfile"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -19,83 +16,74 @@ import (
 // RecordFile has the files that a daemon has last named.
 const RecordFile = "certificate.json"
 
-var (
-	errNoFile = errors.New("its file is not known")
-	errCuts   = errors.New("a reload would end all sessions; fix: set `shutdown_clients = no` in Dovecot's config, and reload it once")
-)
+var errNoFile = errors.New("its file is not known")
 
-// Daemon says how to ask and to reload one daemon.
+// Source reads the names of the files from a daemon's settings.
+type Source interface {
+	Certificates(context.Context) (Files, error)
+}
+
+// Reloader makes a daemon load its files again.
+type Reloader interface {
+	ReloadCertificate(context.Context) error
+}
+
+// ReloadGuard is for a daemon whose reload may end sessions.
+type ReloadGuard interface {
+	// ReloadCuts returns what the operator must do to keep them, or "" if they are kept.
+	ReloadCuts(context.Context) (fix string, _ error)
+}
+
+// Daemon says how to ask and to reload one daemon. Each interface may be nil.
 type Daemon struct {
-	Config *filev1.DaemonConfig
-	Runner command.Runner
-	Driver daemon.Driver
+	Config   *filev1.DaemonConfig
+	Runner   command.Runner
+	Driver   daemon.Driver
+	Source   Source
+	Reloader Reloader
+	Guard    ReloadGuard
 }
 
 // managed is a driver whose daemon has an API for its certificate.
 type managed interface {
 	CertificateFiles(context.Context) (certificate, key string, err error)
-	ReloadCertificate(context.Context) error
 }
 
 func (d Daemon) files(ctx context.Context) (Files, error) {
-	var s map[string]string
-	var err error
 	switch own, has := d.Driver.(managed); {
 	case d.Config.GetCertificateFile() != "":
 		return Files{Certificate: d.Config.GetCertificateFile(), Key: d.Config.GetKeyFile()}, nil
 	case has:
 		certificate, key, err := own.CertificateFiles(ctx)
-		return d.remembered(Files{Certificate: certificate, Key: key, Elsewhere: d.Config.GetDriver() != "stalwart"}, err)
-	case d.Config.GetPreset() == "dovecot":
-		s, err = d.settings(ctx, preset.DovecotTool(d.Config, "doveconf", "-nP"))
-	case d.Config.GetPreset() == "postfix":
-		s, err = d.settings(ctx, []string{"postconf", "-c", preset.PostfixFolder(d.Config), "-nx"})
-	}
-	if err != nil {
-		return d.remembered(Files{}, err) // doveconf fails if a file is missing
-	}
-	found, err := filesIn(s)
-	if err != nil {
-		return found, err
-	}
-	return d.remembered(found, nil)
-}
-
-// filesIn finds the files in the settings of Dovecot 2.3, Dovecot 2.4 or Postfix.
-func filesIn(s map[string]string) (Files, error) {
-	if chain := strings.Fields(strings.ReplaceAll(s["smtpd_tls_chain_files"], ",", " ")); len(chain) > 0 {
-		// The first file has the key. The certificate follows in that file, or in the next one.
-		first, _ := readFile(chain[0])
-		if _, err := firstCertificate([]byte(first)); err != nil && len(chain) > 1 {
-			return Files{Certificate: chain[1], Key: chain[0]}, nil
-		}
-		return Files{Certificate: chain[0]}, nil
-	}
-	for _, name := range []string{"ssl_%", "ssl_server_%_file", "smtpd_tls_ec%_file", "smtpd_tls_%_file"} {
-		path := func(kind string) string { return strings.TrimPrefix(s[strings.Replace(name, "%", kind, 1)], "<") }
-		if key := path("key"); filepath.IsAbs(path("cert")) && (key == "" || filepath.IsAbs(key)) {
-			return Files{Certificate: path("cert"), Key: key}, nil
+		return d.remembered(Files{Certificate: certificate, Key: key, Elsewhere: !d.startedByAgent()}, err)
+	case d.Source != nil:
+		if found, err := d.Source.Certificates(ctx); err != nil || found.Certificate != "" {
+			return d.remembered(found, err) // a daemon's tool may fail because a file is missing
 		}
 	}
 	return Files{}, errNoFile
 }
 
-// settings returns the lines `key = value` of a command. A key in a section begins with the section's name.
-func (d Daemon) settings(ctx context.Context, argv []string) (map[string]string, error) {
-	all := map[string]string{}
-	return all, d.Runner.Stream(ctx, argv, func(r io.Reader) {
-		var sections []string
-		for lines := bufio.NewScanner(r); lines.Scan(); {
-			line := strings.TrimSpace(lines.Text())
-			if key, value, found := strings.Cut(line, " = "); found {
-				all[strings.Join(append(slices.Clone(sections), key), "_")] = value
-			} else if name, opens := strings.CutSuffix(line, " {"); opens {
-				sections = append(sections, name)
-			} else if line == "}" && len(sections) > 0 {
-				sections = sections[:len(sections)-1]
-			}
-		}
-	})
+func (d Daemon) startedByAgent() bool {
+	driver, describes := d.Driver.(daemon.Describer)
+	return describes && driver.Software().Own
+}
+
+// Pair returns zero unless the settings name files.
+func Pair(certificate, key string) Files {
+	if filepath.IsAbs(certificate) && filepath.IsAbs(cmp.Or(key, certificate)) {
+		return Files{Certificate: certificate, Key: key}
+	}
+	return Files{}
+}
+
+// InChain is for a list whose first file has the key. The certificate follows in that file, or in the next one.
+func InChain(chain []string) Files {
+	first, _ := readFile(chain[0])
+	if _, err := firstCertificate([]byte(first)); err != nil && len(chain) > 1 {
+		return Files{Certificate: chain[1], Key: chain[0]}
+	}
+	return Files{Certificate: chain[0]}
 }
 
 // remembered stores an answer, or returns the last one.
@@ -116,32 +104,22 @@ func (d Daemon) remembered(is Files, err error) (Files, error) {
 
 // cutsSessions returns an error if a reload may end sessions.
 func (d Daemon) cutsSessions(ctx context.Context) error {
-	if d.Config.GetPreset() != "dovecot" || len(d.Config.GetReload()) > 0 {
+	if d.Guard == nil || len(d.Config.GetReload()) > 0 {
 		return nil
 	}
-	s, err := d.settings(ctx, preset.DovecotTool(d.Config, "doveconf", "shutdown_clients"))
-	if err == nil && s["shutdown_clients"] != "no" {
-		return errCuts
+	fix, err := d.Guard.ReloadCuts(ctx)
+	if fix != "" {
+		return fmt.Errorf("a reload would end all sessions; fix: %s, and reload it once", fix)
 	}
 	return err
 }
 
 func (d Daemon) reload(ctx context.Context) error {
-	if own, has := d.Driver.(managed); has && len(d.Config.GetReload()) == 0 {
-		return own.ReloadCertificate(ctx)
-	}
-	return d.Runner.Run(ctx, ReloadCommand(d.Config))
-}
-
-// ReloadCommand returns the command that reloads a daemon, or nil.
-func ReloadCommand(d *filev1.DaemonConfig) []string {
 	switch {
-	case len(d.GetReload()) > 0:
-		return d.GetReload()
-	case d.GetPreset() == "dovecot":
-		return preset.DovecotTool(d, "doveadm", "reload")
-	case d.GetPreset() == "postfix":
-		return []string{"postfix", "-c", preset.PostfixFolder(d), "reload"}
+	case len(d.Config.GetReload()) > 0:
+		return d.Runner.Run(ctx, d.Config.GetReload())
+	case d.Reloader != nil:
+		return d.Reloader.ReloadCertificate(ctx)
 	}
-	return nil
+	return errors.ErrUnsupported
 }

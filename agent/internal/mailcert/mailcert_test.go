@@ -127,7 +127,7 @@ func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
 		dir, served, renewed, s := t.TempDir(), testcert.New(testcert.Month), testcert.New(60*day), &server{}
 		s.Certificate, s.Key = served.Write(dir)
 		w := New(Config{
-			Ports: []uint32{993}, Daemon: Daemon{Driver: s, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}, Reloads: true, ProbedWithin: 20 * time.Second,
+			Ports: []uint32{993}, Daemon: Daemon{Driver: s, Reloader: s, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}, Reloads: true, ProbedWithin: 20 * time.Second,
 			MayReload: func() (err error) { s.locked(func() { err = s.forbid }); return err },
 			Report:    func(all []*v1.MailCertificate) { s.locked(func() { s.last = all[0] }) },
 		})

@@ -2,28 +2,59 @@
 // home, with a type that implements some of the small interfaces here. Package known has the table of
 // homes. A driver starts and stops a daemon; a server knows the program, whichever driver runs it.
 //
-// The package must not know any one server. Begin reading at Server.
+// The package must not know any one server. Begin reading at Home.
 package mailserver
 
 import (
 	"context"
 	"time"
 
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// Server is the mail server of one daemon, or nil if Roster knows nothing about it. Each interface of
-// this package is optional. Making a server reads and starts nothing, and it is safe for concurrent use.
-type Server any
+// Home has the facts about a mail server that are the same for all its daemons.
+type Home struct {
+	// Name is that of its preset, or of its section in a daemon's config.
+	Name string
+	// New returns the type with the interfaces. It reads and starts nothing. The result is safe for concurrent use.
+	New func(Daemon) any
+	// Preset has the usual config of a daemon on Debian 12, as YAML. Without one, Describes reports whether
+	// a config is for this server.
+	Preset    string
+	Describes func(*filev1.DaemonConfig) bool
+	// OtherUnit and OtherProgram replace those of the preset on a host that has them.
+	OtherUnit, OtherProgram string
+	// Executables say how the name of its executable may begin. Scripts are programs that an interpreter runs for it.
+	Executables, Scripts []string
+	// HeaderOptional and NoHeaderHint are those of probe.Prober.
+	HeaderOptional, NoHeaderHint bool
+}
+
+// Server is the mail server of one daemon. It lists what can answer for it, such as its driver and the
+// type from its home. Each interface of this package is optional; see As.
+type Server []any
+
+// As returns the first part of a server that implements an interface.
+func As[T any](s Server) (found T, has bool) {
+	for _, part := range s {
+		if found, has = part.(T); has {
+			break
+		}
+	}
+	return found, has
+}
 
 // Daemon is what a server is made from. While a config is read, it has only Config.
 type Daemon struct {
 	Config *filev1.DaemonConfig
 	Spec   daemon.Spec
 	Driver daemon.Driver
+	// KeepsUsers is true for the one daemon of a host that can be in a pool with `users`.
+	KeepsUsers bool
 }
 
 // Runner returns the runner for commands that need the daemon's environment.
@@ -50,4 +81,12 @@ type Inspection struct {
 	ProbeInterval time.Duration
 	// Balancer is nil if the agent has no port for balancers.
 	Balancer *filev1.BalancerConfig
+}
+
+// SelfChecker has a check without parts. The operator's check replaces it.
+type SelfChecker interface{ HealthCheck() check.Config }
+
+// IdleChecker has a check that runs while the daemon is stopped. It may be nil.
+type IdleChecker interface {
+	IdleCheck() func(context.Context) error
 }

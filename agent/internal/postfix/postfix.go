@@ -5,13 +5,16 @@
 package postfix
 
 import (
+	_ "embed"
 	"path/filepath"
 	"strings"
 	"sync"
 
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/postfix/handover"
 	"roster/agent/internal/postfix/postconf"
+	"roster/agent/internal/queue"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -20,6 +23,17 @@ const Name = "postfix"
 
 // mainInstance is the config folder of the Postfix that takes the mail of sendmail.
 const mainInstance = "/etc/postfix"
+
+//go:embed preset.yaml
+var preset string
+
+// Home is the entry for the table of mail servers.
+var Home = mailserver.Home{
+	Name: Name, Preset: preset,
+	OtherUnit: "postfix.service", OtherProgram: "/usr/libexec/postfix/master",
+	Executables: []string{"master"}, NoHeaderHint: true,
+	New: func(d mailserver.Daemon) any { return New(d) },
+}
 
 // Server is one instance of Postfix.
 type Server struct {
@@ -32,6 +46,11 @@ type Server struct {
 func New(d mailserver.Daemon) *Server {
 	conf := func() *postconf.Reader { return postconf.New(folderOf(d.Config), hosttool.With(d.Runner())) }
 	return &Server{daemon: d, conf: sync.OnceValue(conf)}
+}
+
+// Queue implements mailserver.QueueKeeper.
+func (s *Server) Queue(c queue.Config) queue.Config {
+	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 
 // Folder returns the config folder of a daemon with the preset postfix, and "" for others.

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-
-	"roster/agent/internal/handover"
 )
 
 const (
@@ -22,7 +20,7 @@ const (
 )
 
 // connect proves the way, unless that is done. The target's agent has another key after a restart.
-func (c *postfixCarrier) connect(ctx context.Context, m *move, t turn) (err error) {
+func (c *moverCarrier) connect(ctx context.Context, m *move, t turn) (err error) {
 	if c.sender != nil && !c.unanswered && proto.Equal(c.target, t.target) {
 		return nil
 	}
@@ -42,18 +40,18 @@ func (c *postfixCarrier) connect(ctx context.Context, m *move, t turn) (err erro
 }
 
 // prove sets the sender: one for the way of the order, or else one for its fallback.
-func (c *postfixCarrier) prove(ctx context.Context, m *move, t turn) error {
-	sender, err := handover.NewSender(ctx, c.postfix, c.key, t.order, t.target)
+func (c *moverCarrier) prove(ctx context.Context, m *move, t turn) error {
+	sender, err := c.mover.Open(ctx, t.order, t.target)
 	if err == nil {
 		c.use(sender, t, false)
 		return nil
 	}
 	idle, _ := m.pace.idle()
-	staysSilent := errors.Is(err, handover.ErrNoAnswer) && idle >= c.waitForEntry()
+	staysSilent := errors.Is(err, ErrNoAnswer) && idle >= c.waitForEntry()
 	if !staysSilent || t.order.GetFallbackPort() == 0 {
 		return err
 	}
-	sender, unusable := handover.NewFallbackSender(ctx, c.postfix, t.order)
+	sender, unusable := c.mover.OpenFallback(ctx, t.order)
 	if unusable != nil {
 		return fmt.Errorf("%w. SMTP cannot replace it: %w", err, unusable)
 	}
@@ -63,7 +61,7 @@ func (c *postfixCarrier) prove(ctx context.Context, m *move, t turn) error {
 }
 
 // waitForEntry returns how long the move may be idle before it gives up a silent entry.
-func (c *postfixCarrier) waitForEntry() time.Duration {
+func (c *moverCarrier) waitForEntry() time.Duration {
 	if c.proved && !c.onFallback {
 		return entryReturnsWithin
 	}
@@ -71,7 +69,7 @@ func (c *postfixCarrier) waitForEntry() time.Duration {
 }
 
 // use continues with a sender whose way is proved.
-func (c *postfixCarrier) use(sender *handover.Sender, t turn, isFallback bool) {
+func (c *moverCarrier) use(sender Way, t turn, isFallback bool) {
 	if isFallback != c.onFallback {
 		clear(c.checked) // other messages stay on the other way
 	}

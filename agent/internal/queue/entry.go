@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/internal/handover"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,16 +20,15 @@ const (
 
 // keepEntry keeps the entry open for the nodes whose queues move here, until ctx ends.
 func (k *Keeper) keepEntry(ctx context.Context) {
-	entry := &handover.Entry{Postfix: k.postfix, Key: k.key}
+	entry := k.c.Mover
 	defer func() { _, _ = entry.Admit(ctx, nil) }() // closing never fails
 	for was := (*v1.QueueHandover)(nil); ; {
 		sources, refusal := admitted(k.stateNow(), k.heardNow(), time.Now())
-		port, err := entry.Admit(ctx, sources)
-		is := &v1.QueueHandover{Key: k.key.Fingerprint, Port: port}
+		is, err := entry.Admit(ctx, sources)
 		if err := errors.Join(refusal, err); err != nil {
 			is.Error = err.Error()
 		}
-		if is.GetPort() != was.GetPort() {
+		if port := is.GetPort(); port != was.GetPort() {
 			k.c.Logger.Info("entry for the queues of other nodes changed", "open", port != 0, "port", max(port, was.GetPort()))
 		}
 		if !proto.Equal(is, was) {
@@ -48,7 +46,7 @@ func admitted(s State, h heard, now time.Time) ([]*v1.QueueSource, error) {
 	case len(h.sources) == 0 || now.Sub(h.time) > entryLease:
 		return nil, nil
 	case !s.Running || !s.Open || s.Drains:
-		return nil, errors.New("its Postfix is stopped, or drains")
+		return nil, errors.New("its daemon is stopped, or drains")
 	}
 	return h.sources, nil
 }

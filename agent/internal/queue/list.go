@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -15,7 +14,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/handover"
+	"roster/agent/daemon/command"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,7 +28,7 @@ const (
 	mostText         = 250
 )
 
-// message is one line of `postqueue -j`.
+// message is one line of the command `list_queue`.
 type message struct {
 	Queue      string `json:"queue_name"`
 	ID         string `json:"queue_id"`
@@ -47,7 +46,7 @@ type entry struct {
 	arrival int64
 	// A message that is neither held nor deferred is being delivered, or soon will be.
 	held, deferred bool
-	// Postfix is delivering it, has yet to take it from sendmail, or must return it to its sender.
+	// The daemon is delivering it, has yet to take it from sendmail, or must return it to its sender.
 	delivering, submitted, expired bool
 	// reasons has the last error for each domain of its recipients. It may be empty.
 	reasons map[string]string
@@ -59,17 +58,25 @@ type listing struct {
 	partial bool
 }
 
-// list runs a command that prints a queue.
-func list(ctx context.Context, p handover.Postfix, argv []string) (l listing, err error) {
-	if p.Simulation != nil {
-		var text bytes.Buffer
-		if err := p.Simulation.Run(ctx, argv, nil, &text); err != nil {
-			return l, err
+// stream is like command.Runner.Stream.
+type stream func(ctx context.Context, argv []string, read func(io.Reader)) error
+
+// NotHeld runs a command that prints a queue. It returns when each message that is not on hold arrived, by id.
+func NotHeld(ctx context.Context, runner command.Runner, argv []string) (map[string]int64, error) {
+	l, err := list(ctx, runner.Stream, argv)
+	arrivals := make(map[string]int64)
+	for _, e := range l.entries {
+		if !e.held {
+			arrivals[e.id] = e.arrival
 		}
-		return readListing(&text)
 	}
+	return arrivals, err
+}
+
+// list runs a command that prints a queue.
+func list(ctx context.Context, run stream, argv []string) (l listing, err error) {
 	var bad error
-	err = p.Runner.Stream(ctx, argv, func(r io.Reader) { l, bad = readListing(r) })
+	err = run(ctx, argv, func(r io.Reader) { l, bad = readListing(r) })
 	if l.partial {
 		return l, nil // the command was ended
 	}

@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/internal/handover"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -77,7 +76,7 @@ func (k *Keeper) newCarrier() carrier {
 	if len(k.c.Move) > 0 {
 		return &commandCarrier{runner: k.c.Runner, argv: k.c.Move}
 	}
-	return &postfixCarrier{postfix: k.postfix, key: k.key, began: time.Now(), checked: make(map[identity]*handover.Stay)}
+	return &moverCarrier{mover: k.c.Mover, began: time.Now(), checked: make(map[identity]*Stay)}
 }
 
 // followOrder does one round of a move, and reports whether the move continues. order may be nil.
@@ -144,7 +143,7 @@ func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.Que
 		m.answer = err.Error()
 	case left == 0:
 	case k.Changing():
-		m.answer = "Postfix still has the settings of an earlier move; fix: see the agent's log"
+		m.answer = "the daemon still has the settings of an earlier move; fix: see the agent's log"
 	case !s.Running:
 		m.answer = "the daemon does not run"
 	default:

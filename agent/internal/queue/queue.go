@@ -1,6 +1,6 @@
 // Package queue looks after the queue that a daemon has on this host's disk. It says what waits
 // there, asks the daemon to deliver it during a drain, and decides when messages move to or
-// from another node. Package handover or a command moves them. It must not know members, or how a
+// from another node. A Mover or a command moves them. It must not know members, or how a
 // daemon is started. Begin reading at Keeper.Run. All methods are safe for concurrent use.
 package queue
 
@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
-	"roster/agent/internal/handover"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -44,15 +43,16 @@ type Config struct {
 	Runner command.Runner
 	// Flush, List and Move are the commands of the agent's config. Each may be empty.
 	Flush, List, Move []string
-	// Postfix is the config folder if the daemon is a Postfix. Its queue then moves without Move.
-	Postfix string
+	// Stream runs List. Default: Runner.Stream.
+	Stream stream
+	// Mover moves the queue if Move is empty. It and Leftover may be nil.
+	Mover    Mover
+	Leftover Leftover
 	// Report gets each summary and each progress of a move. Both may be nil.
 	Report func(*v1.QueueSummary, *v1.QueueMoveProgress)
 	// ReportEntry gets the state of the entry for other nodes' messages, if the daemon has one.
 	ReportEntry func(*v1.QueueHandover)
 	Logger      *slog.Logger
-	// Simulation is nil in production.
-	Simulation handover.Simulation
 }
 
 // State is what the daemon's worker knows.
@@ -75,10 +75,7 @@ func (s State) counts(summary *v1.QueueSummary) bool {
 
 // Keeper looks after one queue.
 type Keeper struct {
-	c       Config
-	postfix handover.Postfix
-	// key is nil unless the agent hands messages over itself.
-	key *handover.Key
+	c Config
 	// changing is true while the daemon's settings may be those of a move by an agent of 0.2.0.
 	changing atomic.Bool
 
@@ -97,7 +94,7 @@ type Keeper struct {
 	growth     growth
 	move       *move
 	// unconfirmed has the messages that another node may have, by id. settledAt is when they were found.
-	unconfirmed map[string]*handover.Stay
+	unconfirmed map[string]*Stay
 	settledAt   time.Time
 }
 
@@ -111,19 +108,16 @@ type heard struct {
 
 // New returns a keeper. It starts nothing.
 func New(c Config) *Keeper {
-	k := &Keeper{c: c, postfix: handover.Postfix{Runner: c.Runner, Folder: c.Postfix, Simulation: c.Simulation}}
-	if c.Postfix != "" && len(c.Move) == 0 {
-		var err error
-		if k.key, err = handover.NewKey(); err != nil {
-			c.Logger.Error("cannot make a key; the queue cannot move", "error", err)
-		}
+	if c.Stream == nil {
+		c.Stream = c.Runner.Stream
 	}
-	k.changing.Store(leftover{k.postfix}.exists())
+	k := &Keeper{c: c}
+	k.changing.Store(c.Leftover != nil && c.Leftover.Exists())
 	return k
 }
 
 // Moves reports whether the queue can move to another node.
-func (k *Keeper) Moves() bool { return len(k.c.Move) > 0 || k.key != nil }
+func (k *Keeper) Moves() bool { return len(k.c.Move) > 0 || k.c.Mover != nil }
 
 // Changing reports whether the daemon's config files may have the settings of a move.
 func (k *Keeper) Changing() bool { return k.changing.Load() }
@@ -166,7 +160,7 @@ func (k *Keeper) heardNow() heard {
 func (k *Keeper) Run(ctx context.Context) {
 	var entry sync.WaitGroup
 	defer entry.Wait()
-	if k.key != nil {
+	if k.c.Mover != nil {
 		entry.Go(func() { k.keepEntry(ctx) })
 	}
 	defer k.dropMove()
@@ -189,19 +183,18 @@ func (k *Keeper) removeLeftover(ctx context.Context) {
 	if !k.Changing() {
 		return
 	}
-	old := leftover{k.postfix}
-	if err := old.remove(ctx); err != nil {
+	if err := k.c.Leftover.Remove(ctx); err != nil {
 		k.c.Logger.Error("cannot take back the settings of a queue's move; retrying", "error", err)
 	}
-	k.changing.Store(old.exists())
+	k.changing.Store(k.c.Leftover.Exists())
 }
 
 // settle finishes the handovers that a push or an earlier agent process has left.
 func (k *Keeper) settle(ctx context.Context) {
-	if k.key == nil {
+	if k.c.Mover == nil {
 		return
 	}
-	unconfirmed, err := k.postfix.Settle(ctx, nil)
+	unconfirmed, err := k.c.Mover.Settle(ctx)
 	if k.settledAt = time.Now(); err != nil {
 		k.c.Logger.Error("cannot finish the handover of a message; retrying", "error", err)
 		return
@@ -288,9 +281,9 @@ func (k *Keeper) listIsDue(s State, now time.Time) bool {
 // list lists the queue, and updates k.summary.
 func (k *Keeper) list(ctx context.Context) (listing, error) {
 	began := time.Now()
-	l, err := list(ctx, k.postfix, k.c.List)
+	l, err := list(ctx, k.c.Stream, k.c.List)
 	k.listedAt, k.listTook, k.summary = time.Now(), time.Since(began), l.summary()
-	k.summary.Unconfirmed = countStays(l.entries, func(e entry) *handover.Stay { return k.unconfirmed[e.id] })
+	k.summary.Unconfirmed = countStays(l.entries, func(e entry) *Stay { return k.unconfirmed[e.id] })
 	if err == nil && !l.partial {
 		// A deferred message is active during each retry.
 		late := func(e entry) bool {

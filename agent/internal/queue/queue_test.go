@@ -11,7 +11,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/internal/handover"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -45,17 +44,6 @@ func TestOnlyTheTargetsOwnRefusalEndsAMove(t *testing.T) {
 		l, _ := readListing(strings.NewReader(line(1, "deferred", "a@b", reason)))
 		if refusesAll(l, &v1.QueueMove{Host: "10.0.0.1"}) != want {
 			t.Errorf("%s: not %v", reason, want)
-		}
-	}
-}
-
-func TestTheLinesOfAnOldMoveLeaveTheRestOfAFileAsItIs(t *testing.T) {
-	for _, c := range []struct{ before, added, after string }{
-		{"a = 1\n", "", "a = 1\n"}, {"a = 1", "", "a = 1"}, {"a = 1", "b = 2\n", "a = 1\nb = 2\n"},
-		{"#roster-move# x=0,\n# note\n#roster-move#   more\n", "", "x=0,\n# note\n  more\n"},
-	} {
-		if got := withoutOldBlock(c.before + oldBlockBegin + "x = 1\n" + oldBlockEnd + c.added); got != c.after {
-			t.Errorf("%q, want %q", got, c.after)
 		}
 	}
 }
@@ -104,8 +92,8 @@ func TestAMoveFailsWhenOnlyMessagesAreLeftThatStay(t *testing.T) {
 	now := time.Now()
 	l, _ := readListing(strings.NewReader(line(1, "maildrop", "a@b", "") + line(2, "deferred", "a@b", "") +
 		`{"queue_name":"hold","queue_id":"3","forced_expire":true}` + fmt.Sprintf(`{"queue_name":"maildrop","queue_id":"4","arrival_time":%d}`, now.Unix())))
-	stays := countStays(l.entries, func(e entry) *handover.Stay { return e.stuck(now) })
-	if len(stays) != 2 || stays[0].GetCause() != handover.Option || stays[1].GetCause() != handover.Pickup || stays[1].GetIds()[0] != "1" {
+	stays := countStays(l.entries, func(e entry) *Stay { return e.stuck(now) })
+	if len(stays) != 2 || stays[0].GetCause() != Option || stays[1].GetCause() != Pickup || stays[1].GetIds()[0] != "1" {
 		t.Fatal(stays)
 	}
 	for left, want := range map[uint32]v1.QueueMoveState{2: failed, 3: running} {

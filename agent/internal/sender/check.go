@@ -23,8 +23,8 @@ func (c Config) round(ctx context.Context, q question, last record) record {
 	if s.Domains = q.Domains; len(q.Domains) == 0 {
 		return next
 	}
-	dns, simulated := c.Driver.(Resolver)
-	if !simulated {
+	dns := c.DNS
+	if dns == nil {
 		dns = &resolver{servers: nameServers("/")}
 	}
 	for _, r := range (checker{dns, s.GetHelo(), q.Include}).all(ctx, s) {

@@ -14,10 +14,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// teller is a driver that knows how its daemon sends. An unspecified address leaves the choice to
+// Teller knows how a daemon sends. An unspecified address leaves the choice to
 // the kernel. The result is nil if the daemon does not answer. An error beside a result says what
 // the result may lack.
-type teller interface {
+type Teller interface {
 	Sender(context.Context) (*filev1.SenderConfig, error)
 }
 
@@ -38,11 +38,8 @@ func (c Config) ask(ctx context.Context, last *settings) *settings {
 	defer cancel()
 	usual := &filev1.SenderConfig{Addresses: anyAddress}
 	found, err := usual, error(nil)
-	_, simulated := c.Driver.(Resolver)
-	if driver, tells := c.Driver.(teller); tells {
-		found, err = driver.Sender(ctx)
-	} else if c.Postfix != "" && !simulated {
-		found, err = c.askPostfix(ctx)
+	if c.Daemon != nil {
+		found, err = c.Daemon.Sender(ctx)
 	}
 	if found == nil && last != nil {
 		return last

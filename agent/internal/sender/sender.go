@@ -14,7 +14,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/jsonfile"
 	"roster/proto/pause"
@@ -36,10 +35,10 @@ type Config struct {
 	Runner command.Runner
 	// Given replaces what the daemon says. It may be nil.
 	Given *filev1.SenderConfig
-	// Postfix is the config folder if the daemon is a Postfix.
-	Postfix string
-	// Driver is the driver inside any gate. If it is a Resolver, it replaces DNS.
-	Driver daemon.Driver
+	// Daemon is nil if the daemon cannot be asked.
+	Daemon Teller
+	// DNS replaces the host's name servers, unless it is nil.
+	DNS Resolver
 	// Report gets the result of each round.
 	Report func(*v1.Sender)
 }

@@ -17,7 +17,6 @@ import (
 	miekg "github.com/miekg/dns"
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/daemon"
 	"roster/internal/slice"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
@@ -26,7 +25,6 @@ import (
 
 // host is a daemon with its DNS, in memory.
 type host struct {
-	daemon.Driver
 	settings *filev1.SenderConfig
 	// records has values by type and name, such as "A mail.test.".
 	records map[string][]string
@@ -96,7 +94,7 @@ func TestEachFaultNamesItsRecord(t *testing.T) {
 		if h.records[c.key] = nil; c.value != "" {
 			h.records[c.key] = []string{c.value}
 		}
-		s := Config{Driver: h}.round(t.Context(), question{[]string{"a.test"}, c.include}, record{}).Sender
+		s := Config{Daemon: h, DNS: h}.round(t.Context(), question{[]string{"a.test"}, c.include}, record{}).Sender
 		if got := strings.Join(slice.Map(s.GetFaults(), (*v1.SenderFault).GetFix), "\n"); got != c.want || s.GetUnknown() != "" {
 			t.Errorf("%v: %v", c, s)
 		}
@@ -104,7 +102,7 @@ func TestEachFaultNamesItsRecord(t *testing.T) {
 }
 
 func TestHELOFaultsComeLastAndDisplaceNoOthers(t *testing.T) {
-	c := Config{Driver: goodHost(), Given: &filev1.SenderConfig{Helo: "other.test"}}
+	c := Config{Daemon: goodHost(), DNS: goodHost(), Given: &filev1.SenderConfig{Helo: "other.test"}}
 	for domains, want := range map[int]v1.SenderCheck{1: v1.SenderCheck_SENDER_CHECK_HELO, 100: v1.SenderCheck_SENDER_CHECK_SPF} {
 		faults := c.round(t.Context(), question{Domains: slices.Repeat([]string{"b.test"}, domains)}, record{}).Sender.GetFaults()
 		if len(faults) != min(domains+1, mostFaults) || faults[len(faults)-1].GetCheck() != want {
@@ -136,7 +134,7 @@ type running struct {
 
 func run(t *testing.T, h *host, dir string) *running {
 	r := &running{}
-	c := Config{Driver: h, Report: r.last.Store}
+	c := Config{Daemon: h, DNS: h, Report: r.last.Store}
 	c.Runner.Spec.Dir = dir
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/agent/internal/dovecot"
 	"roster/integration/await"
 	"roster/integration/loopback"
 	"roster/integration/require"
@@ -170,7 +171,7 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 			must(t, os.WriteFile(lock, nil, 0o644))
 			fmt.Fprint(locked, "text\r\n")
 
-			d := &Ender{Idle: 3 * time.Second}
+			d := &Ender{Server: dovecot.Sessions, Idle: 3 * time.Second}
 			until := func(what string, uploads bool, all ...*client) {
 				await.Within(t, bound, 200*time.Millisecond, what, func() error {
 					if uploads {
@@ -200,7 +201,7 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 					t.Fatalf("%s has ended", name)
 				}
 			}
-			for _, p := range d.dovecot.processes { // one that waits for a lock would end only later
+			for _, p := range d.family.processes { // one that waits for a lock would end only later
 				if p.user == "cem" && !p.kicked.IsZero() {
 					t.Error("the process that waits for a lock was signalled")
 				}
@@ -223,14 +224,14 @@ func TestASickDovecotSaysGoodbyeUnlessItHangs(t *testing.T) {
 	t.Parallel()
 	ports := startDovecot(t, loopback.Dir(t), false)
 	works, hangs := connect(t, ports[1], true, "dora", "c IDLE"), connect(t, ports[0], false, "emil", "c IDLE")
-	remote := &Ender{Remote: true}
+	remote := &Ender{Server: dovecot.Sessions, Remote: true}
 	must(t, remote.EndAll(t.Context(), endpointsAt(ports...), 2, 0, unsupported)) // it keeps the sessions of this host
-	d := &Ender{}
+	d := &Ender{Server: dovecot.Sessions}
 	await.True(t, bound, "Dovecot lists both sessions", func() bool {
 		must(t, d.Look(t.Context(), endpointsAt(ports...)))
-		return len(d.dovecot.processes) == 2
+		return len(d.family.processes) == 2
 	})
-	for _, p := range d.dovecot.processes {
+	for _, p := range d.family.processes {
 		if p.user == "emil" {
 			must(t, p.id.Signal(syscall.SIGSTOP))
 			t.Cleanup(func() { _ = p.id.Signal(syscall.SIGKILL) })

@@ -11,7 +11,7 @@ import (
 	"roster/agent/daemon/procfs"
 )
 
-// process is a process of Dovecot that serves one session.
+// process is a process that serves one session.
 type process struct {
 	id   procfs.ID
 	user string
@@ -20,6 +20,8 @@ type process struct {
 	connections []string
 	// channels has the inode of the socket from which it reads commands.
 	channels []string
+	// keepalive is that of mailserver.SessionProcesses.
+	keepalive string
 	activity
 	kicked time.Time
 }
@@ -31,7 +33,7 @@ func (p *process) current() activity {
 	if _, err := fmt.Sscanf(string(text), "rchar: %d\nwchar: %d", &read, &written); err != nil {
 		return activity{}
 	}
-	return p.next(read, written, time.Now())
+	return p.next(read, written, time.Now(), p.keepalive)
 }
 
 // listens reports whether the process sleeps until its client sends something. It does not

@@ -3,7 +3,7 @@
 // client's last data. The kernel knows both for every connection, so this works for any daemon and
 // with TLS.
 //
-// The package owns that rule, the pace, and how Dovecot says goodbye. It must not know
+// The package owns that rule, the pace, and when a process must say goodbye. It must not know
 // assignments, drivers or members. Begin reading at Ender. Linux only.
 package sessions
 
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/mailserver"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,11 +35,13 @@ type Ender struct {
 	Idle time.Duration
 	// Remote leaves the connections from this host alone.
 	Remote bool
+	// Server describes the processes that can say goodbye.
+	Server mailserver.SessionProcesses
 
 	endpoints []*v1.Endpoint
 	now       time.Time
 	sessions  map[string]session // by inode
-	dovecot   dovecot
+	family    family
 	pace      pace
 }
 
@@ -54,8 +57,8 @@ func (e *Ender) Look(ctx context.Context, endpoints []*v1.Endpoint) error {
 	if err := e.read(); err != nil || len(e.sessions) == 0 {
 		return err
 	}
-	e.dovecot.look(ctx, e.sessions)
-	return e.read() // asking Dovecot takes time, in which a session may become busy
+	e.family.look(ctx, e.Server, e.sessions)
+	return e.read() // asking the server takes time, in which a session may become busy
 }
 
 func (e *Ender) read() error {
@@ -75,7 +78,7 @@ func (e *Ender) update(all []sockets.Connection, now time.Time) {
 		if !before.Answered && !before.Tied {
 			before = session{} // the next data is the answer, whatever its size
 		}
-		e.sessions[c.Inode] = session{c, before.next(c.Received, c.Sent, now.Add(-c.Silent))}
+		e.sessions[c.Inode] = session{c, before.next(c.Received, c.Sent, now.Add(-c.Silent), e.Server.Keepalive)}
 	}
 }
 
@@ -111,15 +114,15 @@ func (e *Ender) EndQuiet(count int, endAny func(most int) error) error {
 			return err
 		}
 	}
-	ended := e.dovecot.kick(most, e.quietProcess)
+	ended := e.family.kick(most, e.quietProcess)
 	reset := e.unowned(most-ended, e.quiet)
 	e.pace.spend(ended + len(reset))
 	return sockets.Reset(reset)
 }
 
-// unowned returns up to most sessions that may end, and that no process of Dovecot will end.
+// unowned returns up to most sessions that may end, and that no process of the server will end.
 func (e *Ender) unowned(most int, mayEnd func(session) bool) (found []sockets.Connection) {
-	owned := e.dovecot.owned()
+	owned := e.family.owned()
 	for inode, s := range e.sessions {
 		if len(found) < most && mayEnd(s) && !owned[inode] {
 			found = append(found, s.Connection)
@@ -129,7 +132,7 @@ func (e *Ender) unowned(most int, mayEnd func(session) bool) (found []sockets.Co
 }
 
 // EndAll ends as many of count sessions as the pace allows now, quiet or not, so that none is left
-// after within. It prefers endAny, as in EndQuiet, then Dovecot's goodbye, and else resets connections.
+// after within. It prefers endAny, as in EndQuiet, then the server's goodbye, and else resets connections.
 func (e *Ender) EndAll(ctx context.Context, endpoints []*v1.Endpoint, count int, within time.Duration, endAny func(most int) error) error {
 	most := min(count, e.pace.allows(time.Now(), count, max(within, time.Millisecond)))
 	if e.pace.spend(most); most == 0 {
@@ -140,7 +143,7 @@ func (e *Ender) EndAll(ctx context.Context, endpoints []*v1.Endpoint, count int,
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookWithin)
 	defer cancel()
-	if e.Look(ctx, endpoints) == nil && len(e.sessions) > 0 && len(e.dovecot.processes) > 0 {
+	if e.Look(ctx, endpoints) == nil && len(e.sessions) > 0 && len(e.family.processes) > 0 {
 		return e.dismiss(most)
 	}
 	destroy := sockets.Destroy
@@ -151,11 +154,11 @@ func (e *Ender) EndAll(ctx context.Context, endpoints []*v1.Endpoint, count int,
 	return err
 }
 
-// dismiss makes a Dovecot that may hang end up to most sessions. It also resets up to most sessions
-// that Dovecot cannot end, or has not ended in time.
+// dismiss makes a server that may hang end up to most sessions. It also resets up to most sessions
+// that the server cannot end, or has not ended in time.
 func (e *Ender) dismiss(most int) error {
 	left := most
-	for _, p := range e.dovecot.processes { // not by user, since one user may have all sessions
+	for _, p := range e.family.processes { // not by user, since one user may have all sessions
 		if left > 0 && len(p.connections) > 0 && p.kicked.IsZero() {
 			p.kick()
 			left--
@@ -164,7 +167,7 @@ func (e *Ender) dismiss(most int) error {
 	return sockets.Reset(e.unowned(most, func(session) bool { return true }))
 }
 
-// quietProcess reports whether the session of one of Dovecot's processes is quiet. The process
+// quietProcess reports whether the session of one of the server's processes is quiet. The process
 // tells more than the kernel does: one that waits for its client works on no command.
 //
 // If its session is one of several connections, the process must have moved no data itself. Data
@@ -188,14 +191,14 @@ type activity struct {
 	last           time.Time
 }
 
-// keepaliveSizes are the sizes of Dovecot's line "* OK Still here": in plain text, and as a TLS
-// record of 1.2 with ChaCha20, of 1.3, and of 1.2 with AES-GCM. Dovecot sends it only in IDLE.
-// Its progress messages for long commands have other sizes.
-var keepaliveSizes = []uint64{17, 17 + 21, 17 + 22, 17 + 29}
+// overheads are the bytes around a keepalive: in plain text, and in a TLS record of 1.2 with ChaCha20,
+// of 1.3, and of 1.2 with AES-GCM.
+var overheads = []uint64{0, 21, 22, 29}
 
 // next returns the activity after new counts of bytes. moved is when they last changed.
-func (a activity) next(received, sent uint64, moved time.Time) activity {
-	if !a.last.IsZero() && received == a.received && (sent == a.sent || slices.Contains(keepaliveSizes, sent-a.sent)) {
+func (a activity) next(received, sent uint64, moved time.Time, keepalive string) activity {
+	sentNothing := sent == a.sent || slices.Contains(overheads, sent-a.sent-uint64(len(keepalive)))
+	if !a.last.IsZero() && received == a.received && sentNothing {
 		moved = a.last
 	}
 	return activity{received, sent, moved}

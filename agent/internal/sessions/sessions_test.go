@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/dovecot"
 	"roster/integration/await"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
@@ -96,7 +97,7 @@ func TestOnlySessionsThatWaitForNothingAreEnded(t *testing.T) {
 		must(t, err)
 		return len(all) > 0
 	}
-	d, at := &Ender{Idle: 1500 * time.Millisecond}, endpointsAt(l.Addr().(*net.TCPAddr).Port)
+	d, at := &Ender{Server: dovecot.Sessions, Idle: 1500 * time.Millisecond}, endpointsAt(l.Addr().(*net.TCPAddr).Port)
 	round := func() {
 		must(t, d.Look(t.Context(), at))
 		must(t, d.EndQuiet(len(d.sessions), func(int) error { return errors.New("the daemon may choose a busy session") }))
@@ -136,7 +137,7 @@ func TestOnlyDovecotsKeepaliveDoesNotCountAsData(t *testing.T) {
 		"a command with a short answer":  {true, 8, stillHere, false},
 		"a late answer of the same size": {false, 0, stillHere, false},
 	} {
-		d, now := &Ender{Idle: 30 * time.Second}, time.Now()
+		d, now := &Ender{Server: dovecot.Sessions, Idle: 30 * time.Second}, time.Now()
 		d.update(connection("1", 100, 100, 20*time.Second, c.answeredBefore), now)
 		d.update(connection("1", uint64(100+c.received), uint64(100+c.sent), 0, true), now.Add(10*time.Second))
 		if d.AllQuiet(1) != c.quiet {
@@ -174,7 +175,7 @@ func TestSessionsEndAtAnEvenPace(t *testing.T) {
 func TestASessionIsQuietOnlyAfterItsIdleTime(t *testing.T) {
 	const idle = 30 * time.Second
 	for silent, want := range map[time.Duration]bool{0: false, idle - time.Millisecond: false, idle: true} {
-		d := &Ender{Idle: idle}
+		d := &Ender{Server: dovecot.Sessions, Idle: idle}
 		d.update(connection("1", 100, 100, silent, true), time.Now())
 		if d.AllQuiet(1) != want {
 			t.Errorf("after %s without data, quiet is not %v", silent, want)
@@ -185,7 +186,7 @@ func TestASessionIsQuietOnlyAfterItsIdleTime(t *testing.T) {
 // Unlike the test with real sockets, this one needs no root.
 func TestASessionThatWaitsForTheServerIsNeverQuiet(t *testing.T) {
 	for _, c := range []struct{ answered, pending, quiet bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
-		d, all := &Ender{Idle: time.Second}, connection("1", 100, 100, time.Hour, c.answered)
+		d, all := &Ender{Server: dovecot.Sessions, Idle: time.Second}, connection("1", 100, 100, time.Hour, c.answered)
 		all[0].Pending = c.pending
 		d.update(all, time.Now())
 		if d.AllQuiet(1) != c.quiet {

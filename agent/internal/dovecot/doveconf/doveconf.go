@@ -83,7 +83,7 @@ var header = regexp.MustCompile(`(?m)^# (\d+\.\d+)\..*: (/.*)$`)
 
 // Program works also while the config is invalid.
 func (r *Reader) Program(ctx context.Context) (Program, error) {
-	return r.program.Get(ctx, programStamp(), "", func() (Program, error) {
+	return r.program.Get(ctx, ProgramStamp(), "", func() (Program, error) {
 		text, err := r.ask(ctx, "doveconf", "-d")
 		if match := header.FindStringSubmatch(text); match != nil {
 			return Program{match[1], match[2]}, nil
@@ -99,7 +99,8 @@ func (r *Reader) Stamp(ctx context.Context) string {
 		installed, _ := r.Program(ctx) // reading the settings gives the error
 		config = installed.DefaultConfig
 	}
-	return programStamp() + r.includes.stamp(config)
+	return ProgramStamp() + r.includes.stamp(config)
 }
 
-func programStamp() string { return memo.Stamp(hosttool.Path("doveconf")) }
+// ProgramStamp returns a text that changes when another Dovecot is installed.
+func ProgramStamp() string { return memo.Stamp(hosttool.Path("doveconf")) }

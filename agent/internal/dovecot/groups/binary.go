@@ -29,7 +29,7 @@ func (s *Server) readBinary(ctx context.Context, in instance, own netip.Addr) (m
 	if in.running() {
 		dump, err = receiveDump(in.base + "/config")
 	} else {
-		dump, err = s.output(ctx, s.doveconf("-F", "sh", "-c", "cat <&$DOVECOT_CONFIG_FD"))
+		dump, err = s.dump(ctx, "-F", "sh", "-c", "cat <&$DOVECOT_CONFIG_FD")
 	}
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/agent/internal/memo"
 	"roster/internal/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -166,7 +167,7 @@ func (s *Server) Own(ctx context.Context, by v1.Grouping, groups usergroup.Set) 
 
 // publish writes a file if it or its source has changed, and waits until Dovecot follows it.
 func (s *Server) publish(ctx context.Context, file string, last *version, source any, render func() string) error {
-	if last.source != source || last.stamp != stamp(s.path(file)) {
+	if last.source != source || last.stamp != memo.Stamp(s.path(file)) {
 		changed, err := s.write(file, render())
 		if err != nil {
 			return fmt.Errorf("write Dovecot's file %s: %w; fix: run the agent as root, and let it write to %s", file, err, s.cfg.Dir)
@@ -174,7 +175,7 @@ func (s *Server) publish(ctx context.Context, file string, last *version, source
 		if changed || last.seen.IsZero() { // an earlier agent may just have written it
 			last.seen = time.Now().Add(seenWithin)
 		}
-		last.source, last.stamp = source, stamp(s.path(file))
+		last.source, last.stamp = source, memo.Stamp(s.path(file))
 	}
 	pause.For(ctx, time.Until(last.seen))
 	return context.Cause(ctx)

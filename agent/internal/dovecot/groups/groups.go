@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/dovecot/doveconf"
 	"roster/internal/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -23,6 +24,7 @@ const askWithin = 2 * time.Second
 type Config struct {
 	Daemon *filev1.DaemonConfig
 	Runner command.Runner
+	Conf   *doveconf.Reader
 	// Include is the path of Roster's part of Dovecot's config.
 	Include string
 	// Dir is the folder for the routes and the owned groups. It must be on tmpfs. The server

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"roster/agent/internal/memo"
 	"roster/internal/slice"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
@@ -49,7 +50,7 @@ type finding struct {
 
 type guard struct {
 	sync.Mutex
-	finding memo[finding]
+	finding kept[finding]
 	last    verdict
 }
 
@@ -102,7 +103,7 @@ func (s *Server) current(ctx context.Context, own netip.AddrPort) (finding, erro
 	retry := retryAfter
 	if in.running() {
 		retry = 0
-	} else if os.Geteuid() != 0 && stamp(in.base+"/master.pid") != "" {
+	} else if os.Geteuid() != 0 && memo.Stamp(in.base+"/master.pid") != "" {
 		return finding{}, errHidden
 	}
 	m := &s.guard.finding

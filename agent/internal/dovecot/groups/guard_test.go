@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"roster/agent/daemon/preset"
+	"roster/agent/internal/memo"
 	"roster/integration/require"
-	"roster/proto/strictyaml"
 )
 
 // opens reports whether a node that owns nothing lets Ann in.
@@ -180,14 +180,14 @@ func TestWithoutAChangeNothingRunsAndNothingIsWritten(t *testing.T) {
 	n := newNode(t, correct())
 	cfg := n.cfg
 	cfg.ReadOnly = true
-	if New(cfg).Guard(t.Context(), nil); stamp(cfg.Include)+stamp(cfg.Dir) != "" {
+	if New(cfg).Guard(t.Context(), nil); memo.Stamp(cfg.Include)+memo.Stamp(cfg.Dir) != "" {
 		t.Error("a check wrote a file")
 	}
 	round := func() [2]any {
 		n.own(all).routeTo(n, none).verdict()
 		var children syscall.Rusage
 		must(t, syscall.Getrusage(syscall.RUSAGE_CHILDREN, &children))
-		return [2]any{children, stamp(cfg.Include) + stamp(cfg.Dir)}
+		return [2]any{children, memo.Stamp(cfg.Include) + memo.Stamp(cfg.Dir)}
 	}
 	if first := round(); round() != first {
 		t.Error("something happened while Dovecot was stopped")
@@ -208,10 +208,8 @@ func TestThePresetsCheckPassesOnANodeThatOwnsNothing(t *testing.T) {
 	t.Parallel()
 	for _, users := range []string{userdb(), db("userdb", "all", static()+goOn)} {
 		n := newNode(t, passdb()+users+include).start()
-		d := n.cfg.Daemon
-		d.Preset = "dovecot"
-		preset.Apply(d, false, &strictyaml.Schema{})
-		if _, err := n.cfg.Runner.Output(t.Context(), d.GetCheck().GetCommand(), "ROSTER_READ_ONLY=1"); err != nil {
+		script, _ := filepath.Abs("../dovecot-check.sh")
+		if _, err := n.cfg.Runner.Output(t.Context(), []string{"sh", script, n.cfg.Conf.Config()}, "ROSTER_READ_ONLY=1"); err != nil {
 			t.Error(err)
 		}
 	}

@@ -1,26 +1,24 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/preset"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/dovecot/doveconf"
+	"roster/agent/internal/memo"
 )
 
-const series23 = "2.3"
+const series23, series24 = "2.3", "2.4"
 
 // retryAfter is the time between two runs of a doveconf that fails for unchanged files.
 const retryAfter = 30 * time.Second
@@ -43,19 +41,20 @@ type instance struct {
 
 type finder struct {
 	sync.Mutex
-	header, base memo[string]
-	last         instance
+	program kept[doveconf.Program]
+	base    kept[string]
+	last    instance
 }
 
-// memo keeps a result until its key changes. It keeps an error only for a time.
-type memo[T any] struct {
+// kept keeps a result until its key changes. It keeps an error only for a time.
+type kept[T any] struct {
 	key   string
 	value T
 	err   error
 	at    time.Time
 }
 
-func (m *memo[T]) get(key string, retry time.Duration, compute func() (T, error)) (T, error) {
+func (m *kept[T]) get(key string, retry time.Duration, compute func() (T, error)) (T, error) {
 	if m.at.IsZero() || key != m.key || m.err != nil && time.Since(m.at) >= retry {
 		m.value, m.err = compute()
 		m.key, m.at = key, time.Now()
@@ -63,26 +62,22 @@ func (m *memo[T]) get(key string, retry time.Duration, compute func() (T, error)
 	return m.value, m.err
 }
 
-var header = regexp.MustCompile(`(?m)^# (2\.[34])\..*: (/.*)$`)
-
 // find returns the Dovecot of the daemon. It also writes the include, without which doveconf fails.
 func (s *Server) find(ctx context.Context) (instance, error) {
 	f := &s.finder
 	f.Lock()
 	defer f.Unlock()
-	program, _ := exec.LookPath("doveconf") // running it gives the error
-	text, err := f.header.get(stamp(program), retryAfter, func() (string, error) { return s.cfg.Runner.Output(ctx, []string{"doveconf", "-d"}) })
-	match := header.FindStringSubmatch(text)
-	if match == nil {
+	// The reader asks again after some minutes. If that failed on a busy host, the guard would fail too.
+	installed, err := f.program.get(doveconf.ProgramStamp(), retryAfter, func() (doveconf.Program, error) { return s.cfg.Conf.Program(ctx) })
+	if installed.Series != series23 && installed.Series != series24 {
 		return instance{}, errors.Join(errSeries, err)
 	}
-	unwritten := s.writeInclude(match[1])
+	unwritten := s.writeInclude(installed.Series)
 	if !f.last.master.Alive() {
-		in := instance{series: match[1], config: match[2], defaultConfig: match[2]}
-		if argv := s.doveconf(); len(argv) > 1 {
-			in.config = argv[2]
+		in := instance{
+			series: installed.Series, config: cmp.Or(s.cfg.Conf.Config(), installed.DefaultConfig),
+			defaultConfig: installed.DefaultConfig, generation: s.cfg.Conf.Stamp(ctx),
 		}
-		in.generation = stamp(program) + configStamp(in.config, make(map[string]bool))
 		if in.base, err = f.base.get(in.generation, retryAfter, func() (string, error) { return s.baseDir(ctx) }); err != nil {
 			return in, errors.Join(unwritten, err)
 		}
@@ -90,7 +85,7 @@ func (s *Server) find(ctx context.Context) (instance, error) {
 		f.last = in
 	}
 	if f.last.running() {
-		f.last.generation = fmt.Sprint(f.last.master, stamp(f.last.base+"/config")) // a reload makes new sockets
+		f.last.generation = fmt.Sprint(f.last.master, memo.Stamp(f.last.base+"/config")) // a reload makes new sockets
 	}
 	f.last.unwritten = unwritten
 	return f.last, nil
@@ -98,12 +93,15 @@ func (s *Server) find(ctx context.Context) (instance, error) {
 
 func (in instance) running() bool { return in.master.PID != 0 }
 
-func (s *Server) doveconf(args ...string) []string {
-	return preset.DovecotTool(s.cfg.Daemon, "doveconf", args...)
+// dump is doveconf.Reader.Dump, with the time limit of the server's other commands.
+func (s *Server) dump(ctx context.Context, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.Runner.Within)
+	defer cancel()
+	return s.cfg.Conf.Dump(ctx, args...)
 }
 
 func (s *Server) baseDir(ctx context.Context) (string, error) {
-	output, err := s.cfg.Runner.Output(ctx, s.doveconf("-h", "base_dir"))
+	output, err := s.dump(ctx, "-h", "base_dir")
 	if was, _ := os.ReadFile(s.path(baseFile)); len(was) > 0 && (err != nil || masterAt(string(was)).Alive()) {
 		return string(was), nil
 	}
@@ -122,36 +120,4 @@ func masterAt(base string) procfs.ID {
 		return id
 	}
 	return procfs.ID{}
-}
-
-// stamp returns a text that changes with a file. It is empty if the file is missing.
-func stamp(path string) string {
-	var st unix.Stat_t
-	if unix.Stat(path, &st) != nil {
-		return ""
-	}
-	return fmt.Sprint(st.Ino, st.Size, st.Ctim)
-}
-
-var includeLine = regexp.MustCompile(`(?m)^\s*!include(?:_try)?\s+"?([^\s"]+)`)
-
-// configStamp returns the stamps of a config file and of all that it includes.
-func configStamp(path string, seen map[string]bool) string {
-	if seen[path] {
-		return ""
-	}
-	seen[path] = true
-	all := stamp(path)
-	text, _ := os.ReadFile(path) // doveconf reports the error
-	for _, match := range includeLine.FindAllStringSubmatch(string(text), -1) {
-		pattern := match[1]
-		if !filepath.IsAbs(pattern) {
-			pattern = filepath.Join(filepath.Dir(path), pattern)
-		}
-		paths, _ := filepath.Glob(pattern)
-		for _, included := range paths {
-			all += configStamp(included, seen)
-		}
-	}
-	return all
 }

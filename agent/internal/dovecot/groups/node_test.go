@@ -18,7 +18,11 @@ import (
 	"testing"
 	"time"
 
+	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/dovecot/doveconf"
+	"roster/agent/internal/hosttool"
+	"roster/agent/internal/memo"
 	"roster/integration/await"
 	"roster/integration/require"
 	"roster/internal/usergroup"
@@ -102,7 +106,7 @@ func newNode(t *testing.T, config string) *node {
 	require.Root(t)
 	require.Processes(t)
 	for _, program := range []string{"imap", "pop3", "managesieve", "submission", "lmtp"} {
-		if stamp("/usr/lib/dovecot/"+program) == "" {
+		if memo.Stamp("/usr/lib/dovecot/"+program) == "" {
 			t.Skipf("Dovecot's %s is not installed; run make setup", program)
 		}
 	}
@@ -129,6 +133,7 @@ func newNode(t *testing.T, config string) *node {
 	n.configure(config)
 	n.Server = New(Config{
 		Daemon:  &filev1.DaemonConfig{Process: &filev1.ProcessConfig{Argv: []string{"dovecot", "-F", "-c", dir + "/dovecot.conf"}}},
+		Conf:    doveconf.New(dir+"/dovecot.conf", hosttool.With(command.Runner{})),
 		Include: dir + "/roster.conf", Dir: dir + "/groups/dovecot", Address: n.ip + ":7430",
 	})
 	return n
@@ -227,10 +232,10 @@ func (n *node) spawn(cmd *exec.Cmd) procfs.ID {
 }
 
 func (n *node) reload() {
-	was := stamp(n.dir + "/run/config")
+	was := memo.Stamp(n.dir + "/run/config")
 	must(n.t, n.master.Process.Signal(syscall.SIGHUP))
 	eventually(n.t, "Dovecot reloads", func() bool {
-		if stamp(n.dir+"/run/config") == was {
+		if memo.Stamp(n.dir+"/run/config") == was {
 			return false
 		}
 		_, err := ask(n.dir+"/run/auth-userdb", "VERSION\t1\t0\n", askWithin, func(string) bool { return true })

@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/memo"
 )
 
 // kind says how a process uses mailboxes.
@@ -98,7 +99,7 @@ func (in instance) attribute(p process, parent procfs.ID, logs map[string]bool) 
 	if p.Name() == "doveadm" && slices.Contains(harmless, verb) {
 		return p, false
 	}
-	if stamp(in.base) != "" && !procfs.SameFile(proc(p.ID, "root")+resolved(in.base), in.base) {
+	if memo.Stamp(in.base) != "" && !procfs.SameFile(proc(p.ID, "root")+resolved(in.base), in.base) {
 		return p, false
 	}
 	// A title such as "dovecot/imap" or "doveadm [ann]" has replaced the arguments.

@@ -35,7 +35,7 @@ func (s *Server) readSettings(ctx context.Context, in instance, own netip.Addr) 
 			lines, err = ask(in.base+"/config", request, askWithin, func(line string) bool { return line == "" })
 		} else {
 			var text string
-			text, err = s.output(ctx, s.doveconf("-nSP", "-f", "service="+view, "-f", "local="+own.String(), "-f", "remote="+own.String()))
+			text, err = s.dump(ctx, "-nSP", "-f", "service="+view, "-f", "local="+own.String(), "-f", "remote="+own.String())
 			lines = strings.Split(text, "\n")
 		}
 		if err != nil {

@@ -1,0 +1,37 @@
+package postfix
+
+import (
+	"slices"
+
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// CompletePreset implements mailserver.Completer.
+func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
+	d, folder := s.daemon.Config, s.conf().Folder()
+	if in := []string{"env", "MAIL_CONFIG=" + folder}; folder != mainInstance {
+		if own.GetCheck() == nil {
+			d.Check.Command = slices.Concat(in, d.GetCheck().GetCommand())
+		}
+		if u := d.GetSystemd(); len(u.GetQueue()) > 0 && len(own.GetSystemd().GetQueue()) == 0 {
+			u.Queue = slices.Concat(in, u.GetQueue())
+		}
+		if p := d.GetProcess(); len(p.GetQueue()) > 0 && len(own.GetProcess().GetQueue()) == 0 {
+			p.Queue = slices.Concat(in, p.GetQueue())
+		}
+	}
+	if len(own.GetFlushQueue()) == 0 {
+		d.FlushQueue = []string{"postqueue", "-c", folder, "-f"}
+	}
+	if len(own.GetListQueue()) == 0 {
+		d.ListQueue = []string{"postqueue", "-c", folder, "-j"}
+	}
+	if len(own.GetConfigFiles()) == 0 {
+		d.ConfigFiles = s.conf().Files()
+	}
+	closesPorts := d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_GATE || len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0
+	if d.KeepRunning == nil && closesPorts && folder == mainInstance {
+		d.KeepRunning = new(true)
+	}
+}

@@ -1,0 +1,24 @@
+package sessions
+
+import (
+	"roster/agent/daemon/sockets"
+	v1 "roster/proto/roster/v1"
+)
+
+// Kernel is the mailserver.SessionView of this host.
+type Kernel struct{}
+
+// Endpoints implements mailserver.SessionView.
+func (Kernel) Endpoints(services []*v1.ServiceClaim, i int, pid int64) []*v1.Endpoint {
+	claims, _ := sockets.Complete(services, int(pid))
+	return claims[i].GetEndpoints()
+}
+
+// Remote implements mailserver.SessionView.
+func (Kernel) Remote(endpoints []*v1.Endpoint, _ int) (int, error) {
+	open, err := sockets.Connections(endpoints)
+	return len(sockets.Remote(open)), err
+}
+
+// CanReset implements mailserver.SessionView.
+func (Kernel) CanReset() bool { return true }
