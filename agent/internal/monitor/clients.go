@@ -6,6 +6,7 @@ import (
 
 	"roster/agent/internal/balancer"
 	"roster/agent/internal/decide"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -82,6 +83,10 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 func (s *Service) weight() uint32 {
 	if s.standing().Impaired() || s.stalled() {
 		return 1 // if all nodes have this fault, their shares stay equal
+	}
+	// Only members know whether a check that has only failed here passes elsewhere.
+	if unheard := time.Since(s.m.acked) > decide.ConfirmedFor; unheard && health.MayBeRefused(s.report) {
+		return 1
 	}
 	full := time.Duration(min(cmp.Or(s.m.ack.GetWeights()[s.name()], 100), 100))
 	ready := min(time.Since(s.readySince), fullWeightAfter)
