@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/agent/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -50,9 +51,23 @@ func (s *Session) readGreeting() error {
 	}
 	last := s.greeting[len(s.greeting)-1]
 	if !slices.ContainsFunc(s.protocol.greeting, func(prefix string) bool { return strings.HasPrefix(last, prefix) }) {
-		return unexpected(last)
+		return s.aimedAtCaller(smtpreply.Greeting, last, unexpected(last))
 	}
 	return nil
+}
+
+// aimedAtCaller adds errLimited or errPolicy to the error for an SMTP reply that has such a meaning.
+func (s *Session) aimedAtCaller(step smtpreply.Step, reply string, err error) error {
+	if s.protocol.ok != smtp.ok {
+		return err
+	}
+	switch smtpreply.Of(step, reply) {
+	case smtpreply.Limited, smtpreply.Greylisted:
+		return fmt.Errorf("%w: %w", errLimited, err)
+	case smtpreply.CallerRefused:
+		return fmt.Errorf("%w: %w", errPolicy, err)
+	}
+	return err
 }
 
 // greet reads the greeting, and compares the port's use of TLS with the

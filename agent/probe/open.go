@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"roster/agent/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,6 +42,12 @@ const (
 // session. The service works.
 var errLate = fmt.Errorf("%w: the greeting came late", ErrTimeout)
 
+// These errors are for a refusal that is aimed at this host. With errLimited, the service works.
+var (
+	errLimited = errors.New("the server limits this host's connections")
+	errPolicy  = errors.New("a policy refuses this host")
+)
+
 // Open opens a session of a mail protocol. The caller must close it. For a
 // service with an unknown name, Open only checks that the port accepts
 // connections.
@@ -55,10 +62,10 @@ func (p *Prober) openWithin(ctx, patient context.Context, e *v1.Endpoint) (*Sess
 	}
 	s, err := p.open(ctx, patient, e)
 	if err != nil {
-		if err = p.failed(ctx, e, err); !errors.Is(err, ErrDistrusted) {
+		if err = p.failed(ctx, e, err); !refusesOnlyThisAddress(err) {
 			return nil, err
 		}
-		// Many servers trust the loopback address besides the balancer.
+		// Many servers trust the loopback address, and exempt it from their limits.
 		p.switchSource(e)
 		if s, _ = p.open(ctx, patient, e); s == nil {
 			p.switchSource(e)
@@ -67,6 +74,11 @@ func (p *Prober) openWithin(ctx, patient context.Context, e *v1.Endpoint) (*Sess
 	}
 	p.answered(e)
 	return s, nil
+}
+
+// refusesOnlyThisAddress reports whether the server may answer a client with another address.
+func refusesOnlyThisAddress(err error) bool {
+	return errors.Is(err, ErrDistrusted) || errors.Is(err, errLimited) || errors.Is(err, errPolicy)
 }
 
 func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, error) {
@@ -84,6 +96,9 @@ func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, e
 		defer p.told.Delete(address(e))
 	}
 	if err := s.greet(); err != nil {
+		if refusal, is := errors.AsType[*AnswerError](err); is {
+			err = s.aimedAtCaller(smtpreply.Hello, refusal.Answer, err)
+		}
 		if errors.Is(err, ErrUnknown) {
 			s.Close() // the server works, so say goodbye
 		} else {

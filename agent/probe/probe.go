@@ -52,7 +52,7 @@ var (
 
 // ErrDistrusted means that a port with the PROXY protocol closes this host's connections
 // before it has read a header. The balancer's connections may work. It also matches ErrUnknown.
-var ErrDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add 127.0.0.1 and ::1 to its trusted proxies (Dovecot: haproxy_trusted_networks), or list an endpoint of the service without proxy_protocol too", ErrUnknown)
+var ErrDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add 127.0.0.1 and ::1 to its trusted proxies (Dovecot: haproxy_trusted_networks)", ErrUnknown)
 
 // settingError is an ErrSetting. Its text has the mistake and the fix.
 type settingError string
@@ -144,7 +144,7 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 	if err == nil {
 		s.Close()
 	}
-	if errors.Is(err, errLate) {
+	if errors.Is(err, errLate) || errors.Is(err, errLimited) {
 		return nil
 	}
 	return err
