@@ -20,6 +20,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
+	"roster/internal/checkpart"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -55,6 +56,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 			copyFile(own, spec, stalwart.InheritedFile)
 		}
 		copyFile(own, spec, mailcert.RecordFile)
+		copyFile(own, spec, checkpart.RecordFile)
 		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
 			return nil, err
@@ -122,7 +124,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 			c.Notices = append(c.Notices, n.Notice)
 		}
 	}
-	if err := a.inspectHealth(ctx, c, spec, server); err != nil {
+	if err := a.inspectHealth(ctx, c, spec, checkedDaemon{d, spec.Services, server, prober, nil}); err != nil {
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {
@@ -134,7 +136,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		own.Inspect(ctx, c)
 	}
 	if own, has := mailserver.As[mailserver.Inspector](server); has {
-		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: a.cfg.ProbeInterval, Balancer: a.cfg.Balancer}, c)
+		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: a.servingInterval, Balancer: a.cfg.Balancer}, c)
 	}
 	return c, nil
 }
@@ -151,7 +153,7 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.
 		}
 		all, results = append(all, one), append(results, err)
 	}
-	for _, err := range withoutExcused(results) {
+	for _, err := range markNotTried(results, nil) {
 		switch {
 		case errors.Is(err, probe.ErrUnknown):
 			c.Notices = append(c.Notices, unclearProbe(err))

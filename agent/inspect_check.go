@@ -10,20 +10,23 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
-	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
+	"roster/agent/internal/users"
 	"roster/internal/checkpart"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // inspectHealth runs each check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, server mailserver.Server) error {
+func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, d checkedDaemon) error {
 	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
 	runs := c.GetRunning() || slices.ContainsFunc(c.GetServices(), answers)
 	var results []error
-	if cfg, has := config.Check(c.GetConfig(), spec, server); has {
+	if cfg, has := config.Check(c.GetConfig(), spec, d.server); has {
 		own, err := check.New(cfg, spec.Services)
 		if err != nil {
 			return fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -32,14 +35,17 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 			results = append(results, a.inspectOwnCheck(ctx, c, own))
 		}
 	}
-	for _, p := range a.checkParts(c.GetConfig(), server) {
+	for _, p := range a.defaultCheck(d).parts {
 		err := a.inspectPart(ctx, p, spec, runs)
 		for _, s := range c.GetServices() {
 			if p.Service == "" || p.Service == s.GetName() {
 				s.Parts = append(s.Parts, report.OfAttempt(p, err))
 			}
 		}
-		if runs && !errors.Is(err, checkpart.ErrNotTried) {
+		if checkpart.Passed(err) {
+			err = nil
+		}
+		if runs && !errors.Is(err, checkpart.ErrNotTried) && !a.onlyWarns(p, spec.Name) {
 			results = append(results, err)
 		}
 	}
@@ -73,12 +79,21 @@ func (a *Agent) inspectPart(ctx context.Context, p checkpart.Part, spec daemon.S
 	if !runs && !p.NeedsNoDaemon {
 		return checkpart.NotTried("the daemon does not run")
 	}
-	attempt := func() checkpart.Attempt { return checkpart.Attempt{Observes: a.observes(), Inspects: true} }
-	part, err := check.New(config.PartCheck(p, spec.Dir, attempt), nil)
+	attempt := checkpart.Attempt{Observes: a.cfg.Mode() == v1.AgentMode_AGENT_MODE_OBSERVE}
+	if usergroup.On(users.Grouping(a.cfg.Dir)) {
+		attempt.Owns = func(string) bool { return false } // only the running agent knows its groups
+	}
+	part, err := check.New(config.PartCheck(p, spec.Dir, func() checkpart.Attempt { return attempt }), nil)
 	if err != nil {
 		return err
 	}
 	return part.Once(ctx)
+}
+
+// onlyWarns reports whether a part may not fit this host, and has never passed for the running agent.
+func (a *Agent) onlyWarns(p checkpart.Part, daemon string) bool {
+	passed, _ := checkrecord.Read(config.PartCheck(p, filepath.Join(a.cfg.Dir, "daemons", daemon), nil).Record)
+	return p.MayNotFit && passed == ""
 }
 
 // addCheckResults adds the results of all checks that were tried to the findings about a daemon.

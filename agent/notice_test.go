@@ -25,7 +25,7 @@ func TestAProbeWithoutAResultMakesHealthUnknown(t *testing.T) {
 		"ban":                          {[2]error{probe.ErrClosed, probe.ErrClosed}, isServing, true},
 		"wrong setting":                {[2]error{nil, wrongTLS}, isServing, true},
 		"all ports are for a balancer": {[2]error{probe.ErrDistrusted, probe.ErrDistrusted}, isServing, true},
-		"another port has the proof":   {[2]error{probe.ErrDistrusted, nil}, isServing, false},
+		"one port no longer trusts it": {[2]error{probe.ErrDistrusted, nil}, isServing, true},
 		"all ports refuse":             {[2]error{probe.ErrRefused, probe.ErrRefused}, v1.ServiceState_SERVICE_STATE_FAILING, false},
 		"the first port refuses":       {[2]error{probe.ErrRefused, nil}, v1.ServiceState_SERVICE_STATE_FAILING, false},
 		"another port fails":           {[2]error{wrongTLS, probe.ErrRefused}, v1.ServiceState_SERVICE_STATE_FAILING, false},
@@ -95,5 +95,12 @@ func TestAKeptDaemonThatDoesNotStartIsAWarning(t *testing.T) {
 			broken.Store(false)
 			r.waitFor("it runs", func() bool { return running() == "ab" && !warns() })
 		})
+	}
+}
+
+func TestAPortThatNeverTrustedThisHostIsNamedAsNotTried(t *testing.T) {
+	n := unclearProbe(worstProbe(markNotTried([]error{probe.ErrDistrusted, nil}, nil)))
+	if n.GetCode() != warnPortNotTried || !n.GetAdvice() {
+		t.Error(n)
 	}
 }

@@ -1,18 +1,15 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/envelope"
 	"roster/agent/internal/monitor"
-	"roster/agent/internal/report"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,6 +28,10 @@ type service struct {
 	managed bool
 	// slowest is the longest time that a successful probe of this process took.
 	slowest time.Duration
+	// answeredPorts has the index of each endpoint that has answered this agent process.
+	answeredPorts map[int]bool
+	// envelope is the check whose connections replace probes, or nil.
+	envelope *envelope.Check
 	// early is the probe that began during this step's observation, or nil.
 	early *attempt
 	drain drain
@@ -85,13 +86,15 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 		p.Err = decide.ErrNotServed
 	default:
 		s.managed = d.Seen.Running && !is.Asked.Blocked.Observe
-		p.Err = s.probeEndpoints(ctx)
+		if !runs || !s.greetedByCheck() {
+			p.Err = s.probeEndpoints(ctx)
+		}
 	}
 	if p.Ended = time.Now(); ctx.Err() != nil {
 		return nil, 0
 	}
 	usual := s.a.cfg.ProbeInterval
-	if p.Err == nil {
+	if p.Err == nil || errors.Is(p.Err, errNotTried) {
 		usual = s.a.servingInterval
 	}
 	s.probes = s.probes.After(p)
@@ -102,10 +105,20 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	return r, pause
 }
 
+// greetedByCheck reports whether the check has done the work of a routine probe. Each connection leaves
+// lines in the daemon's log, and counts for its limits.
+func (s *service) greetedByCheck() bool {
+	isRoutine := !s.next.IsZero() && s.serves() && s.probes.Failures == 0
+	return isRoutine && s.envelope.ReplacesProbe()
+}
+
 // probeEndpoints probes every endpoint, each with its own timeout. All must answer.
 func (s *service) probeEndpoints(ctx context.Context) error {
+	if s.answeredPorts == nil {
+		s.answeredPorts = map[int]bool{}
+	}
 	var results []error
-	for _, e := range s.claim.GetEndpoints() {
+	for i, e := range s.claim.GetEndpoints() {
 		var err error
 		began := time.Now()
 		if s.managed && s.serves() {
@@ -114,7 +127,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 			err = s.probeOnce(ctx, e)
 		}
 		if err == nil {
-			s.slowest = max(s.slowest, time.Since(began))
+			s.slowest, s.answeredPorts[i] = max(s.slowest, time.Since(began)), true
 		}
 		if errors.Is(err, probe.ErrRefused) && s.acceptsBeside(ctx, e) {
 			// The service is sick and not gone. So one wrong port in all configs closes no node.
@@ -125,7 +138,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		results = append(results, err)
 	}
-	return cmp.Or(withoutExcused(results)...)
+	return worstProbe(markNotTried(results, s.answeredPorts))
 }
 
 // acceptsBeside reports whether another endpoint of the service accepts connections.
@@ -147,21 +160,4 @@ func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
 	defer cancel()
 	return s.a.cfg.Probe(ctx, e)
-}
-
-// withoutExcused removes errors from the probe results of one service that say nothing against
-// it. A port may be for the balancer alone, if another port proves that the service works.
-func withoutExcused(results []error) []error {
-	if !slices.Contains(results, nil) {
-		return results
-	}
-	return slices.DeleteFunc(slices.Clone(results), func(err error) bool { return errors.Is(err, probe.ErrDistrusted) })
-}
-
-// unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.
-func unclearProbe(err error) *v1.Notice {
-	if !strings.Contains(err.Error(), "fix: ") {
-		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
-	}
-	return report.UnknownHealth(err)
 }

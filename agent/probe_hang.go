@@ -72,7 +72,7 @@ func probeEarly(ctx context.Context, goal decide.Goal, services []*service) (obs
 		defer close(begun)
 		for _, s := range services {
 			if s.managed && s.serves() && len(s.claim.GetEndpoints()) > 0 && !time.Now().Before(s.next) &&
-				goal.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
+				!s.greetedByCheck() && goal.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
 				s.early = s.beginProbe(ctx)
 			}
 		}

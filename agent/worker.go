@@ -99,7 +99,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 		}
 	}
 	w.server = a.cfg.server(d, spec, w.driver)
-	if err := errors.Join(w.openCheck(d, spec), w.openParts(a.checkParts(d, w.server), spec)); err != nil {
+	if err := w.openCheck(d, spec); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -122,6 +122,10 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.gate.Goal = func() (decide.Goal, context.Context) { return a.held.GoalOf(w.name) }
 	for _, c := range spec.Services {
 		w.services = append(w.services, &service{a: a, prober: w.prober, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
+	}
+	if err := w.openParts(d, spec); err != nil {
+		_ = w.driver.Close()
+		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	return w, nil
 }

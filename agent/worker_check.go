@@ -9,7 +9,6 @@ import (
 	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/internal/checkpart"
 	"roster/internal/slice"
@@ -38,34 +37,29 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	return nil
 }
 
-// checkParts returns the parts of a daemon's default check.
-func (a *Agent) checkParts(d *filev1.DaemonConfig, server mailserver.Server) []checkpart.Part {
-	var offered []checkpart.Part
-	if own, has := mailserver.As[mailserver.Checker](server); has {
-		offered = own.CheckParts()
-	}
-	return config.ChooseParts(d, offered)
-}
-
 // openParts passes the parts of the daemon's default check to the monitor.
-func (w *worker) openParts(parts []checkpart.Part, spec daemon.Spec) error {
+func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
+	whole := w.a.defaultCheck(checkedDaemon{d, spec.Services, w.server, w.prober, w.awaitStep})
+	for _, s := range w.services {
+		s.envelope = whole.envelopes[s.name]
+	}
+	parts := whole.parts
 	if len(parts) == 0 {
 		return nil
 	}
 	names := slice.Map(parts, func(p checkpart.Part) string { return p.Name })
 	added := checkrecord.Added(config.CheckRecord(spec.Dir), names, config.RanBefore(w.a.cfg.settings()))
-	attempt := func() checkpart.Attempt { return checkpart.Attempt{Observes: w.a.observes()} }
 	for _, p := range parts {
 		if p.Try == nil {
 			w.health.AddCheck(monitor.CheckConfig{Part: p})
 			continue
 		}
-		cfg := config.PartCheck(p, spec.Dir, attempt)
+		cfg := config.PartCheck(p, spec.Dir, w.a.attempt)
 		c, err := w.newCheck(cfg, spec)
 		if err != nil {
 			return err
 		}
-		c.Part, c.Added = p, slices.Contains(added, p.Name)
+		c.Part, c.Added = p, p.MayNotFit || slices.Contains(added, p.Name)
 		w.health.AddCheck(c)
 	}
 	return nil

@@ -332,7 +332,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 // statusOf returns what the result of one check means.
 func (c *Check) statusOf(err error) Status {
 	switch {
-	case err == nil:
+	case checkpart.Passed(err):
 		return Works
 	case checkpart.Skipped(err):
 		return Unknown

@@ -152,15 +152,15 @@ func postfixAndDovecot(t *testing.T, release, second string) {
 	}
 
 	apply(t, c, "imap", "smtp-outbound")
-	until(t, h, "the agent's check has seen the mail store", "ls /run/roster-mail-store*")
+	until(t, h, "the agent's check has seen the mail store", `grep '"WasRead": true' /var/lib/roster/agent/daemons/dovecot/check-place.json`)
 	h.Run("systemctl", "stop", "roster-agent")
 	h.Run("mv", "/srv/mail", "/srv/lost")
 	if d := inspect(t, h)[0]; d.Works == nil || *d.Works {
 		t.Errorf("without the mail store: %+v", d)
 	}
-	h.Run("sh", "-ec", `mv /srv/lost /srv/mail; rm /run/roster-mail-store*
+	h.Run("sh", "-ec", `mv /srv/lost /srv/mail; cd /var/lib/roster/agent/daemons/dovecot; rm check-place.json
 roster agent check >/tmp/out || true; grep "Its check passes" /tmp/out
-if grep findmnt /tmp/out || ls /run/roster-mail-store*; then exit 1; fi`)
+test ! -e check-place.json`)
 }
 
 // proxyOnly probes a service whose only ports expect the PROXY protocol.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -18,8 +19,9 @@ const (
 	Envelope = "envelope"
 	// Queue: the queue takes a file.
 	Queue = "queue"
-	// UserLookup: the user database answers.
-	UserLookup = "user-lookup"
+	// UserLookup and PasswordLookup: the databases of users and of passwords answer.
+	UserLookup     = "user-lookup"
+	PasswordLookup = "password-lookup"
 	// StoreRead and StoreWrite: the place of users' mail can be read, and takes a file.
 	StoreRead  = "store-read"
 	StoreWrite = "store-write"
@@ -28,7 +30,13 @@ const (
 )
 
 // Names returns the names of all parts.
-func Names() []string { return []string{Envelope, Queue, UserLookup, StoreRead, StoreWrite, Login} }
+func Names() []string {
+	return []string{Envelope, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, Login}
+}
+
+// RecordFile is the file in a daemon's folder in which its parts may keep what they have found out.
+// `roster agent check` works on a copy.
+const RecordFile = "check-place.json"
 
 // Provider has the default check of a daemon.
 type Provider interface {
@@ -47,7 +55,7 @@ type Part struct {
 	Does string
 	// Try returns nil if the work succeeded, check.ErrUnhealthy if a client would have failed, or one of
 	// the errors below. Any other error means that there is no result. It returns when its context ends,
-	// also if a system call hangs. Calls never overlap.
+	// also if a system call hangs. Calls never overlap, but `roster agent check` may run beside the agent.
 	Try func(context.Context, Attempt) error
 	// Interval is the pause between attempts, unless the config sets one. An attempt has failed after
 	// Timeout. After StallAfter, the service gets the lowest weight. The defaults are those of package check.
@@ -58,20 +66,50 @@ type Part struct {
 	BesideOwn bool
 	// OptIn means that it is off unless the config turns it on.
 	OptIn bool
+	// MayNotFit means that it always fails on some platforms that work. It only warns until it has passed.
+	MayNotFit bool
+}
+
+// WithoutLogin returns the part Login, for a service or for all.
+func WithoutLogin(service string) Part {
+	return Part{Name: Login, Service: service, Does: "it needs an account; to try it, write `user` and `password_file` under `check`"}
 }
 
 // Attempt has the circumstances of one call of Part.Try.
 type Attempt struct {
 	// Observes means that the agent must change nothing on this host.
 	Observes bool
-	// Inspects is true for `roster agent check`. An agent may run the same part at the same time.
-	Inspects bool
+	// Owns reports whether this node owns the group of a user. It is nil unless the pool has `users`.
+	Owns func(user string) bool
+}
+
+// maxNames is enough to find a name in any one of 256 groups.
+const maxNames = 4096
+
+// OwnedName returns a name for which this node may look up a user: the given one, or an invented one of
+// the same domain.
+func (a Attempt) OwnedName(name string) (string, error) {
+	if a.Owns == nil || a.Owns(name) {
+		return name, nil
+	}
+	domain := ""
+	if at := strings.LastIndex(name, "@"); at >= 0 {
+		domain = name[at:]
+	}
+	for i := range maxNames {
+		if other := fmt.Sprint("roster-check-", i, domain); a.Owns(other) {
+			return other, nil
+		}
+	}
+	return "", fmt.Errorf("with `users`, that needs a running agent that owns a name like %s", name)
 }
 
 var (
 	// ErrNotTried means that the part cannot be tried here or now, or that the daemon refused only this
 	// caller. That says nothing about health.
 	ErrNotTried = errors.New("not tried")
+	// ErrPartly means that all succeeded that could be tried. The part passes.
+	ErrPartly = errors.New("in part")
 	// ErrFull means that the store of the mailboxes has no space left. That closes no service, since
 	// users must be able to delete mail.
 	ErrFull = errors.New("the store is full")
@@ -81,6 +119,14 @@ var (
 func NotTried(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrNotTried, fmt.Sprintf(format, args...))
 }
+
+// Partly returns an ErrPartly. The text says what was tried, and what was not.
+func Partly(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrPartly, fmt.Sprintf(format, args...))
+}
+
+// Passed reports whether an attempt with this error has passed.
+func Passed(err error) bool { return err == nil || errors.Is(err, ErrPartly) }
 
 // Skipped reports whether the error of an attempt leaves the part without a value.
 func Skipped(err error) bool { return errors.Is(err, ErrNotTried) || errors.Is(err, ErrFull) }

@@ -61,8 +61,8 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	if d.GetDriver() != "process" {
 		usual.Process = nil
 	}
-	if d.GetCheck() != nil {
-		usual.Check = nil // the operator's check replaces the preset's
+	if d.GetCheck().GetUser() != "" {
+		usual.Check = nil // the operator's login replaces the preset's command
 	}
 	if len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0 {
 		usual.ChangeMode = 0 // the operator's own command changes the services

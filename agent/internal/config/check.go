@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"path/filepath"
-	"strings"
 
 	"roster/agent/check"
 	"roster/agent/daemon"
@@ -41,14 +40,13 @@ func adjustsDefault(d *filev1.DaemonConfig, server mailserver.Server) bool {
 }
 
 // IdleCheck returns the check for a daemon that is stopped. It reports false if there is none:
-// a login needs the daemon, and so does the command of the preset dovecot.
+// a login needs the daemon.
 func IdleCheck(d *filev1.DaemonConfig, server mailserver.Server) (check.Config, bool) {
 	command := d.GetCheck().GetCommand()
 	if own, has := mailserver.As[mailserver.IdleChecker](server); has && len(command) == 0 {
 		return check.Config{Func: own.IdleCheck()}, own.IdleCheck() != nil
 	}
-	asksDovecot := strings.Contains(strings.Join(command, " "), "user roster-check")
-	return check.Config{Command: command}, len(command) > 0 && !asksDovecot
+	return check.Config{Command: command}, len(command) > 0
 }
 
 // CheckRecord returns the path of the check's record in a daemon's folder.

@@ -46,7 +46,7 @@ func TestTheDriversPartWithoutALoginRunsBesideAnOperatorsLogin(t *testing.T) {
 
 func TestOnlyACommandThatNeedsNoDaemonIsAnIdleCheck(t *testing.T) {
 	for keys, want := range map[string]bool{
-		"preset: postfix":  true,
+		"preset: postfix":  false,
 		"preset: cyrus":    true,
 		"preset: radicale": true,
 		"preset: apache":   false,

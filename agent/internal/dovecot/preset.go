@@ -2,14 +2,10 @@ package dovecot
 
 import (
 	"context"
-	_ "embed"
 	"strings"
 
 	filev1 "roster/proto/roster/file/v1"
 )
-
-//go:embed dovecot-check.sh
-var checkScript string
 
 // usualConfig is among the config files of the preset.
 const usualConfig = "/etc/dovecot/dovecot.conf"
@@ -17,12 +13,6 @@ const usualConfig = "/etc/dovecot/dovecot.conf"
 // CompletePreset implements mailserver.Completer.
 func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
 	d, config := s.daemon.Config, s.conf().Config()
-	if own.GetCheck() == nil {
-		d.Check = &filev1.CheckConfig{Command: []string{"sh", "-c", checkScript}}
-		if config != "" {
-			d.Check.Command = append(d.Check.Command, "sh", config)
-		}
-	}
 	if config != "" && config != usualConfig && len(own.GetConfigFiles()) == 0 {
 		d.ConfigFiles = []string{config}
 	}

@@ -1,7 +1,6 @@
 # Dovecot: imap, pop3 and others. Its sessions end when it reloads, unless
 # shutdown_clients is `no`; the gate never reloads it.
 change_mode: gate
-# Its check is dovecot-check.sh.
 systemd: {unit: dovecot.service}
 process: {argv: [/usr/sbin/dovecot, -F]}
 version: ['{program}', --version]

@@ -77,7 +77,7 @@ type Inspector interface {
 
 // Inspection has the settings of the agent that findings may depend on.
 type Inspection struct {
-	// ProbeInterval is that of agent.Config.
+	// ProbeInterval is the pause between probes of a service that answers.
 	ProbeInterval time.Duration
 	// Balancer is nil if the agent has no port for balancers.
 	Balancer *filev1.BalancerConfig

@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/memo"
 	"roster/agent/internal/postfix/handover"
 	"roster/agent/internal/postfix/postconf"
 	"roster/agent/internal/queue"
@@ -40,12 +41,14 @@ type Server struct {
 	daemon mailserver.Daemon
 	// conf returns the reader of its settings. The first call may ask systemd for the instance.
 	conf func() *postconf.Reader
+	// tables has the answers of lookup tables.
+	tables *memo.Table[bool]
 }
 
 // New returns the server of a daemon.
 func New(d mailserver.Daemon) *Server {
 	conf := func() *postconf.Reader { return postconf.New(folderOf(d.Config), hosttool.With(d.Runner())) }
-	return &Server{daemon: d, conf: sync.OnceValue(conf)}
+	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: memo.New[bool]()}
 }
 
 // Queue implements mailserver.QueueKeeper.

@@ -11,9 +11,6 @@ import (
 func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
 	d, folder := s.daemon.Config, s.conf().Folder()
 	if in := []string{"env", "MAIL_CONFIG=" + folder}; folder != mainInstance {
-		if own.GetCheck() == nil {
-			d.Check.Command = slices.Concat(in, d.GetCheck().GetCommand())
-		}
 		if u := d.GetSystemd(); len(u.GetQueue()) > 0 && len(own.GetSystemd().GetQueue()) == 0 {
 			u.Queue = slices.Concat(in, u.GetQueue())
 		}

@@ -5,9 +5,6 @@
 # to active, and back to deferred, so that one is read first and last. Files without the x
 # bit are not whole yet. Some installations have no folder hold.
 change_mode: gate
-# Postfix refuses mail where the disk has less room than one and a half messages need.
-check:
-  command: [sh, -c, 'test "$(df --output=avail -B1 "$(postconf -h queue_directory)" | tail -n 1)" -gt $((3 * $(postconf -h message_size_limit) / 2)) || { echo "the disk of its queue is full"; exit 1; }']
 systemd:
   unit: postfix@-.service
   queue: [sh, -c, 'd=$(postconf -xh queue_directory) && cd "$d" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']

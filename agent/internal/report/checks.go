@@ -59,7 +59,7 @@ func ValueOf(s check.State) v1.SignalValue {
 	switch {
 	case s.Status == check.Fails, isFailure(s.Err):
 		return health.False
-	case s.Status == check.Works, s.Err == nil:
+	case s.Status == check.Works, checkpart.Passed(s.Err):
 		return health.True
 	case checkpart.Skipped(s.Err):
 		return health.NotApplicable
@@ -111,6 +111,9 @@ func (c Checks) State(now time.Time) check.State {
 		s := p.State
 		if p.onlyWarns() || ValueOf(s) == health.NotApplicable {
 			s = check.State{Status: check.Works, Began: s.Began} // it says nothing against the service
+		}
+		if s.Status == check.Works && checkpart.Passed(s.Err) {
+			s.Err = nil
 		}
 		if s.Err != nil {
 			s.Err = fmt.Errorf("%s%w", p.prefix(), s.Err)

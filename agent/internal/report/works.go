@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -44,7 +45,7 @@ func (f Facts) checkSignals(r, last *v1.ServiceReport, now time.Time) (all []*v1
 
 // worstOf returns a signal with the value of the worst among some parts.
 func (f Facts) worstOf(name string, parts []Part) *v1.Signal {
-	s := &v1.Signal{Name: name, Value: health.True, Detail: parts[0].Does, Passed: true}
+	s := &v1.Signal{Name: name, Value: health.True, Detail: cmp.Or(parts[0].Result.Detail, parts[0].Does), Passed: true}
 	configs, passedEarlier := "", f.Earlier[name].EverPassed
 	for _, p := range parts {
 		if value, detail := p.value(); health.WorseValue(value, s.GetValue()) {
@@ -96,7 +97,7 @@ func knownFailure(parts []Part, last *timestamppb.Timestamp) *timestamppb.Timest
 func (c Checks) warnings() (all []*v1.Notice) {
 	for _, p := range c.Parts {
 		if p.onlyWarns() && p.Result.Value != health.NotApplicable {
-			text := fmt.Sprintf("the new part %s of its check has never passed: %s%s; fix: run `roster agent check` on the host",
+			text := fmt.Sprintf("the part %s of its check has never passed: %s%s; fix: run `roster agent check` on the host",
 				p.Name, p.prefix(), p.Result.Detail)
 			all = append(all, &v1.Notice{Code: health.WarnAddedPart, Text: text, Advice: true})
 		}

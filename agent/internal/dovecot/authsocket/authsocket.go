@@ -1,0 +1,119 @@
+// Package authsocket asks Dovecot's user and password databases through the socket auth-userdb, as its
+// LMTP server does. It sends no password. The package must not know what an answer means for health.
+package authsocket
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+)
+
+const (
+	// greetsWithin is how long the auth process may take to greet. That needs no database.
+	greetsWithin = 4 * time.Second
+	// answersWithin is how long a request stays connected, also after its caller has left. The auth process
+	// of 2.4.1 crashes if a client leaves before a passdb has reported its failure.
+	answersWithin = 3 * time.Minute
+	// maxWaiting limits the requests that wait for a silent database.
+	maxWaiting = 3
+	// maxNames is how many users of a listing are kept.
+	maxNames = 200
+)
+
+// The kinds of lookups.
+const (
+	UserDB = "USER"
+	PassDB = "PASS"
+)
+
+// Answer is the answer to a request. An unknown user is not a failure.
+type Answer struct {
+	Failed bool
+	// Reason may say why it has failed.
+	Reason string
+	// Names has the first users of a listing.
+	Names []string
+}
+
+// Client sends requests. It is safe for concurrent use.
+type Client struct{ waiting chan struct{} }
+
+// New returns a client.
+func New() *Client { return &Client{make(chan struct{}, maxWaiting)} }
+
+// Lookup asks one kind of database for a user.
+func (c *Client) Lookup(ctx context.Context, socket, kind, user string) (Answer, error) {
+	return c.ask(ctx, socket, kind+"\t1\t"+user)
+}
+
+// List asks for the names of all users.
+func (c *Client) List(ctx context.Context, socket string) (Answer, error) {
+	return c.ask(ctx, socket, "LIST\t1")
+}
+
+func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error) {
+	select {
+	case c.waiting <- struct{}{}:
+	case <-ctx.Done():
+		return Answer{}, ctx.Err()
+	}
+	var answer Answer
+	done := make(chan error, 1)
+	go func() {
+		defer func() { <-c.waiting }()
+		done <- exchange(socket, request, &answer)
+	}()
+	select {
+	case err := <-done:
+		return answer, err
+	case <-ctx.Done():
+		return Answer{}, ctx.Err()
+	}
+}
+
+func exchange(socket, request string, answer *Answer) error {
+	conn, err := net.DialTimeout("unix", socket, greetsWithin)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	_ = conn.SetDeadline(time.Now().Add(greetsWithin))
+	// Dovecot 2.3 reads the field service, and 2.4 the field protocol.
+	if _, err := fmt.Fprintf(conn, "VERSION\t1\t0\n%s\tservice=doveadm\tprotocol=doveadm\n", request); err != nil {
+		return err
+	}
+	lines := bufio.NewScanner(conn)
+	for lines.Scan() {
+		_ = conn.SetDeadline(time.Now().Add(answersWithin))
+		if answer.add(strings.Split(lines.Text(), "\t")) {
+			return nil
+		}
+	}
+	return cmp.Or(lines.Err(), io.ErrUnexpectedEOF)
+}
+
+// add reads the fields of one line, and reports whether that was the last.
+func (a *Answer) add(fields []string) (last bool) {
+	switch fields[0] {
+	case UserDB, PassDB, "NOTFOUND", "DONE":
+		return true
+	case "LIST":
+		if len(fields) > 2 && len(a.Names) < maxNames {
+			a.Names = append(a.Names, fields[2])
+		}
+	case "FAIL":
+		a.Failed = true
+		for _, field := range fields {
+			if reason, is := strings.CutPrefix(field, "reason="); is {
+				a.Reason = reason
+			}
+		}
+		return true
+	}
+	return false
+}

@@ -1,0 +1,92 @@
+package dovecot
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"roster/agent/check"
+	"roster/agent/internal/dovecot/authsocket"
+	"roster/agent/internal/dovecot/mailstore"
+	"roster/internal/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	lookupInterval    = 4 * time.Second
+	lookupStallsAfter = 3 * time.Second
+	lookupWithin      = 10 * time.Second
+	// inventedUser begins the names that the check looks up.
+	inventedUser = "roster-check"
+)
+
+// CheckParts implements mailserver.Checker.
+func (s *Server) CheckParts() []checkpart.Part {
+	store := mailstore.New(mailstore.Config{
+		Node: s.daemon.Spec.Node, Record: filepath.Join(s.daemon.Spec.Dir, checkpart.RecordFile), Finder: &finder{server: s},
+	})
+	lookupPart := func(name, kind, does string) checkpart.Part {
+		l := &lookup{server: s, kind: kind, client: authsocket.New(), knownUser: store.User}
+		return checkpart.Part{Name: name, Does: does, Try: l.try, Interval: lookupInterval, StallAfter: lookupStallsAfter, Timeout: lookupWithin}
+	}
+	users := lookupPart(checkpart.UserLookup, authsocket.UserDB, "the user database answers for a new name")
+	passwords := lookupPart(checkpart.PasswordLookup, authsocket.PassDB, "the password database answers for a new name")
+	passwords.MayNotFit = true // some databases answer only together with a password
+	return append(store.Parts(), users, passwords, checkpart.WithoutLogin(""))
+}
+
+// Recipient implements envelope.Adviser. The name never changes, since a static userdb knows every name,
+// and a check of the quota then makes a folder for it.
+func (s *Server) Recipient(context.Context, *v1.Endpoint) (string, error) {
+	return inventedUser + "@roster.invalid", nil
+}
+
+// lookup asks one kind of database for a name that no cache has.
+type lookup struct {
+	server *Server
+	kind   string
+	client *authsocket.Client
+	// knownUser returns a real user, or "". A database may need the domain of a name.
+	knownUser func() string
+	// socket is from the last config that could be read. A broken file does not harm a running Dovecot.
+	socket string
+}
+
+func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
+	if settings, err := l.server.conf().All(ctx); err == nil {
+		l.socket = filepath.Join(settings.Get("base_dir"), "auth-userdb")
+	} else if l.socket == "" {
+		return fmt.Errorf("read the settings of Dovecot: %w", err)
+	}
+	name := inventedUser + "-" + strings.ToLower(rand.Text()[:8])
+	if _, domain, has := strings.Cut(l.knownUser(), "@"); has {
+		name += "@" + domain
+	}
+	answer, err := l.client.Lookup(ctx, l.socket, l.kind, name)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return checkpart.NotTried("the agent may not open %s; run it as root", l.socket)
+	case err != nil:
+		return fmt.Errorf("%w: its auth process does not answer: %w", check.ErrUnhealthy, err)
+	}
+	return l.judge(answer)
+}
+
+func (l *lookup) judge(answer authsocket.Answer) error {
+	switch {
+	case !answer.Failed:
+		return nil
+	case strings.HasPrefix(answer.Reason, "roster-"): // the guard of `users` comes after the operator's databases
+		return nil
+	case strings.Contains(answer.Reason, "don't support"):
+		return checkpart.NotTried("the password database answers only a login")
+	case l.kind == authsocket.PassDB:
+		return fmt.Errorf("%w: it cannot look up passwords; fix: read Dovecot's log", check.ErrUnhealthy)
+	}
+	return fmt.Errorf("%w: it cannot look up users; fix: read Dovecot's log", check.ErrUnhealthy)
+}

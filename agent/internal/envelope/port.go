@@ -1,0 +1,115 @@
+package envelope
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/agent/internal/smtpreply"
+	"roster/agent/probe"
+	"roster/internal/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+// A server treats the host's own address much like that of a client. It trusts the loopback address, and
+// may skip policies for it. So inbound SMTP is tried from the own address, as long as that is not refused.
+// The other services have trusted clients, and are tried from the loopback address.
+
+// otherSourceFor is how long a port is dialled from its second source. So a refusal is too rare for a ban.
+const otherSourceFor = 10 * time.Minute
+
+// port tries one endpoint.
+type port struct {
+	cfg      Config
+	endpoint *v1.Endpoint
+	// loopback dials from the loopback address. It is nil until it is needed.
+	loopback *probe.Prober
+	// first is the result that made it use its second source, until a time.
+	first result
+	until time.Time
+}
+
+func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
+	first, second := p.fromLoopback(), p.cfg.Prober
+	if p.cfg.Service.GetName() == inbound {
+		first, second = second, first
+	}
+	to := p.recipient(ctx, attempt)
+	if time.Now().After(p.until) {
+		if p.first = converse(ctx, first, p.endpoint, to); !p.needsSecondSource(p.first) {
+			return p.first
+		}
+	}
+	r := converse(ctx, second, p.endpoint, to)
+	switch {
+	case !r.greeted:
+		p.until = time.Time{}
+	case time.Now().After(p.until):
+		p.until = time.Now().Add(otherSourceFor)
+	}
+	if second == p.loopback && checkpart.Passed(r.err) {
+		r.err = checkpart.Partly("port %d is tried from the loopback address, which may skip policies; the host's own address got %q",
+			p.endpoint.GetPort(), p.first.reply)
+	}
+	return r
+}
+
+// needsSecondSource reports whether a result is only about the address from which the port was dialled.
+func (p *port) needsSecondSource(r result) bool {
+	if p.cfg.Service.GetName() != inbound {
+		return !r.greeted
+	}
+	if r.meaning == smtpreply.AddressRefused {
+		return p.cfg.RefusalsMayBan()
+	}
+	return r.meaning == smtpreply.CallerRefused || r.meaning == smtpreply.Limited
+}
+
+func (p *port) fromLoopback() *probe.Prober {
+	if p.loopback != nil {
+		return p.loopback
+	}
+	source := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
+	if strings.Contains(p.endpoint.GetHost(), ":") {
+		source.IP = net.IPv6loopback
+	}
+	usual := p.cfg.Prober
+	p.loopback = &probe.Prober{
+		Dial:           (&net.Dialer{LocalAddr: source, Timeout: probe.Timeout}).DialContext,
+		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName, Saw: usual.Saw,
+	}
+	return p.loopback
+}
+
+// recipient is an address, or the reason why none may be named.
+type recipient struct {
+	address string
+	whyNone error
+}
+
+// defaultRecipient is for a server that gives no advice. Every SMTP server must know it (RFC 5321).
+const defaultRecipient = "postmaster"
+
+func (p *port) recipient(ctx context.Context, attempt checkpart.Attempt) (to recipient) {
+	to.address = cmp.Or(p.cfg.Recipient, defaultRecipient)
+	if p.cfg.Recipient == "" && p.cfg.Adviser != nil {
+		to.address, to.whyNone = p.cfg.Adviser.Recipient(ctx, p.endpoint)
+	}
+	if to.whyNone == nil {
+		to.address, to.whyNone = attempt.OwnedName(to.address)
+	}
+	return to
+}
+
+// LogsAreWatched reports whether this host has one of the usual programs that read the mail log, and ban
+// addresses.
+func LogsAreWatched() bool {
+	return slices.ContainsFunc([]string{"/run/fail2ban/*", "/run/sshguard*", "/var/lib/crowdsec"}, func(pattern string) bool {
+		found, _ := filepath.Glob(pattern) // the patterns are valid
+		return len(found) > 0
+	})
+}

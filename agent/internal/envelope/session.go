@@ -1,0 +1,68 @@
+package envelope
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"roster/agent/check"
+	"roster/agent/internal/smtpreply"
+	"roster/agent/probe"
+	"roster/internal/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+// result is that of one session.
+type result struct {
+	// err is as for checkpart.Part.Try.
+	err     error
+	greeted bool
+	// reply and meaning are those of a refusal.
+	reply   string
+	meaning smtpreply.Meaning
+}
+
+// converse runs one session.
+func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to recipient) result {
+	ctx, cancel := context.WithTimeout(ctx, probe.PatientTimeout)
+	defer cancel()
+	s, err := prober.Open(ctx, e)
+	if err != nil {
+		return result{err: checkpart.NotTried("%v", err)}
+	}
+	defer s.Close()
+	defer time.AfterFunc(answerWithin, cancel).Stop()
+
+	if _, err := s.Offers(""); err != nil { // it sends EHLO or LHLO
+		return judge(e, smtpreply.Hello, err)
+	}
+	if _, err := s.Ask("MAIL FROM:<>"); err != nil {
+		return judge(e, smtpreply.Sender, err)
+	}
+	if to.whyNone != nil {
+		return result{greeted: true, err: checkpart.Partly("port %d takes a sender; a recipient is not tried: %v", e.GetPort(), to.whyNone)}
+	}
+	if _, err := s.Ask("RCPT TO:<" + to.address + ">"); err != nil {
+		return judge(e, smtpreply.Recipient, err)
+	}
+	return result{greeted: true}
+}
+
+// judge returns the result of a session in which a command has failed.
+func judge(e *v1.Endpoint, step smtpreply.Step, err error) result {
+	r := result{greeted: true, meaning: smtpreply.ServerFails} // it is silent, or has closed the connection
+	if refusal, is := errors.AsType[*probe.AnswerError](err); is {
+		r.reply, r.meaning = refusal.Answer, smtpreply.Of(step, refusal.Answer)
+		err = fmt.Errorf("%s gets %q", refusal.Command, refusal.Answer)
+	}
+	switch {
+	case r.meaning == smtpreply.ServerFails:
+		r.err = fmt.Errorf("%w: port %d: %w", check.ErrUnhealthy, e.GetPort(), err)
+	case step != smtpreply.Recipient:
+		r.err = checkpart.NotTried("port %d needs a login, or refuses the agent: %v", e.GetPort(), err)
+	case r.meaning == smtpreply.CallerRefused, r.meaning == smtpreply.Limited:
+		r.err = checkpart.Partly("port %d takes a sender; a recipient is not tried, since it needs a login or is refused: %v", e.GetPort(), err)
+	}
+	return r
+}

@@ -1,0 +1,53 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"roster/agent/internal/report"
+	"roster/agent/probe"
+	v1 "roster/proto/roster/v1"
+)
+
+// warnPortNotTried is the code of the notice for errNotTried.
+const warnPortNotTried = "PORT_NOT_TRIED"
+
+// errNotTried is for a port that may take connections only from the balancer.
+var errNotTried = errors.New("one port is not tried")
+
+// markNotTried returns the probe results of a service, with errNotTried for each port that has never
+// trusted this host. That needs another port that answers. answered says which ports have ever answered.
+func markNotTried(results []error, answered map[int]bool) []error {
+	marked := slices.Clone(results)
+	for i, err := range results {
+		if errors.Is(err, probe.ErrDistrusted) && !answered[i] && slices.Contains(results, nil) {
+			marked[i] = fmt.Errorf("%w: %w", errNotTried, err)
+		}
+	}
+	return marked
+}
+
+// worstProbe returns the first error among some results. errNotTried comes last.
+func worstProbe(results []error) (worst error) {
+	for _, err := range results {
+		if errors.Is(err, errNotTried) {
+			worst = err
+		} else if err != nil {
+			return err
+		}
+	}
+	return worst
+}
+
+// unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.
+func unclearProbe(err error) *v1.Notice {
+	if errors.Is(err, errNotTried) {
+		return &v1.Notice{Code: warnPortNotTried, Text: err.Error(), Advice: true}
+	}
+	if !strings.Contains(err.Error(), "fix: ") {
+		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
+	}
+	return report.UnknownHealth(err)
+}
