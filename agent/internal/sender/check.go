@@ -96,7 +96,7 @@ func (c checker) reverse(ctx context.Context, ip net.IP, _ string) (string, erro
 
 // forward checks that a name has an address.
 func (c checker) forward(ctx context.Context, ip net.IP, name string) (string, error) {
-	found, err := c.dns.LookupIPAddr(ctx, name)
+	found, err := addressesLike(ctx, c.dns, ip, name)
 	if slices.ContainsFunc(found, func(a net.IPAddr) bool { return a.IP.Equal(ip) }) {
 		return "", nil
 	}
@@ -104,7 +104,7 @@ func (c checker) forward(ctx context.Context, ip net.IP, name string) (string, e
 }
 
 func byFamily(ip net.IP, four, six string) string {
-	if ip.To4() != nil {
+	if isIPv4(ip) {
 		return four
 	}
 	return six

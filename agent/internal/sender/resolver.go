@@ -90,10 +90,29 @@ func (r *resolver) LookupMX(ctx context.Context, name string) ([]*net.MX, error)
 }
 
 func (r *resolver) LookupIPAddr(ctx context.Context, host string) ([]net.IPAddr, error) {
-	four, err := lookup(ctx, r, host, miekg.TypeA, func(rr *miekg.A) net.IPAddr { return net.IPAddr{IP: rr.A} })
-	six, err6 := lookup(ctx, r, host, miekg.TypeAAAA, func(rr *miekg.AAAA) net.IPAddr { return net.IPAddr{IP: rr.AAAA} })
+	four, err := r.lookupFamily(ctx, net.IPv4zero, host)
+	six, err6 := r.lookupFamily(ctx, net.IPv6zero, host)
 	return append(four, six...), cmp.Or(err, err6)
 }
+
+func (r *resolver) lookupFamily(ctx context.Context, like net.IP, host string) ([]net.IPAddr, error) {
+	if isIPv4(like) {
+		return lookup(ctx, r, host, miekg.TypeA, func(rr *miekg.A) net.IPAddr { return net.IPAddr{IP: rr.A} })
+	}
+	return lookup(ctx, r, host, miekg.TypeAAAA, func(rr *miekg.AAAA) net.IPAddr { return net.IPAddr{IP: rr.AAAA} })
+}
+
+// addressesLike returns the addresses of a host in the family of ip. DNS is not asked for the other
+// family, since a receiver would not see an error there.
+func addressesLike(ctx context.Context, dns Resolver, ip net.IP, host string) ([]net.IPAddr, error) {
+	if own, is := dns.(*resolver); is {
+		return own.lookupFamily(ctx, ip, host)
+	}
+	both, err := dns.LookupIPAddr(ctx, host)
+	return slice.Filter(both, func(a net.IPAddr) bool { return isIPv4(a.IP) == isIPv4(ip) }), err
+}
+
+func isIPv4(ip net.IP) bool { return ip.To4() != nil }
 
 func (r *resolver) LookupAddr(ctx context.Context, address string) ([]string, error) {
 	name, _ := miekg.ReverseAddr(address)

@@ -10,6 +10,7 @@ import (
 
 	"blitiri.com.ar/go/spf"
 
+	"roster/internal/slice"
 	"roster/proto/naming"
 )
 
@@ -34,7 +35,7 @@ func (c checker) allowed(ctx context.Context, ip net.IP, domain string) (string,
 }
 
 func (c checker) evaluate(ctx context.Context, ip net.IP, from string) (spf.Result, error) {
-	return spf.CheckHostWithSender(ip, c.helo, from, spf.WithContext(ctx), spf.WithResolver(strict{c.dns}))
+	return spf.CheckHostWithSender(ip, c.helo, from, spf.WithContext(ctx), spf.WithResolver(strict{c.dns, ip}))
 }
 
 // The grammar of RFC 7208, section 12, in lower case. A backslash is how DNS shows other bytes than ASCII.
@@ -51,10 +52,28 @@ var (
 	modifier = regexp.MustCompile(`^([a-z][\w.-]*)=` + macroText + `$`)
 )
 
-// strict refuses SPF records with wrong syntax. Receivers do so, but the library reads a record
-// only up to its first match.
-type strict struct{ Resolver }
+// strict makes the library as strict as receivers are.
+type strict struct {
+	Resolver
+	sender net.IP
+}
 
+// The library does not say for which mechanism it looks a name up. So the name after `exists` gets
+// existsMark at its end, where the grammar allows no such character.
+const existsMark = "!"
+
+var existsTerm = regexp.MustCompile(`(?i) [-+?~]?exists:\S+`)
+
+// LookupIPAddr asks only for the sender's family, so that a name without it counts as one of the two
+// empty answers that RFC 7208 allows. `exists` always asks for IPv4.
+func (s strict) LookupIPAddr(ctx context.Context, name string) ([]net.IPAddr, error) {
+	if name, isExists := strings.CutSuffix(name, existsMark); isExists {
+		return addressesLike(ctx, s.Resolver, net.IPv4zero, name)
+	}
+	return addressesLike(ctx, s.Resolver, s.sender, name)
+}
+
+// LookupTXT refuses SPF records with wrong syntax. The library reads a record only up to its first match.
 func (s strict) LookupTXT(ctx context.Context, name string) ([]string, error) {
 	texts, err := s.Resolver.LookupTXT(ctx, name)
 	if unlessMissing(err) != nil {
@@ -72,5 +91,5 @@ func (s strict) LookupTXT(ctx context.Context, name string) ([]string, error) {
 			}
 		}
 	}
-	return texts, err
+	return slice.Map(texts, func(text string) string { return existsTerm.ReplaceAllString(text, "${0}"+existsMark) }), err
 }

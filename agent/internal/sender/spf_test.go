@@ -82,3 +82,19 @@ func TestThePublicSuiteOfSPFAgrees(t *testing.T) {
 		t.Error("cases are missing")
 	}
 }
+
+func TestSPFLooksUpOnlyTheFamilyOfTheSender(t *testing.T) {
+	const four, six = "192.0.2.7", "2001:db8::1"
+	for _, c := range []struct{ sender, terms, want string }{
+		{six, "a:four.test a:four.test +all", "pass"},
+		{six, "a:four.test a:four.test a:four.test +all", "permerror"},
+		{four, "a:six.test a:six.test a:six.test +all", "permerror"},
+		{six, "a:four.test EXISTS:four.test -all", "pass"},
+		{six, "exists:six.test exists:six.test exists:six.test +all", "permerror"},
+	} {
+		h := &host{records: map[string][]string{"A four.test.": {four}, "A six.test.": {six}, "TXT a.test.": {"v=spf1 " + c.terms}}}
+		if got, why := (checker{dns: h}).evaluate(t.Context(), net.ParseIP(c.sender), "a@a.test"); string(got) != c.want {
+			t.Errorf("%v: %s (%v)", c, got, why)
+		}
+	}
+}
