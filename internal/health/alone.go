@@ -14,7 +14,7 @@ import (
 // Its own report shows that peer, since members refuse its clients only then. Apply uses it.
 func StartFailsAlone(a *v1.Assignment, r *v1.ServiceReport) bool {
 	neverReady := CheckFailed(r) && a.GetUnreadyTime() == nil
-	return neverReady && r.GetRefusesClients() && Reported(r, Works) != nil
+	return neverReady && r.GetRefusesClients() && slices.ContainsFunc(r.GetSignals(), ofWorks)
 }
 
 // FailsAlone reports whether the check of a service that was ready fails, while that of a peer has passed
@@ -28,7 +28,7 @@ func (p Peers) FailsAlone(n *v1.Node, service string, nodes []*v1.Node) bool {
 		if !isPeer(o, lookup.Assignment(o, service)) || GroupOf(o, service) != GroupOf(n, service) {
 			return false
 		}
-		check := Reported(lookup.Report(o, service), Works)
-		return lookup.Live(o) && check.GetValue() == True && check.GetChangeTime().AsTime().Before(since.AsTime())
+		check := worstOfWorks(lookup.Report(o, service))
+		return lookup.Live(o) && check.value == True && check.since.AsTime().Before(since.AsTime())
 	})
 }

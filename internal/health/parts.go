@@ -42,7 +42,9 @@ func worstOfWorks(r *v1.ServiceReport) reading {
 		if is.value == True {
 			is.detail = "" // it describes only one part
 		}
-		if rank := rankOf(is); rank > worstRank {
+		// The whole check has passed only since its last part has.
+		passedLater := is.value == True && worst.value == True && is.since.AsTime().After(worst.since.AsTime())
+		if rank := rankOf(is); rank > worstRank || passedLater {
 			worst, worstRank = is, rank
 		}
 	}

@@ -54,3 +54,21 @@ func TestOnlyALaterPassOfTheSamePartConfirmsAFailure(t *testing.T) {
 		t.Error("it is not confirmed")
 	}
 }
+
+func TestAPartCountsLikeTheCheckOfTheOperator(t *testing.T) {
+	for _, kind := range []string{"good", "part"} {
+		nodes := nodesOf(kind + "+sick " + kind + " " + kind + "+unknown+idle")
+		sick, peer := nodes[0].GetReports()[0], nodes[1].GetReports()[0]
+		sick.RefusesClients, peer.Signals[0].KnownFailureTime = true, timestamppb.New(drainedAt)
+		if !StartFailsAlone(nil, sick) || !Count(nodes).FailsAlone(nodes[0], "imap", nodes) {
+			t.Errorf("%s: it does not fail alone", kind)
+		}
+		if !AwaitsStart(nodes[2], "imap") {
+			t.Errorf("%s: the stopped one needs no start", kind)
+		}
+		peer.Signals = append(peer.Signals, &v1.Signal{Name: PartSignal("other"), Value: True, ChangeTime: timestamppb.New(drainedAt)})
+		if Count(nodes).FailsAlone(nodes[0], "imap", nodes) {
+			t.Errorf("%s: it fails alone beside a peer that has just recovered", kind)
+		}
+	}
+}

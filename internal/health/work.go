@@ -35,7 +35,7 @@ func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 func AwaitsStart(n *v1.Node, service string) bool {
 	s := subjectOf(n, service)
 	runs := s.shouldServe || lookup.Daemon(n, lookup.Claim(n, service).GetDaemon()).GetRunning()
-	return !runs && Reported(s.report, Works).GetValue() == NoResult && s.health().Outlook == Unknown
+	return !runs && worstOfWorks(s.report).value == NoResult && s.health().Outlook == Unknown
 }
 
 // MustPassAgain reports whether a check of a service has failed during a maintenance, and has not passed
