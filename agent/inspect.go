@@ -111,7 +111,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints())
+		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
@@ -143,7 +143,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 
 // inspectEndpoints probes the endpoints of a service. A port without a listener is a fault
 // only if the daemon is running.
-func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.Prober, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
+func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.Prober, endpoints []*v1.Endpoint, refusesBalancers func() bool) (all []*filev1.EndpointCheck) {
 	var results []error
 	for _, e := range endpoints {
 		err := prober.Check(ctx, e)
@@ -153,7 +153,7 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.
 		}
 		all, results = append(all, one), append(results, err)
 	}
-	for _, err := range markNotTried(results, nil) {
+	for _, err := range markNotTried(results, nil, refusesBalancers) {
 		switch {
 		case errors.Is(err, probe.ErrUnknown):
 			c.Notices = append(c.Notices, unclearProbe(err))

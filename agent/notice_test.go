@@ -98,9 +98,11 @@ func TestAKeptDaemonThatDoesNotStartIsAWarning(t *testing.T) {
 	}
 }
 
-func TestAPortThatNeverTrustedThisHostIsNamedAsNotTried(t *testing.T) {
-	n := unclearProbe(worstProbe(markNotTried([]error{probe.ErrDistrusted, nil}, nil)))
-	if n.GetCode() != warnPortNotTried || !n.GetAdvice() {
-		t.Error(n)
+func TestAPortThatNeverTrustedThisHostOnlyWarnsIfTheBalancerMayUseIt(t *testing.T) {
+	for _, refuses := range []bool{false, true} {
+		n := unclearProbe(worstProbe(markNotTried([]error{probe.ErrDistrusted, nil}, nil, func() bool { return refuses })))
+		if unknown := n.GetUnknown() == v1.Observed_OBSERVED_HEALTH; unknown != refuses || n.GetAdvice() == refuses {
+			t.Errorf("it refuses the balancer: %v; %v", refuses, n)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/envelope"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
@@ -18,6 +19,7 @@ import (
 type service struct {
 	a      *Agent
 	prober *probe.Prober
+	server mailserver.Server
 	claim  *v1.ServiceClaim
 	name   string
 	health *monitor.Service
@@ -138,7 +140,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		results = append(results, err)
 	}
-	return worstProbe(markNotTried(results, s.answeredPorts))
+	return worstProbe(markNotTried(results, s.answeredPorts, s.a.refusesBalancers(ctx, s.server)))
 }
 
 // acceptsBeside reports whether another endpoint of the service accepts connections.

@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
@@ -17,16 +19,31 @@ const warnPortNotTried = "PORT_NOT_TRIED"
 // errNotTried is for a port that may take connections only from the balancer.
 var errNotTried = errors.New("one port is not tried")
 
+// errNoBalancerTrusted is for a port that clients cannot use at all.
+var errNoBalancerTrusted = errors.New("by its config, the daemon does not trust the balancer either")
+
 // markNotTried returns the probe results of a service, with errNotTried for each port that has never
 // trusted this host. That needs another port that answers. answered says which ports have ever answered.
-func markNotTried(results []error, answered map[int]bool) []error {
+func markNotTried(results []error, answered map[int]bool, refusesBalancers func() bool) []error {
 	marked := slices.Clone(results)
 	for i, err := range results {
-		if errors.Is(err, probe.ErrDistrusted) && !answered[i] && slices.Contains(results, nil) {
+		switch {
+		case !errors.Is(err, probe.ErrDistrusted):
+		case refusesBalancers():
+			marked[i] = fmt.Errorf("%w: %w, and the balancer's address too", errNoBalancerTrusted, err)
+		case !answered[i] && slices.Contains(results, nil):
 			marked[i] = fmt.Errorf("%w: %w", errNotTried, err)
 		}
 	}
 	return marked
+}
+
+// refusesBalancers returns a function that asks a server whether it refuses the balancers' PROXY headers.
+func (a *Agent) refusesBalancers(ctx context.Context, server mailserver.Server) func() bool {
+	return func() bool {
+		judge, knows := mailserver.As[mailserver.ProxyJudge](server)
+		return knows && judge.RefusesBalancers(ctx, a.cfg.Balancer.GetAllow())
+	}
 }
 
 // worstProbe returns the first error among some results. errNotTried comes last.

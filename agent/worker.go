@@ -121,7 +121,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.gate.Gate, _ = w.driver.(gate.Refuser)
 	w.gate.Goal = func() (decide.Goal, context.Context) { return a.held.GoalOf(w.name) }
 	for _, c := range spec.Services {
-		w.services = append(w.services, &service{a: a, prober: w.prober, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
+		w.services = append(w.services, &service{a: a, prober: w.prober, server: w.server, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
 	}
 	if err := w.openParts(d, spec); err != nil {
 		_ = w.driver.Close()

@@ -90,3 +90,10 @@ type SelfChecker interface{ HealthCheck() check.Config }
 type IdleChecker interface {
 	IdleCheck() func(context.Context) error
 }
+
+// ProxyJudge knows from which addresses it takes a PROXY header.
+type ProxyJudge interface {
+	// RefusesBalancers reports whether it certainly takes none from a balancer. balancers has their
+	// addresses and networks, and is empty if the agent knows none.
+	RefusesBalancers(ctx context.Context, balancers []string) bool
+}
