@@ -31,6 +31,7 @@ const (
 	maxCertificates = 8
 	maxDNSNames     = 100
 	maxSenderParts  = 16
+	maxFlowDomains  = 32
 )
 
 // CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
@@ -46,6 +47,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		short(&r.Name, &r.Software, &r.Version, &r.DiskVersion, &r.ChangedConfig)
 		r.VersionError, r.Certificates = clip(r.GetVersionError()), cleanCertificates(r.GetCertificates())
 		cleanSender(r.GetSender())
+		cleanFlow(r.GetFlow())
 		r.Users = cleanUsers(r.GetUsers())
 		if use := r.GetStoreUse(); use != nil {
 			short(&use.Store, &use.Series, &use.Ticket)
@@ -74,6 +76,18 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 	}
 	slices.SortStableFunc(all, func(a, b *v1.DaemonReport) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return slices.CompactFunc(all, func(a, b *v1.DaemonReport) bool { return a.GetName() == b.GetName() })
+}
+
+func cleanFlow(f *v1.MailFlow) {
+	if f == nil {
+		return
+	}
+	f.FailingDomains = cleanTexts(f.GetFailingDomains(), maxFlowDomains, MaxText)
+	f.DeliveredDomains = cleanTexts(f.GetDeliveredDomains(), maxFlowDomains, MaxText)
+	if s := f.GetStall(); s != nil {
+		s.Domain, s.Error = clip(s.GetDomain()), clip(s.GetError())
+		s.Peer, s.FlushCommand = clip(s.GetPeer()), clip(s.GetFlushCommand())
+	}
 }
 
 func cleanStays(all []*v1.QueueStay) []*v1.QueueStay {

@@ -107,6 +107,9 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceReport.signals":                  {schema: schema4},
 	"roster.v1.MaintenanceNode.accepted_grades":        {schema: schema4},
 	"roster.store.v1.StartMaintenance.accepted_grades": {schema: schema4},
+	"roster.v1.DaemonReport.flow":                      {schema: schema4},
+	"roster.v1.Maintenance.known_evidence":             {schema: schema4},
+	"roster.v1.Canary.known_evidence":                  {schema: schema4},
 	"roster.v1.Canary.start_time":                      {schema: schema4},
 	"roster.v1.NodeDrain.outlasts_maintenance":         {schema: schema4},
 }

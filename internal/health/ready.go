@@ -47,9 +47,10 @@ func Runs(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SER
 type Flags struct {
 	state                                     v1.ServiceState
 	checkFailed, failedLong, gone, portClosed bool
+	refusesClients                            bool
 }
 
 // FlagsOf returns the flags of a report.
 func FlagsOf(r *v1.ServiceReport) Flags {
-	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed()}
+	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed(), r.GetRefusesClients()}
 }

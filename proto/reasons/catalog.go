@@ -28,6 +28,7 @@ var catalogs = []map[string]string{
 	figureTexts,
 	daemonTexts,
 	identityTexts,
+	evidenceTexts,
 	userTexts,
 	scaleTexts,
 	refusalTexts,

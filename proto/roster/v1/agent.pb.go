@@ -843,9 +843,11 @@ type HeartbeatAck struct {
 	FailureTime *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=failure_time,json=failureTime,proto3" json:"failure_time,omitempty"`
 	// The node is drained. When that ends, the agent runs its checks at once, since
 	// work on the host may have changed their results.
-	Drained       bool `protobuf:"varint,81,opt,name=drained,proto3" json:"drained,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Drained bool `protobuf:"varint,81,opt,name=drained,proto3" json:"drained,omitempty"`
+	// The agent answers with MailFlow.delivered_domains.
+	FailingDomains []*FailingDomain `protobuf:"bytes,82,rep,name=failing_domains,json=failingDomains,proto3" json:"failing_domains,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *HeartbeatAck) Reset() {
@@ -1018,6 +1020,13 @@ func (x *HeartbeatAck) GetDrained() bool {
 	return false
 }
 
+func (x *HeartbeatAck) GetFailingDomains() []*FailingDomain {
+	if x != nil {
+		return x.FailingDomains
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1155,7 +1164,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xc0\a\n" +
+	"expireTime\"\x83\b\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1180,7 +1189,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x12=\n" +
 	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x12\x18\n" +
-	"\adrained\x18Q \x01(\bR\adrained\x1a:\n" +
+	"\adrained\x18Q \x01(\bR\adrained\x12A\n" +
+	"\x0ffailing_domains\x18R \x03(\v2\x18.roster.v1.FailingDomainR\x0efailingDomains\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
@@ -1229,7 +1239,8 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*QueueHandover)(nil),         // 22: roster.v1.QueueHandover
 	(*QueueSource)(nil),           // 23: roster.v1.QueueSource
 	(*UserTable)(nil),             // 24: roster.v1.UserTable
-	(Grouping)(0),                 // 25: roster.v1.Grouping
+	(*FailingDomain)(nil),         // 25: roster.v1.FailingDomain
+	(Grouping)(0),                 // 26: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
@@ -1258,14 +1269,15 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	23, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
 	24, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
 	19, // 25: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
-	25, // 26: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 27: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 28: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	28, // [28:29] is the sub-list for method output_type
-	27, // [27:28] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	25, // 26: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
+	26, // 27: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 28: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 29: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	29, // [29:30] is the sub-list for method output_type
+	28, // [28:29] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }

@@ -63,7 +63,9 @@ type DaemonReport struct {
 	// Null unless the daemon has the service smtp-outbound.
 	Sender *Sender `protobuf:"bytes,16,opt,name=sender,proto3" json:"sender,omitempty"`
 	// Null unless the daemon is a Dovecot with a shared store.
-	Users         *UserReport `protobuf:"bytes,17,opt,name=users,proto3" json:"users,omitempty"`
+	Users *UserReport `protobuf:"bytes,17,opt,name=users,proto3" json:"users,omitempty"`
+	// Null while new mail leaves this daemon and its peers.
+	Flow          *MailFlow `protobuf:"bytes,18,opt,name=flow,proto3" json:"flow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -213,6 +215,13 @@ func (x *DaemonReport) GetSender() *Sender {
 func (x *DaemonReport) GetUsers() *UserReport {
 	if x != nil {
 		return x.Users
+	}
+	return nil
+}
+
+func (x *DaemonReport) GetFlow() *MailFlow {
+	if x != nil {
+		return x.Flow
 	}
 	return nil
 }
@@ -417,7 +426,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xb7\x05\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xe0\x05\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -437,7 +446,8 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\x04push\x18\x0e \x01(\v2\x15.roster.v1.PushShardsR\x04push\x12>\n" +
 	"\fcertificates\x18\x0f \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\x12)\n" +
 	"\x06sender\x18\x10 \x01(\v2\x11.roster.v1.SenderR\x06sender\x12+\n" +
-	"\x05users\x18\x11 \x01(\v2\x15.roster.v1.UserReportR\x05users\"_\n" +
+	"\x05users\x18\x11 \x01(\v2\x15.roster.v1.UserReportR\x05users\x12'\n" +
+	"\x04flow\x18\x12 \x01(\v2\x13.roster.v1.MailFlowR\x04flow\"_\n" +
 	"\n" +
 	"PushShards\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x16\n" +
@@ -476,21 +486,23 @@ var file_roster_v1_daemon_proto_goTypes = []any{
 	(*MailCertificate)(nil),   // 7: roster.v1.MailCertificate
 	(*Sender)(nil),            // 8: roster.v1.Sender
 	(*UserReport)(nil),        // 9: roster.v1.UserReport
+	(*MailFlow)(nil),          // 10: roster.v1.MailFlow
 }
 var file_roster_v1_daemon_proto_depIdxs = []int32{
-	4, // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
-	5, // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
-	2, // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
-	6, // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
-	1, // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
-	7, // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
-	8, // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
-	9, // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	4,  // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
+	5,  // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
+	2,  // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
+	6,  // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
+	1,  // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
+	7,  // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
+	8,  // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
+	9,  // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
+	10, // 8: roster.v1.DaemonReport.flow:type_name -> roster.v1.MailFlow
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_daemon_proto_init() }

@@ -572,7 +572,10 @@ type Maintenance struct {
 	// That caller asked in the last 15 s. Computed for each answer.
 	Connected bool `protobuf:"varint,11,opt,name=connected,proto3" json:"connected,omitempty"`
 	// Ids of the members with a vote at the last grant.
-	Voters        []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,12,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The evidence from outside that existed at the start, as SOURCE/NODE. It holds
+	// no step.
+	KnownEvidence []string `protobuf:"bytes,13,rep,name=known_evidence,json=knownEvidence,proto3" json:"known_evidence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -687,6 +690,13 @@ func (x *Maintenance) GetConnected() bool {
 func (x *Maintenance) GetVoters() []string {
 	if x != nil {
 		return x.Voters
+	}
+	return nil
+}
+
+func (x *Maintenance) GetKnownEvidence() []string {
+	if x != nil {
+		return x.KnownEvidence
 	}
 	return nil
 }
@@ -1568,7 +1578,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x0faccepted_grades\x18\x10 \x03(\v2..roster.v1.MaintenanceNode.AcceptedGradesEntryR\x0eacceptedGrades\x1aS\n" +
 	"\x13AcceptedGradesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\xf2\x03\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\x99\x04\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1583,7 +1593,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\bask_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\aaskTime\x12\x1c\n" +
 	"\tconnected\x18\v \x01(\bR\tconnected\x12\x16\n" +
-	"\x06voters\x18\f \x03(\tR\x06voters\"j\n" +
+	"\x06voters\x18\f \x03(\tR\x06voters\x12%\n" +
+	"\x0eknown_evidence\x18\r \x03(\tR\rknownEvidence\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\x87\x03\n" +

@@ -81,6 +81,70 @@ func (QueueMoveState) EnumDescriptor() ([]byte, []int) {
 	return file_roster_v1_queue_proto_rawDescGZIP(), []int{0}
 }
 
+// MailStallKind says what shows that the node is at fault.
+type MailStallKind int32
+
+const (
+	MailStallKind_MAIL_STALL_KIND_UNSPECIFIED MailStallKind = 0
+	// The daemon does not take the mail of local programs.
+	MailStallKind_MAIL_STALL_KIND_NOT_PICKED_UP MailStallKind = 1
+	// The daemon begins no delivery.
+	MailStallKind_MAIL_STALL_KIND_UNTRIED MailStallKind = 2
+	// Deliveries fail before they leave the host.
+	MailStallKind_MAIL_STALL_KIND_ON_HOST MailStallKind = 3
+	// Deliveries fail, although those of a peer succeed.
+	MailStallKind_MAIL_STALL_KIND_PEER_DELIVERS MailStallKind = 4
+	// Deliveries to several domains fail, and no other one succeeds.
+	MailStallKind_MAIL_STALL_KIND_ALL_FAIL MailStallKind = 5
+)
+
+// Enum value maps for MailStallKind.
+var (
+	MailStallKind_name = map[int32]string{
+		0: "MAIL_STALL_KIND_UNSPECIFIED",
+		1: "MAIL_STALL_KIND_NOT_PICKED_UP",
+		2: "MAIL_STALL_KIND_UNTRIED",
+		3: "MAIL_STALL_KIND_ON_HOST",
+		4: "MAIL_STALL_KIND_PEER_DELIVERS",
+		5: "MAIL_STALL_KIND_ALL_FAIL",
+	}
+	MailStallKind_value = map[string]int32{
+		"MAIL_STALL_KIND_UNSPECIFIED":   0,
+		"MAIL_STALL_KIND_NOT_PICKED_UP": 1,
+		"MAIL_STALL_KIND_UNTRIED":       2,
+		"MAIL_STALL_KIND_ON_HOST":       3,
+		"MAIL_STALL_KIND_PEER_DELIVERS": 4,
+		"MAIL_STALL_KIND_ALL_FAIL":      5,
+	}
+)
+
+func (x MailStallKind) Enum() *MailStallKind {
+	p := new(MailStallKind)
+	*p = x
+	return p
+}
+
+func (x MailStallKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MailStallKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_queue_proto_enumTypes[1].Descriptor()
+}
+
+func (MailStallKind) Type() protoreflect.EnumType {
+	return &file_roster_v1_queue_proto_enumTypes[1]
+}
+
+func (x MailStallKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MailStallKind.Descriptor instead.
+func (MailStallKind) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{1}
+}
+
 // QueueSummary says what waits in the queue of a daemon.
 type QueueSummary struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1005,6 +1069,217 @@ func (x *CancelQueueMoveResponse) GetIndex() uint64 {
 	return 0
 }
 
+// MailFlow says whether new mail leaves the queue of a daemon. It has no counts
+// and no times, so it changes rarely.
+type MailFlow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Null unless the node is at fault.
+	Stall *MailStall `protobuf:"bytes,1,opt,name=stall,proto3" json:"stall,omitempty"`
+	// Some domains for which new mail does not leave, sorted. They may be dead.
+	FailingDomains []string `protobuf:"bytes,2,rep,name=failing_domains,json=failingDomains,proto3" json:"failing_domains,omitempty"`
+	// The domains of HeartbeatAck.failing_domains for which the daemon has
+	// delivered mail since it heard of them, sorted.
+	DeliveredDomains []string `protobuf:"bytes,3,rep,name=delivered_domains,json=deliveredDomains,proto3" json:"delivered_domains,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *MailFlow) Reset() {
+	*x = MailFlow{}
+	mi := &file_roster_v1_queue_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MailFlow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MailFlow) ProtoMessage() {}
+
+func (x *MailFlow) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MailFlow.ProtoReflect.Descriptor instead.
+func (*MailFlow) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *MailFlow) GetStall() *MailStall {
+	if x != nil {
+		return x.Stall
+	}
+	return nil
+}
+
+func (x *MailFlow) GetFailingDomains() []string {
+	if x != nil {
+		return x.FailingDomains
+	}
+	return nil
+}
+
+func (x *MailFlow) GetDeliveredDomains() []string {
+	if x != nil {
+		return x.DeliveredDomains
+	}
+	return nil
+}
+
+// MailStall says why mail waits because of its node.
+type MailStall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  MailStallKind          `protobuf:"varint,1,opt,name=kind,proto3,enum=roster.v1.MailStallKind" json:"kind,omitempty"`
+	// One domain whose mail waits. It may be empty.
+	Domain string `protobuf:"bytes,2,opt,name=domain,proto3" json:"domain,omitempty"`
+	// The daemon's error, if it has one. A remote server may have written it.
+	Error string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	// With PEER_DELIVERS: a node that delivers to the domain.
+	Peer string `protobuf:"bytes,4,opt,name=peer,proto3" json:"peer,omitempty"`
+	// The command that makes the daemon try its queue again. It may be empty.
+	FlushCommand  string `protobuf:"bytes,5,opt,name=flush_command,json=flushCommand,proto3" json:"flush_command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MailStall) Reset() {
+	*x = MailStall{}
+	mi := &file_roster_v1_queue_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MailStall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MailStall) ProtoMessage() {}
+
+func (x *MailStall) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MailStall.ProtoReflect.Descriptor instead.
+func (*MailStall) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *MailStall) GetKind() MailStallKind {
+	if x != nil {
+		return x.Kind
+	}
+	return MailStallKind_MAIL_STALL_KIND_UNSPECIFIED
+}
+
+func (x *MailStall) GetDomain() string {
+	if x != nil {
+		return x.Domain
+	}
+	return ""
+}
+
+func (x *MailStall) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *MailStall) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *MailStall) GetFlushCommand() string {
+	if x != nil {
+		return x.FlushCommand
+	}
+	return ""
+}
+
+// FailingDomain is a domain for which new mail does not leave a daemon or one of
+// its peers.
+type FailingDomain struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The daemon on the node that gets this message.
+	Daemon string `protobuf:"bytes,1,opt,name=daemon,proto3" json:"daemon,omitempty"`
+	Domain string `protobuf:"bytes,2,opt,name=domain,proto3" json:"domain,omitempty"`
+	// A peer that delivers to it. Empty if none is known to.
+	DeliveredBy   string `protobuf:"bytes,3,opt,name=delivered_by,json=deliveredBy,proto3" json:"delivered_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailingDomain) Reset() {
+	*x = FailingDomain{}
+	mi := &file_roster_v1_queue_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailingDomain) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailingDomain) ProtoMessage() {}
+
+func (x *FailingDomain) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailingDomain.ProtoReflect.Descriptor instead.
+func (*FailingDomain) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *FailingDomain) GetDaemon() string {
+	if x != nil {
+		return x.Daemon
+	}
+	return ""
+}
+
+func (x *FailingDomain) GetDomain() string {
+	if x != nil {
+		return x.Domain
+	}
+	return ""
+}
+
+func (x *FailingDomain) GetDeliveredBy() string {
+	if x != nil {
+		return x.DeliveredBy
+	}
+	return ""
+}
+
 var File_roster_v1_queue_proto protoreflect.FileDescriptor
 
 const file_roster_v1_queue_proto_rawDesc = "" +
@@ -1091,13 +1366,34 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\"/\n" +
 	"\x17CancelQueueMoveResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index*\xa8\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x8c\x01\n" +
+	"\bMailFlow\x12*\n" +
+	"\x05stall\x18\x01 \x01(\v2\x14.roster.v1.MailStallR\x05stall\x12'\n" +
+	"\x0ffailing_domains\x18\x02 \x03(\tR\x0efailingDomains\x12+\n" +
+	"\x11delivered_domains\x18\x03 \x03(\tR\x10deliveredDomains\"\xa0\x01\n" +
+	"\tMailStall\x12,\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x18.roster.v1.MailStallKindR\x04kind\x12\x16\n" +
+	"\x06domain\x18\x02 \x01(\tR\x06domain\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x12\n" +
+	"\x04peer\x18\x04 \x01(\tR\x04peer\x12#\n" +
+	"\rflush_command\x18\x05 \x01(\tR\fflushCommand\"b\n" +
+	"\rFailingDomain\x12\x16\n" +
+	"\x06daemon\x18\x01 \x01(\tR\x06daemon\x12\x16\n" +
+	"\x06domain\x18\x02 \x01(\tR\x06domain\x12!\n" +
+	"\fdelivered_by\x18\x03 \x01(\tR\vdeliveredBy*\xa8\x01\n" +
 	"\x0eQueueMoveState\x12 \n" +
 	"\x1cQUEUE_MOVE_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18QUEUE_MOVE_STATE_RUNNING\x10\x01\x12\x19\n" +
 	"\x15QUEUE_MOVE_STATE_DONE\x10\x02\x12\x1b\n" +
 	"\x17QUEUE_MOVE_STATE_FAILED\x10\x03\x12\x1e\n" +
-	"\x1aQUEUE_MOVE_STATE_CANCELLED\x10\x042\xb0\x01\n" +
+	"\x1aQUEUE_MOVE_STATE_CANCELLED\x10\x04*\xce\x01\n" +
+	"\rMailStallKind\x12\x1f\n" +
+	"\x1bMAIL_STALL_KIND_UNSPECIFIED\x10\x00\x12!\n" +
+	"\x1dMAIL_STALL_KIND_NOT_PICKED_UP\x10\x01\x12\x1b\n" +
+	"\x17MAIL_STALL_KIND_UNTRIED\x10\x02\x12\x1b\n" +
+	"\x17MAIL_STALL_KIND_ON_HOST\x10\x03\x12!\n" +
+	"\x1dMAIL_STALL_KIND_PEER_DELIVERS\x10\x04\x12\x1c\n" +
+	"\x18MAIL_STALL_KIND_ALL_FAIL\x10\x052\xb0\x01\n" +
 	"\fQueueService\x12F\n" +
 	"\tMoveQueue\x12\x1b.roster.v1.MoveQueueRequest\x1a\x1c.roster.v1.MoveQueueResponse\x12X\n" +
 	"\x0fCancelQueueMove\x12!.roster.v1.CancelQueueMoveRequest\x1a\".roster.v1.CancelQueueMoveResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
@@ -1114,40 +1410,46 @@ func file_roster_v1_queue_proto_rawDescGZIP() []byte {
 	return file_roster_v1_queue_proto_rawDescData
 }
 
-var file_roster_v1_queue_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_roster_v1_queue_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_roster_v1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_roster_v1_queue_proto_goTypes = []any{
 	(QueueMoveState)(0),             // 0: roster.v1.QueueMoveState
-	(*QueueSummary)(nil),            // 1: roster.v1.QueueSummary
-	(*QueueDestination)(nil),        // 2: roster.v1.QueueDestination
-	(*QueueMove)(nil),               // 3: roster.v1.QueueMove
-	(*QueueHandover)(nil),           // 4: roster.v1.QueueHandover
-	(*QueueSource)(nil),             // 5: roster.v1.QueueSource
-	(*QueueStay)(nil),               // 6: roster.v1.QueueStay
-	(*QueueMoveProgress)(nil),       // 7: roster.v1.QueueMoveProgress
-	(*MoveQueueRequest)(nil),        // 8: roster.v1.MoveQueueRequest
-	(*MoveQueueResponse)(nil),       // 9: roster.v1.MoveQueueResponse
-	(*CancelQueueMoveRequest)(nil),  // 10: roster.v1.CancelQueueMoveRequest
-	(*CancelQueueMoveResponse)(nil), // 11: roster.v1.CancelQueueMoveResponse
-	(*timestamppb.Timestamp)(nil),   // 12: google.protobuf.Timestamp
+	(MailStallKind)(0),              // 1: roster.v1.MailStallKind
+	(*QueueSummary)(nil),            // 2: roster.v1.QueueSummary
+	(*QueueDestination)(nil),        // 3: roster.v1.QueueDestination
+	(*QueueMove)(nil),               // 4: roster.v1.QueueMove
+	(*QueueHandover)(nil),           // 5: roster.v1.QueueHandover
+	(*QueueSource)(nil),             // 6: roster.v1.QueueSource
+	(*QueueStay)(nil),               // 7: roster.v1.QueueStay
+	(*QueueMoveProgress)(nil),       // 8: roster.v1.QueueMoveProgress
+	(*MoveQueueRequest)(nil),        // 9: roster.v1.MoveQueueRequest
+	(*MoveQueueResponse)(nil),       // 10: roster.v1.MoveQueueResponse
+	(*CancelQueueMoveRequest)(nil),  // 11: roster.v1.CancelQueueMoveRequest
+	(*CancelQueueMoveResponse)(nil), // 12: roster.v1.CancelQueueMoveResponse
+	(*MailFlow)(nil),                // 13: roster.v1.MailFlow
+	(*MailStall)(nil),               // 14: roster.v1.MailStall
+	(*FailingDomain)(nil),           // 15: roster.v1.FailingDomain
+	(*timestamppb.Timestamp)(nil),   // 16: google.protobuf.Timestamp
 }
 var file_roster_v1_queue_proto_depIdxs = []int32{
-	12, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
-	2,  // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
-	6,  // 2: roster.v1.QueueSummary.unconfirmed:type_name -> roster.v1.QueueStay
-	12, // 3: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
-	7,  // 4: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
+	16, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
+	3,  // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
+	7,  // 2: roster.v1.QueueSummary.unconfirmed:type_name -> roster.v1.QueueStay
+	16, // 3: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
+	8,  // 4: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
 	0,  // 5: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
-	6,  // 6: roster.v1.QueueMoveProgress.stays:type_name -> roster.v1.QueueStay
-	8,  // 7: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
-	10, // 8: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
-	9,  // 9: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
-	11, // 10: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
-	9,  // [9:11] is the sub-list for method output_type
-	7,  // [7:9] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	7,  // 6: roster.v1.QueueMoveProgress.stays:type_name -> roster.v1.QueueStay
+	14, // 7: roster.v1.MailFlow.stall:type_name -> roster.v1.MailStall
+	1,  // 8: roster.v1.MailStall.kind:type_name -> roster.v1.MailStallKind
+	9,  // 9: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
+	11, // 10: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
+	10, // 11: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
+	12, // 12: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
+	11, // [11:13] is the sub-list for method output_type
+	9,  // [9:11] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_queue_proto_init() }
@@ -1160,8 +1462,8 @@ func file_roster_v1_queue_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_queue_proto_rawDesc), len(file_roster_v1_queue_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   11,
+			NumEnums:      2,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -165,7 +165,10 @@ type Canary struct {
 	// Why the canary failed. Empty if it did not fail.
 	Failure *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
 	// When its rollout began; the leader's time. Null before schema 4.
-	StartTime     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// The evidence from outside that existed at the start, as SOURCE/NODE. It holds
+	// no step.
+	KnownEvidence []string `protobuf:"bytes,6,rep,name=known_evidence,json=knownEvidence,proto3" json:"known_evidence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,6 +234,13 @@ func (x *Canary) GetFailure() *Reason {
 func (x *Canary) GetStartTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.StartTime
+	}
+	return nil
+}
+
+func (x *Canary) GetKnownEvidence() []string {
+	if x != nil {
+		return x.KnownEvidence
 	}
 	return nil
 }
@@ -779,14 +789,15 @@ const file_roster_v1_rollout_proto_rawDesc = "" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12;\n" +
 	"\vcreate_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12)\n" +
-	"\x06reason\x18\x03 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x84\x02\n" +
+	"\x06reason\x18\x03 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xab\x02\n" +
 	"\x06Canary\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12=\n" +
 	"\fhealthy_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\vhealthyTime\x12=\n" +
 	"\fpromote_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\vpromoteTime\x12+\n" +
 	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\x129\n" +
 	"\n" +
-	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\"\x98\x03\n" +
+	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12%\n" +
+	"\x0eknown_evidence\x18\x06 \x03(\tR\rknownEvidence\"\x98\x03\n" +
 	"\aRollout\x12-\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x17.roster.v1.RolloutStateR\x05state\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x14\n" +

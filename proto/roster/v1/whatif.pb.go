@@ -685,7 +685,8 @@ type SurviveResponse struct {
 	// Promises of `survives` that are not kept.
 	Unkept []*Reason `protobuf:"bytes,4,rep,name=unkept,proto3" json:"unkept,omitempty"`
 	// Which losses are not in the list, and why: PAIRS_LEFT_OUT,
-	// HARMLESS_LOSSES_LEFT_OUT.
+	// HARMLESS_LOSSES_LEFT_OUT. Which nodes do not count even before a loss:
+	// OUT_BEFORE_LOSS, WORSE_NODES_LEFT_OUT.
 	LeftOut []*Reason `protobuf:"bytes,5,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	// Losses after which the remaining nodes of a pool with `scale` would be above
 	// their target, at the present load.
