@@ -14,7 +14,7 @@ measure() { go test -count=1 -p 1 -v "$@" | grep -vE '^ *=== '; }
 
 case ${1:-} in
   bench)
-    ROSTER_BENCH=${ROSTER_BENCH:-full} measure -timeout 60m -run Bench ./integration/{bench,traffic,stalwart}
+    ROSTER_BENCH=${ROSTER_BENCH:-full} measure -timeout 90m -run Bench ./integration/{bench,internal/platform,stalwart}
     measure -timeout 30m -run TimeOfALostRegion ./integration/internal/dns
     ;;
   faults) ROSTER_FAULTS=${ROSTER_FAULTS:-1} measure -timeout 24h -run "${SCENARIOS:-.}" ./integration/faults ;;

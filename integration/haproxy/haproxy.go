@@ -6,9 +6,7 @@ package haproxy
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,6 +39,8 @@ type Service struct {
 	Check []string
 	// ProxyProtocol sends the client's address to the servers, also in checks.
 	ProxyProtocol bool
+	// LeastConn chooses the server with the fewest sessions, instead of each in turn.
+	LeastConn bool
 }
 
 // Careful returns Service.Check as an operator without Roster would write it. It expects a greeting
@@ -77,7 +77,7 @@ defaults
 {{range .Services}}
 listen {{.Name}}
   bind {{.Address}}
-  balance roundrobin
+  balance {{if .LeastConn}}leastconn{{else}}roundrobin{{end}}
 {{- range .Check}}
   {{.}}
 {{- end}}
@@ -199,47 +199,6 @@ func (p *Proxy) Sends(service string, servers ...string) error {
 		err = fmt.Errorf("it sends them to %v", up)
 	}
 	return err
-}
-
-// Server returns the server to which HAProxy has connected a client. client is the
-// client's own address.
-func (p *Proxy) Server(client net.Addr) (string, error) {
-	text, err := p.socket.Ask(p.t.Context(), "show sess")
-	if err != nil {
-		return "", err
-	}
-	for line := range strings.Lines(text) {
-		if fields := strings.Fields(line); slices.Contains(fields, "src="+client.String()) {
-			for _, field := range fields {
-				if server, ok := strings.CutPrefix(field, "srv="); ok {
-					return server, nil
-				}
-			}
-		}
-	}
-	return "", fmt.Errorf("HAProxy has no connection from %s", client)
-}
-
-// SessionOn opens sessions until HAProxy has sent one to a server. The others stay open until then,
-// since HAProxy may choose the server with the fewest.
-func (p *Proxy) SessionOn(server string, open func() (net.Conn, error)) (conn net.Conn) {
-	p.t.Helper()
-	var others []net.Conn
-	await.Within(p.t, patience, 20*time.Millisecond, "a session is on "+server, func() (err error) {
-		if conn, err = open(); err != nil {
-			return err
-		}
-		if got, err := p.Server(conn.LocalAddr()); got != server {
-			others = append(others, conn)
-			return errors.Join(err, fmt.Errorf("it is on %s", got))
-		}
-		return nil
-	})
-	for _, other := range others {
-		_ = other.Close()
-	}
-	p.t.Cleanup(func() { _ = conn.Close() })
-	return conn
 }
 
 // up lists the servers whose last check passed, by name.

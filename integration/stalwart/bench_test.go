@@ -33,7 +33,7 @@ func TestBenchFaultsOfStalwart(t *testing.T) {
 	}
 	var b outage.Bench
 	var names []string
-	own := haproxy.Service{Name: "imap", Address: netns.Hub + ":10000", Servers: map[string]string{}, Check: haproxy.Careful("* OK")}
+	own := haproxy.Service{Name: "imap", Address: netns.Hub + ":10000", Servers: map[string]string{}, Check: haproxy.Careful("* OK"), LeastConn: true}
 	for _, n := range s.like {
 		id := n.GetId()
 		names, b.Agents, own.Servers[id] = append(names, id), append(b.Agents, s.agents[id]), s.hosts[id].Address+":143"
@@ -45,6 +45,7 @@ func TestBenchFaultsOfStalwart(t *testing.T) {
 			Idle: func(node int) net.Conn {
 				return proxy.SessionOn(names[node], func() (net.Conn, error) { return openMailboxAt(address, ann) })
 			},
+			Crowd: func(node, sessions int) func() { return proxy.Crowd(address, sessions, names[node]) },
 		}
 	}
 	b.Roster, b.Baseline = side(s.proxy, front("imap")), side(haproxy.Start(t, own), own.Address)
@@ -60,6 +61,7 @@ func TestANodeWithASlowDatabaseStaysCalm(t *testing.T) {
 	if s == nil {
 		return
 	}
+	outage.KeepProcessorsBusy(t)
 	outage.StaysCalm(t, s.Cluster, func() {
 		failed := make(chan []time.Duration, 1)
 		go func() { failed <- outage.Repeat(t.Context(), long, time.Second, func() error { return useIMAP(ann) }) }()

@@ -22,6 +22,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// usual gives Dovecot the check of its preset, and both daemons the gate.
+func usual(imap, smtp *filev1.DaemonConfig) {
+	imap.Name, imap.Preset, imap.Check, imap.Process.Apply = "dovecot", "dovecot", nil, nil
+	smtp.ChangeMode, smtp.Process.Apply, smtp.Process.Prepare = v1.ChangeMode_CHANGE_MODE_GATE, nil, smtp.GetProcess().GetPrepare()[1:]
+}
+
 // withTLS gives both daemons the certificate in a folder. The agent must find the files itself.
 func (s *site) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 	return func(imap, smtp *filev1.DaemonConfig) {

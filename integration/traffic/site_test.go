@@ -1,8 +1,11 @@
 package traffic
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -197,4 +200,25 @@ func (o *operations) none(t *testing.T, when string) {
 	if failed, last := o.take(t, 20); len(failed) > 0 {
 		t.Errorf("%s: %d operations failed, the last with: %v", when, len(failed), last)
 	}
+}
+
+// logIn returns a function that opens an IMAP session.
+func logIn(address string) func() (net.Conn, error) {
+	return func() (net.Conn, error) {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			return nil, err
+		}
+		return conn, errors.Join(conn.SetDeadline(time.Now().Add(bound)), command(conn, "LOGIN ben "+daemons.Password))
+	}
+}
+
+// command sends an IMAP command, and waits for its OK.
+func command(conn net.Conn, text string) error {
+	_, err := fmt.Fprintf(conn, "a %s\r\n", text)
+	in := bufio.NewReader(conn)
+	for line := ""; err == nil && !strings.HasPrefix(line, "a OK"); {
+		line, err = in.ReadString('\n')
+	}
+	return err
 }

@@ -24,8 +24,8 @@ func CalmTime(t *testing.T) time.Duration {
 	return long
 }
 
-// StaysCalm keeps all processors busy while a function runs. It fails the test if Roster takes a node out.
-func StaysCalm(t *testing.T, c *cluster.Cluster, during func()) {
+// KeepProcessorsBusy runs endless loops until the test ends.
+func KeepProcessorsBusy(t *testing.T) {
 	for range 2 * runtime.NumCPU() {
 		busy := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
 		if err := busy.Start(); err != nil {
@@ -33,6 +33,10 @@ func StaysCalm(t *testing.T, c *cluster.Cluster, during func()) {
 		}
 		t.Cleanup(func() { _ = busy.Wait() }) // it is killed
 	}
+}
+
+// StaysCalm fails the test if Roster takes a node out while a function runs.
+func StaysCalm(t *testing.T, c *cluster.Cluster, during func()) {
 	events := c.FollowEvents(nil)
 	during()
 	for _, kind := range []string{"service.", "assignment.", "node.down"} {

@@ -55,12 +55,20 @@ type Side struct {
 	Use func() error
 	// Idle returns a session on a node. It may be nil.
 	Idle func(node int) net.Conn
+	// Crowd opens sessions, and keeps those that are not on a node. It is nil unless the balancer counts sessions.
+	Crowd func(node, sessions int) (leave func())
+}
+
+// Agent is the agent of a node.
+type Agent interface {
+	Start()
+	Stop()
 }
 
 // Bench compares two balancers in front of the same three nodes.
 type Bench struct {
 	Roster, Baseline Side
-	Agents           []*cluster.Agent
+	Agents           []Agent
 }
 
 // result has the times since the fault. freed is idleWindow or more if the session stayed.
@@ -108,13 +116,13 @@ func (s Side) measure(t *testing.T, f Fault, node int) (r result) {
 	})
 	var idle net.Conn
 	if s.Idle != nil {
-		// Every node gets a session, since a balancer would avoid the only node that has one.
-		var all [nodes]net.Conn
-		for i := range all {
-			all[i] = s.Idle(i)
-			defer all[i].Close()
-		}
-		idle = all[node]
+		idle = s.Idle(node)
+		defer idle.Close()
+	}
+	if s.Crowd != nil {
+		// The faulty node must have the fewest sessions even if all operations hang there.
+		// Otherwise `leastconn` avoids it, whatever the checks say.
+		defer s.Crowd(node, nodes*int(window/every))()
 	}
 	defer f.Begin(node)()
 	var waiting sync.WaitGroup
