@@ -2,7 +2,6 @@ package daemons
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"net"
 	"net/textproto"
@@ -124,11 +123,6 @@ func (s *SMTP) do(code int, line string) error {
 		return fmt.Errorf("answer to %s: %w", line, err)
 	}
 	return nil
-}
-
-// Login logs in as a user.
-func (s *SMTP) Login(user string) error {
-	return s.do(235, "AUTH PLAIN "+base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+Password)))
 }
 
 // Send sends one message. Nil means that the server has accepted it.

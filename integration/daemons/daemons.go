@@ -3,6 +3,8 @@
 // commands with which the process driver runs the daemon. The package owns the
 // templates. It must not know members or topologies, and it does not start daemons.
 // Many goroutines may use an Instance at the same time.
+//
+// These daemons have the users of integration/internal/platform. Use that package for whole hosts.
 package daemons
 
 import (
@@ -19,6 +21,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +31,7 @@ import (
 var templates embed.FS
 
 // Password is the password of every mailbox.
-const Password = "test-word"
+const Password = accounts.Password
 
 // Instance is one daemon of one node.
 type Instance struct {
@@ -57,7 +60,6 @@ func (i *Instance) Config() *filev1.DaemonConfig {
 // values are the inputs of the templates.
 type values struct {
 	*Instance
-	Password string
 	UID, GID string
 	Draining bool
 	// Next is the server to which an outbound server sends all mail.
@@ -83,10 +85,13 @@ func Dovecot(dir, name, host string, port int) (*Instance, error) {
 	if err := i.folders(map[string]*owner{"mail": nobody, "run": nil, "state": nil}); err != nil {
 		return nil, err
 	}
+	if err := accounts.WriteSQLite(dir, dir); err != nil {
+		return nil, err
+	}
 	if err := i.write("templates/control.sh", "control.sh", 0o755, values{Instance: i}); err != nil {
 		return nil, err
 	}
-	return i, i.write("templates/dovecot.conf", "dovecot.conf", 0o644, values{Instance: i, Password: Password})
+	return i, i.write("templates/dovecot.conf", "dovecot.conf", 0o644, values{Instance: i})
 }
 
 // Scripts returns the config for the exec driver, which runs the same Dovecot with an
@@ -97,7 +102,7 @@ func (i *Instance) Scripts() *filev1.ExecConfig {
 }
 
 // Postfix prepares an SMTP server in the folder dir, which it creates. The server
-// accepts mail for example.test.
+// accepts mail for the users of example.test.
 func Postfix(dir, name, host string, port int) (*Instance, error) {
 	i := &Instance{Service: "smtp-inbound", Name: name, Dir: dir, Host: host, Port: port}
 	i.Command = &filev1.ProcessConfig{
@@ -124,6 +129,9 @@ func Postfix(dir, name, host string, port int) (*Instance, error) {
 		return nil, err
 	}
 	if err := i.folders(map[string]*owner{"mail": nobody, "data": postfix, "queue": nil}); err != nil {
+		return nil, err
+	}
+	if err := accounts.WriteSQLite(dir, dir); err != nil {
 		return nil, err
 	}
 	v := values{Instance: i, UID: strconv.Itoa(nobody.uid), GID: strconv.Itoa(nobody.gid)}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,11 +115,12 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 
 	all := make([]*idler, sessions)
 	var opening sync.WaitGroup
+	var users atomic.Int32
 	for part := range slices.Chunk(all, sessions/10) {
 		opening.Go(func() {
 			for i := range part {
 				var err error
-				if part[i], err = openAgain("box-1", addresses["box-1"], fmt.Sprintf("user-%p", &part[i])); err != nil {
+				if part[i], err = openAgain("box-1", addresses["box-1"], fmt.Sprint("user", users.Add(1))); err != nil {
 					t.Error(err)
 					return
 				}
@@ -136,7 +138,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 	for n, session := range all {
 		clients.Go(func() {
 			after := session.wait().Sub(began)
-			again, err := openAgain("box-2", addresses["box-2"], fmt.Sprintf("again-%d", n))
+			again, err := openAgain("box-2", addresses["box-2"], fmt.Sprintf("user%d", n))
 			mu.Lock()
 			defer mu.Unlock()
 			if ended = append(ended, after); err != nil {

@@ -118,7 +118,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
 	defer p.stop()
 	for i := range sessions {
-		user := fmt.Sprintf("user-%d", i)
+		user := fmt.Sprintf("user%d", i)
 		s, err := p.connect(user)
 		if err != nil {
 			t.Fatal(err)
@@ -214,7 +214,7 @@ func imapMoves(t *testing.T, c *cluster.Cluster, file string) (first, stay []str
 func sessionOn(t *testing.T, proxy *haproxy.Proxy, nodes []string) (s *session, node string) {
 	for i := 0; !slices.Contains(nodes, node); i++ {
 		var err error
-		if s, err = login(public, "uploader"); err == nil {
+		if s, err = login(public, "ann"); err == nil {
 			node, err = proxy.Server(s.LocalAddr())
 		}
 		if err != nil || i > 100 {

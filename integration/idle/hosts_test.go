@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"roster/integration/cluster"
-	"roster/integration/daemons"
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/loopback"
 	"roster/integration/netns"
 	"roster/integration/systemd"
@@ -32,13 +32,14 @@ ssl = no
 disable_plaintext_auth = no
 mail_location = maildir:/shared/mail/%n
 first_valid_uid = 0
+auth_cache_size = 10M
 passdb {
-  driver = static
-  args = password=` + daemons.Password + `
+  driver = sql
+  args = /shared/dovecot-sql.conf.ext
 }
 userdb {
-  driver = static
-  args = uid=nobody gid=nogroup home=/shared/mail/%n
+  driver = sql
+  args = /shared/dovecot-sql.conf.ext
 }
 `
 
@@ -50,7 +51,7 @@ alias_maps =
 smtpd_peername_lookup = no
 virtual_mailbox_domains = example.test
 virtual_mailbox_base = /shared/mail
-virtual_mailbox_maps = static:inbox/
+virtual_mailbox_maps = proxy:sqlite:/shared/postfix-users.cf
 virtual_uid_maps = static:65534
 virtual_gid_maps = static:65534
 `
@@ -72,6 +73,9 @@ var printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
 func bootHosts(t *testing.T, network *netns.Network) *hosts {
 	s := &hosts{t: t, shared: loopback.Dir(t), booted: map[string]*systemd.Host{}, address: map[string]string{}}
 	s.here("sh", "-ec", "cd "+s.shared+"; chmod 755 .; install -d -o nobody mail")
+	if err := accounts.WriteSQLite(s.shared, "/shared"); err != nil {
+		t.Fatal(err)
+	}
 	files := map[string]string{"/etc/dovecot/dovecot.conf": dovecotConfig, "/etc/postfix/main.cf": postfixConfig, "/etc/sysusers.d/roster.conf": "u roster -\nu roster-agent -\n"}
 	sources := map[string]string{"/usr/bin/roster": cluster.Binary(t)}
 	for _, unit := range []string{"roster-agent.service", "roster-gate.service", "roster-server.service"} {

@@ -56,7 +56,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	connect := func(count int) (on map[string]int) {
 		on = map[string]int{}
 		for range count {
-			s, err := login(public, fmt.Sprintf("user-%d", len(open)))
+			s, err := login(public, fmt.Sprintf("user%d", len(open)))
 			if err != nil {
 				t.Fatalf("session %d: %v", len(open), err)
 			}
@@ -134,7 +134,7 @@ func operate(t *testing.T) (stop func()) {
 	running.Go(func() {
 		operations := 0
 		for ; !t.Failed() && pause.For(ctx, 200*time.Millisecond); operations += 2 {
-			if s, err := login(public, "visitor"); err != nil {
+			if s, err := login(public, "ann"); err != nil {
 				t.Errorf("imap: %v", err)
 			} else {
 				_ = s.Close()

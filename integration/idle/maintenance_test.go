@@ -29,6 +29,7 @@ services: [{name: imap, floor: 4, drain_idle: 10s}, {name: smtp-inbound, floor: 
 
 func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	require.Slow(t)
+	require.Daemons(t)
 	require.Systemd(t)
 	require.HAProxy(t)
 	network, inside := netns.Enter(t)
@@ -70,7 +71,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
 	defer p.stop()
 	for i := range sessions {
-		user := fmt.Sprintf("user-%d", i)
+		user := fmt.Sprintf("user%d", i)
 		session, err := p.connect(user)
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +98,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	}
 	repeat("imap", 300*time.Millisecond, func(ctx context.Context, _ int) error {
 		operations.Add(1)
-		session, err := daemons.Login(ctx, public, "reader")
+		session, err := daemons.Login(ctx, public, "ann")
 		if err != nil {
 			return err
 		}
@@ -106,7 +107,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	repeat("smtp", 300*time.Millisecond, func(ctx context.Context, n int) error {
 		operations.Add(1)
 		subject := fmt.Sprintf("message-%d", n)
-		err := daemons.SendMail(ctx, net.JoinHostPort(netns.Hub, "25"), "inbox@example.test", subject)
+		err := daemons.SendMail(ctx, net.JoinHostPort(netns.Hub, "25"), "ann@example.test", subject)
 		if err == nil {
 			sent = append(sent, subject)
 		}

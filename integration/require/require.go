@@ -85,6 +85,7 @@ func Daemons(t testing.TB) {
 			skipOrFail(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
 		}
 	}
+	installed(t, "/usr/bin/sqlite3", "/usr/lib/postfix/postfix-sqlite.so", "/usr/lib/dovecot/modules/auth/libdriver_sqlite.so")
 }
 
 // Platform skips the test unless the servers that the test platform's mail hosts depend on are installed.

@@ -1,10 +1,9 @@
 // Package accounts has the users and aliases that the real mail servers of all tests know, as SQL
-// and as LDIF. It must not know a mail server.
+// and as LDIF. It starts no server.
 package accounts
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 )
 
@@ -57,16 +56,6 @@ CREATE TABLE aliases (source text PRIMARY KEY, destination text);
 INSERT INTO users VALUES %s;
 INSERT INTO aliases VALUES %s;
 `, strings.Join(users, ",\n"), strings.Join(aliases, ",\n"))
-}
-
-// WriteSQLite makes a database file, for a server that has no network of its own.
-func WriteSQLite(path string) error {
-	cmd := exec.Command("sqlite3", "-bail", path)
-	cmd.Stdin = strings.NewReader("PRAGMA synchronous = OFF; DROP TABLE IF EXISTS users; DROP TABLE IF EXISTS aliases;\n" + SQL())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("make the user database: %w: %s", err, out)
-	}
-	return nil
 }
 
 // The standard schemas have no attributes for a quota and a lock. roomNumber and employeeType hold them.
