@@ -74,11 +74,12 @@ func again(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	only := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$" // each level has its own pattern
 	// The shell is the init process of the namespace. When it ends, all processes of
 	// the test end. It also collects processes that have lost their parent.
 	arguments := []string{
 		"--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--",
-		"sh", "-c", `"$0" "$@"; exit $?`, self, "-test.run", "^" + t.Name() + "$", "-test.v", "-test.count", "1",
+		"sh", "-c", `"$0" "$@"; exit $?`, self, "-test.run", only, "-test.v", "-test.count", "1",
 	}
 	cmd := exec.Command("unshare", arguments...)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=roster-%d-%d", inside, os.Getpid(), lives.Add(1)))
