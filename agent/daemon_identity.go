@@ -24,14 +24,14 @@ import (
 
 // A daemon shows a certificate to its clients, and an address and a name to receivers.
 
-func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, server mailserver.Server) mailcert.Config {
+func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, server mailserver.Server, prober *probe.Prober) mailcert.Config {
 	own := mailcert.Daemon{Config: d, Runner: runnerOf(d, spec)}
 	own.Driver, _ = mailserver.As[daemon.Driver](server)
 	own.Source, _ = mailserver.As[mailserver.CertificateSource](server)
 	own.Reloader, _ = mailserver.As[mailserver.Reloader](server)
 	own.Guard, _ = mailserver.As[mailserver.ReloadGuard](server)
 	return mailcert.Config{
-		Ports: mailcert.Ports(spec.Endpoints(nil)), Daemon: own,
+		Endpoints: mailcert.Secure(spec.Endpoints(nil)), Probe: prober.Check, Daemon: own,
 		Reloads: d.GetReloadCertificate(), ProbedWithin: a.cfg.ProbeInterval + 2*probe.Timeout,
 	}
 }
@@ -46,8 +46,8 @@ func senderConfig(d *filev1.DaemonConfig, spec daemon.Spec, server mailserver.Se
 }
 
 // beginIdentity prepares the reports on certificates and sending.
-func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, server mailserver.Server) {
-	c := w.a.certificateConfig(d, w.spec, server)
+func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, server mailserver.Server, prober *probe.Prober) {
+	c := w.a.certificateConfig(d, w.spec, server, prober)
 	c.MayReload = w.mayReload
 	c.Report = w.putCertificates
 	w.certificates = mailcert.New(c)

@@ -56,6 +56,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 			copyFile(own, spec, stalwart.InheritedFile)
 		}
 		copyFile(own, spec, mailcert.RecordFile)
+		copyFile(own, spec, mailcert.TrustFile)
 		copyFile(own, spec, checkpart.RecordFile)
 		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
@@ -104,14 +105,14 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
-	watch := a.certificateConfig(d, spec, server)
+	prober := config.NewProber(d)
+	watch := a.certificateConfig(d, spec, server, prober)
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
-	certificates, prober := mailcert.New(watch), config.NewProber(d)
-	prober.Saw = certificates.Saw
+	certificates := mailcert.New(watch)
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
+		one.Endpoints = inspectEndpoints(certificates.Observe(ctx), c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}

@@ -111,9 +111,8 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	w.watch.beginQueue(d, w.server, watched)
 	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)
-	w.watch.beginIdentity(d, w.server)
+	w.watch.beginIdentity(d, w.server, w.prober)
 	w.watch.beginUsers(d, w.server)
-	w.prober.Saw = w.watch.certificates.Saw
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)
 	}
@@ -132,6 +131,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 
 // start starts the goroutines of the daemon. They end with ctx.
 func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
+	ctx = w.watch.certificates.Observe(ctx)
 	for _, s := range w.services {
 		last := s.health.LastProbe()
 		// An observer's new service has no clients to keep, and a pool may take it once it is ready.

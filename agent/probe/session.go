@@ -16,6 +16,7 @@ import (
 
 	"roster/agent/internal/own"
 	"roster/agent/internal/proxyheader"
+	"roster/agent/internal/tlshello"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,6 +34,7 @@ const (
 // if the endpoint says so.
 type Session struct {
 	prober   *Prober
+	observer tlshello.Observer
 	protocol protocol
 	endpoint *v1.Endpoint
 	raw      net.Conn
@@ -57,6 +59,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	}
 	own.Note(raw)
 	s := &Session{prober: p, protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
+	s.observer = tlshello.From(ctx)
 	s.endWith(ctx)
 	if err := proxyheader.Write(raw, e.GetProxyProtocol()); err != nil {
 		s.disconnect()
@@ -76,16 +79,15 @@ func (s *Session) endWith(ctx context.Context) {
 // that the port uses its protocol. A mail host's certificate has the name that
 // clients use, and rarely the address that the agent uses.
 func (s *Session) handshake() error {
-	t := tls.Client(s.raw, &tls.Config{
-		ServerName:         cmp.Or(s.prober.ServerName, s.endpoint.GetHost()), // crypto/tls sends no SNI for an address
-		InsecureSkipVerify: true,
-	})
+	name := cmp.Or(s.prober.ServerName, s.endpoint.GetHost()) // crypto/tls sends no SNI for an address
+	t := tls.Client(s.raw, s.observer.Config(name))
 	if err := t.Handshake(); err != nil {
 		if isTimeout(err) || isClosed(err) {
 			return err
 		}
 		return fmt.Errorf("TLS handshake: %w (%w)", ErrAnswer, err)
 	}
+	s.observer.Done(address(s.endpoint), t.ConnectionState())
 	if s.prober.Saw != nil {
 		s.prober.Saw(s.endpoint.GetPort(), t.ConnectionState().PeerCertificates[0])
 	}

@@ -28,8 +28,9 @@ const ofDaemon = `{{.daemon}} on {{list .nodes}}`
 
 var identityTexts = map[string]string{
 	MailCertificate: `the certificate of ` + ofDaemon + ` {{if eq .validity "expired"}}expired at {{.until}}{{else if eq .validity "ends_soon"}}expires at {{.until}}` +
-		`{{else if eq .validity "unusable"}}is one that it made itself{{else}}is not valid yet{{end}}` +
-		`{{if not .renewed}}; fix: {{if eq .validity "not_yet_valid"}}check the host's clock{{else}}renew {{or .file "it"}}{{end}}{{end}}`,
+		`{{else if eq .validity "unusable"}}lacks a trusted chain, or is one that it made itself{{else}}is not valid yet{{end}}` +
+		`{{if not .renewed}}; fix: {{if eq .validity "not_yet_valid"}}check the host's clock{{else}}renew {{or .file "it"}}` +
+		`{{if eq .validity "unusable"}}, with all intermediate certificates{{end}}{{end}}{{end}}`,
 	MailCertificateFile:    ofDaemon + ` has an unusable {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
 	MailCertificateOld:     ofDaemon + " serves an older certificate than {{.file}}{{with .details}}: {{join . \"; \"}}{{else}}; fix: reload it, or let the agent do that with `reload_certificate: true`{{end}}",
 	MailCertificateReload:  "`reload_certificate` does not work for " + ofDaemon,

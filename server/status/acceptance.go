@@ -75,10 +75,14 @@ func lackingNames(traffic *v1.Traffic, node func(id string) *v1.Node) map[*v1.Da
 	lacking := map[*v1.DaemonReport][]string{}
 	zone.Dialled(traffic, func(s *v1.BackendServer, port uint32, name string) {
 		d := record.Daemon(node(s.GetNode()), s.GetDaemon())
-		for _, c := range d.GetCertificates() {
-			if slices.Contains(c.GetPorts(), port) && c.GetEndTime() != nil && (&x509.Certificate{DNSNames: c.GetNames()}).VerifyHostname(name) != nil {
-				lacking[d] = append(lacking[d], name)
-			}
+		atPort := slice.Filter(d.GetCertificates(), func(c *v1.MailCertificate) bool {
+			return slices.Contains(c.GetPorts(), port) && c.GetEndTime() != nil
+		})
+		hasName := func(c *v1.MailCertificate) bool {
+			return (&x509.Certificate{DNSNames: c.GetNames()}).VerifyHostname(name) == nil
+		}
+		if len(atPort) > 0 && !slices.ContainsFunc(atPort, hasName) {
+			lacking[d] = append(lacking[d], name)
 		}
 	})
 	return lacking

@@ -1,16 +1,18 @@
 package mailcert
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
+	"slices"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/jsonfile"
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // RecordFile has the files that a daemon has last named.
@@ -20,7 +22,8 @@ var errNoFile = errors.New("its file is not known")
 
 // Source reads the names of the files from a daemon's settings.
 type Source interface {
-	Certificates(context.Context) (Files, error)
+	// Certificates returns all that an endpoint can serve, the default ones first.
+	Certificates(context.Context, *v1.Endpoint) ([]Files, error)
 }
 
 // Reloader makes a daemon load its files again.
@@ -49,57 +52,74 @@ type managed interface {
 	CertificateFiles(context.Context) (certificate, key string, err error)
 }
 
-func (d Daemon) files(ctx context.Context) (Files, error) {
-	switch own, has := d.Driver.(managed); {
-	case d.Config.GetCertificateFile() != "":
-		return Files{Certificate: d.Config.GetCertificateFile(), Key: d.Config.GetKeyFile()}, nil
-	case has:
+// files returns all certificates of some endpoints.
+func (d Daemon) files(ctx context.Context, endpoints []*v1.Endpoint) ([]Files, error) {
+	given := Files{Certificate: d.Config.GetCertificateFile(), Key: d.Config.GetKeyFile(), Partial: true}
+	if own, has := d.Driver.(managed); has && given.Certificate == "" {
 		certificate, key, err := own.CertificateFiles(ctx)
-		return d.remembered(Files{Certificate: certificate, Key: key, Elsewhere: !d.startedByAgent()}, err)
-	case d.Source != nil:
-		if found, err := d.Source.Certificates(ctx); err != nil || found.Certificate != "" {
-			return d.remembered(found, err) // a daemon's tool may fail because a file is missing
+		return d.remembered([]Files{{Certificate: certificate, Key: key, Elsewhere: !d.startedByAgent(), Partial: true}}, err)
+	}
+	all, err := d.inSettings(ctx, endpoints)
+	isGiven := func(f Files) bool { return f.Certificate == given.Certificate }
+	if given.Certificate != "" && !slices.ContainsFunc(all, isGiven) {
+		return []Files{given}, nil // the operator knows better
+	}
+	return all, err
+}
+
+func (d Daemon) inSettings(ctx context.Context, endpoints []*v1.Endpoint) (all []Files, _ error) {
+	if d.Source == nil {
+		return nil, errNoFile
+	}
+	index := make(map[string]int)
+	for _, e := range endpoints {
+		own, err := d.Source.Certificates(ctx, e)
+		if err != nil {
+			return d.remembered(nil, err) // a daemon's tool may fail because a file is missing
+		}
+		for _, f := range own {
+			key := fmt.Sprint(f)
+			if _, seen := index[key]; !seen {
+				index[key], all = len(all), append(all, f)
+			}
+			all[index[key]].At = append(all[index[key]].At, address(e))
 		}
 	}
-	return Files{}, errNoFile
+	if !slices.ContainsFunc(all, func(f Files) bool { return f.Certificate != "" }) {
+		return nil, errNoFile
+	}
+	return d.remembered(all, nil)
+}
+
+// record is the content of RecordFile. Agents of 0.3.0 know only the first certificate.
+type record struct {
+	Files
+	Others []Files `json:",omitempty"`
+}
+
+// remembered stores an answer, or returns the last one.
+func (d Daemon) remembered(all []Files, err error) ([]Files, error) {
+	path := filepath.Join(d.Runner.Spec.Dir, RecordFile)
+	var stored *record
+	_ = jsonfile.Read(path, &stored) // a damaged record is replaced
+	var was []Files
+	if stored != nil {
+		was = append([]Files{stored.Files}, stored.Others...)
+	}
+	switch {
+	case err != nil && was == nil:
+		return nil, errNoFile
+	case err != nil:
+		return was, nil
+	case !reflect.DeepEqual(was, all):
+		_ = jsonfile.Write(path, record{all[0], all[1:]}) // without the record, the files are unknown after a stop
+	}
+	return all, nil
 }
 
 func (d Daemon) startedByAgent() bool {
 	driver, describes := d.Driver.(daemon.Describer)
 	return describes && driver.Software().Own
-}
-
-// Pair returns zero unless the settings name files.
-func Pair(certificate, key string) Files {
-	if filepath.IsAbs(certificate) && filepath.IsAbs(cmp.Or(key, certificate)) {
-		return Files{Certificate: certificate, Key: key}
-	}
-	return Files{}
-}
-
-// InChain is for a list whose first file has the key. The certificate follows in that file, or in the next one.
-func InChain(chain []string) Files {
-	first, _ := readFile(chain[0])
-	if _, err := firstCertificate([]byte(first)); err != nil && len(chain) > 1 {
-		return Files{Certificate: chain[1], Key: chain[0]}
-	}
-	return Files{Certificate: chain[0]}
-}
-
-// remembered stores an answer, or returns the last one.
-func (d Daemon) remembered(is Files, err error) (Files, error) {
-	path := filepath.Join(d.Runner.Spec.Dir, RecordFile)
-	var was *Files
-	_ = jsonfile.Read(path, &was) // a damaged record is replaced
-	switch {
-	case err != nil && was == nil:
-		return Files{}, errNoFile
-	case err != nil:
-		return *was, nil
-	case was == nil || *was != is:
-		_ = jsonfile.Write(path, is) // without the record, the file is unknown after a stop
-	}
-	return is, nil
 }
 
 // cutsSessions returns an error if a reload may end sessions.

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
@@ -19,26 +18,81 @@ import (
 // selfMade is the subject of the certificate that Stalwart serves if it has loaded no other one.
 const selfMade = "rcgen self signed cert"
 
-// describe returns one report for each group of ports with the same certificate. f may be nil.
-func describe(ports []uint32, served map[uint32]handshake, f *file, now time.Time) (all []*v1.MailCertificate) {
-	var groups [][]uint32
-	for _, port := range ports {
-		c := f.unserved(now)
-		if leaf := served[port].leaf; leaf != nil {
-			if c = ofLeaf(leaf, now); f.isFor(leaf, served) {
-				f.compare(c, leaf, now)
-			}
+// mostStored is how many certificates of a daemon members keep.
+const mostStored = 8
+
+const brokenChain = "its chain does not lead to an authority that this host trusts, as the one before it did; an intermediate certificate may be missing or expired"
+
+// verdict is a pair with its report. That is nil if nothing is known.
+type verdict struct {
+	pair
+	report *v1.MailCertificate
+}
+
+// describe returns the report on a pair, without its port. name is `certificate_name`.
+func (p pair) describe(broken chainFaults, name string, now time.Time) *v1.MailCertificate {
+	fault := p.file.fault
+	isLoaded := p.file.chain.equal(p.served.chain)
+	if fault == "" && broken.file && !isLoaded {
+		fault = brokenChain
+	}
+	served := p.served.chain.leaf()
+	if served == nil {
+		return p.fromFile(fault, now)
+	}
+	c := ofLeaf(served, now)
+	c.File, c.FileError = p.file.Certificate, fault
+	if broken.served {
+		c.Validity = max(c.GetValidity(), v1.Validity_VALIDITY_UNUSABLE)
+	}
+	next := p.file.chain.leaf()
+	if next == nil {
+		return c
+	}
+	isBetter := broken.served && !isLoaded
+	if !next.Equal(served) {
+		if served.Subject.CommonName == selfMade {
+			c.Validity = v1.Validity_VALIDITY_UNUSABLE
 		}
-		if i := slices.IndexFunc(all, func(other *v1.MailCertificate) bool { return proto.Equal(c, other) }); i >= 0 {
-			groups[i] = append(groups[i], port)
-		} else if c != nil {
-			all, groups = append(all, c), append(groups, []uint32{port})
+		c.FileError = cmp.Or(fault, p.renewalFault(name, now))
+		isBetter = !next.NotBefore.Before(served.NotBefore) || next.NotAfter.After(served.NotAfter) || c.GetValidity().Refused()
+	}
+	c.FileIsNewer = isBetter && c.GetFileError() == ""
+	return c
+}
+
+// renewalFault returns why clients would refuse the dates or names of a new file, or "".
+func (p pair) renewalFault(name string, now time.Time) string {
+	if is := validity(p.file.chain.leaf(), now); is.Refused() {
+		return "it is " + strings.ReplaceAll(enum.Word(is), "_", " ")
+	}
+	dialled := p.file.Names
+	if p.isUsual {
+		dialled = append([]string{name}, dialled...)
+	}
+	for _, name := range dialled {
+		if p.served.chain.hasName(name) && !p.file.chain.hasName(name) {
+			return "it lacks the name " + name
 		}
 	}
-	for i, c := range all {
-		c.Ports = groups[i]
+	return ""
+}
+
+// fromFile returns what an endpoint would serve after a start, or nil if no file says that.
+func (p pair) fromFile(fault string, now time.Time) *v1.MailCertificate {
+	f := p.file
+	if f.Certificate+f.unknown == "" || f.LoadedBy != "" {
+		return nil
 	}
-	return all
+	c := &v1.MailCertificate{Unknown: f.unknown}
+	if leaf := f.chain.leaf(); leaf != nil {
+		c = ofLeaf(leaf, now)
+	}
+	c.FromFile, c.File, c.FileError = true, f.Certificate, fault
+	if fault != "" && !p.runs { // a daemon that runs may still serve a good one
+		c.Validity = v1.Validity_VALIDITY_UNUSABLE
+	}
+	return c
 }
 
 func ofLeaf(leaf *x509.Certificate, now time.Time) *v1.MailCertificate {
@@ -60,65 +114,42 @@ func validity(leaf *x509.Certificate, now time.Time) v1.Validity {
 	return v1.Validity_VALIDITY_VALID
 }
 
-// unserved returns what a port would serve after a start, or nil if no file says that.
-func (f *file) unserved(now time.Time) *v1.MailCertificate {
-	if f == nil || f.Certificate+f.unknown == "" {
-		return nil
+// urgency is 0 for a certificate that needs no operator, and 2 for a fault.
+func urgency(c *v1.MailCertificate) int {
+	switch {
+	case c.GetFileError() != "" || c.GetValidity().Refused():
+		return 2
+	case c.GetFileIsNewer() || c.GetValidity() == v1.Validity_VALIDITY_ENDS_SOON:
+		return 1
 	}
-	c := &v1.MailCertificate{Unknown: f.unknown}
-	if f.leaf != nil {
-		c = ofLeaf(f.leaf, now)
-	}
-	if c.FromFile, c.File, c.FileError = true, f.Certificate, f.fault; f.fault != "" {
-		c.Validity = v1.Validity_VALIDITY_UNUSABLE
-	}
-	return c
+	return 0
 }
 
-// isFor reports whether the file is the source of a served certificate. If the ports serve several,
-// the names decide.
-func (f *file) isFor(leaf *x509.Certificate, served map[uint32]handshake) bool {
-	if f == nil || f.Certificate == "" {
-		return false
-	}
-	for _, other := range served {
-		if f.leaf != nil && !other.leaf.Equal(leaf) {
-			return slices.ContainsFunc(leaf.DNSNames, func(name string) bool { return slices.Contains(f.leaf.DNSNames, name) })
+// merge returns one report for each group of ports with the same certificate. A host may have hundreds
+// for other names, so these are listed only if they need an operator. If the operator has said which
+// name clients dial, they have no ports, and so count for no service.
+func merge(verdicts []verdict, name string) (all []*v1.MailCertificate) {
+	var ports [][]uint32
+	for _, v := range verdicts {
+		isListed := v.isUsual || urgency(v.report) > 0
+		if v.report == nil || !isListed {
+			continue
+		}
+		i := slices.IndexFunc(all, func(other *v1.MailCertificate) bool { return proto.Equal(v.report, other) })
+		if i < 0 {
+			i, all, ports = len(all), append(all, proto.CloneOf(v.report)), append(ports, nil)
+		}
+		// A daemon does not start with a file that it cannot load.
+		cannotStart := !v.runs && v.file.fault != ""
+		if v.isUsual || name == "" || cannotStart {
+			ports[i] = append(ports[i], v.endpoint.GetPort())
 		}
 	}
-	return true
-}
-
-// compare adds to the report on a served certificate what a reload would do.
-func (f *file) compare(c *v1.MailCertificate, served *x509.Certificate, now time.Time) {
-	c.File, c.FileError = f.Certificate, f.fault
-	if f.leaf == nil || f.leaf.Equal(served) {
-		return
+	for i, c := range all {
+		c.Ports = slices.Compact(slices.Sorted(slices.Values(ports[i])))
 	}
-	if served.Subject.CommonName == selfMade {
-		c.Validity = v1.Validity_VALIDITY_UNUSABLE
+	if len(all) > mostStored {
+		slices.SortStableFunc(all, func(a, b *v1.MailCertificate) int { return urgency(b) - urgency(a) })
 	}
-	if is := validity(f.leaf, now); is.Refused() {
-		c.FileError = cmp.Or(f.fault, "it is "+strings.ReplaceAll(enum.Word(is), "_", " "))
-	}
-	c.FileIsNewer = c.GetFileError() == "" && (!f.leaf.NotBefore.Before(served.NotBefore) || f.leaf.NotAfter.After(served.NotAfter) || c.GetValidity().Refused())
-}
-
-// Ports returns the ports with TLS, sorted.
-func Ports(endpoints []*v1.Endpoint) []uint32 {
-	secure := slice.Filter(endpoints, func(e *v1.Endpoint) bool { return e.GetTls() > v1.Tls_TLS_NONE })
-	return slices.Compact(slices.Sorted(slices.Values(slice.Map(secure, (*v1.Endpoint).GetPort))))
-}
-
-// OfService returns the value of ServiceReport.certificate.
-func OfService(claim *v1.ServiceClaim, all []*v1.MailCertificate) (worst v1.Validity) {
-	for _, port := range Ports(claim.GetEndpoints()) {
-		forServers := port == 25 || claim.GetName() == "smtp-inbound" && !service.Of("submission").HasPort(port)
-		for _, c := range all {
-			if !forServers && slices.Contains(c.GetPorts(), port) {
-				worst = max(worst, c.GetValidity())
-			}
-		}
-	}
-	return worst
+	return all
 }

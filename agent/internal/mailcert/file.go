@@ -3,24 +3,20 @@ package mailcert
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"reflect"
 	"strings"
 	"syscall"
+
+	"roster/internal/slice"
 )
 
 // largestFile is how many bytes of a file are read.
 const largestFile = 1 << 20
-
-// Files names a certificate and its key. Both are empty if the daemon keeps them in a database.
-type Files struct {
-	Certificate, Key string
-	// Elsewhere is true if the paths may be those of a container.
-	Elsewhere bool
-}
 
 // content is the result of one read.
 type content struct {
@@ -31,16 +27,63 @@ type content struct {
 	missing             bool
 }
 
-// read reads both files, unless their names are unknown.
-func read(names Files, unknown error) content {
-	c := content{Files: names, unknown: text(unknown)}
-	if c.Key = cmp.Or(c.Key, c.Certificate); c.Certificate != "" {
-		var err, keyErr error
-		c.certificate, err = readFile(c.Certificate)
-		c.key, keyErr = readFile(c.Key)
-		c.unknown, c.unknownKey, c.missing = text(err), text(keyErr), !c.Elsewhere && errors.Is(errors.Join(err, keyErr), os.ErrNotExist)
+// readAll reads all files, unless their names are unknown.
+func readAll(names []Files, unknown error) []content {
+	if unknown != nil {
+		return []content{{unknown: unknown.Error()}}
 	}
+	return slice.Map(names, read)
+}
+
+func read(names Files) (c content) {
+	names.Key = cmp.Or(names.Key, names.Certificate)
+	if parts := readBundle(names.Bundle); names.Part < len(parts) {
+		c = parts[names.Part]
+	} else if names.Certificate != "" && len(parts) == 0 {
+		var err, keyErr error
+		c.certificate, err = readFile(names.Certificate)
+		c.key, keyErr = readFile(names.Key)
+		c.unknown, c.unknownKey, c.missing = text(err), text(keyErr), errors.Is(errors.Join(err, keyErr), os.ErrNotExist)
+	}
+	c.Files = names
+	c.missing = c.missing && !c.Elsewhere && c.LoadedBy == ""
 	return c
+}
+
+// readBundle returns each key of some files with the chain that follows it.
+func readBundle(paths []string) (all []content) {
+	for _, path := range paths {
+		names := Files{Certificate: path, Key: path}
+		whole, err := readFile(path)
+		blocks := blocksIn(whole)
+		if len(blocks) == 0 { // it probably has a key that this user may not read
+			all = append(all, content{Files: names, unknown: text(err), unknownKey: text(err), missing: errors.Is(err, os.ErrNotExist)})
+		}
+		for _, block := range blocks {
+			encoded := string(pem.EncodeToMemory(block))
+			switch {
+			case strings.HasSuffix(block.Type, "PRIVATE KEY"):
+				all = append(all, content{Files: names, key: encoded})
+			case block.Type != "CERTIFICATE":
+			case len(all) == 0:
+				all = append(all, content{Files: names, certificate: encoded})
+			default:
+				last := &all[len(all)-1]
+				if last.certificate == "" {
+					last.Certificate, last.unknown = path, ""
+				}
+				last.certificate += encoded
+			}
+		}
+	}
+	return all
+}
+
+func blocksIn(text string) (all []*pem.Block) {
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		all = append(all, block)
+	}
+	return all
 }
 
 func readFile(path string) (string, error) {
@@ -56,9 +99,33 @@ func readFile(path string) (string, error) {
 // file is a certificate on disk.
 type file struct {
 	content
-	// leaf may be nil. fault says why a daemon cannot load it.
-	leaf  *x509.Certificate
+	// chain may be empty. fault says why a daemon cannot load it.
+	chain chain
 	fault string
+	// place names its use in the daemon. That stays the same if its path or its type of key changes.
+	place string
+}
+
+// parseAll decodes the files. It keeps those of was whose content is the same.
+func parseAll(contents []content, was []*file, mustProve bool) (all []*file) {
+	counts := make(map[string]int)
+	for _, c := range contents {
+		use := fmt.Sprint(c.At, c.Names)
+		counts[use]++
+		place := fmt.Sprint("file ", counts[use], " at ", use)
+		f := fileAt(was, place)
+		if f == nil || !reflect.DeepEqual(f.content, c) {
+			f = parse(c, mustProve && c.LoadedBy == "")
+			f.place = place
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+// fileAt returns the file with a place, or nil.
+func fileAt(all []*file, place string) *file {
+	return slice.Find(all, func(f *file) string { return f.place }, place)
 }
 
 // parse decodes the files. One that the agent cannot read is a fault only if it is missing, or if the
@@ -72,7 +139,7 @@ func parse(c content, mustProve bool) *file {
 		return f
 	}
 	var err error
-	if f.leaf, err = firstCertificate([]byte(c.certificate)); err != nil {
+	if f.chain, err = parseChain(c.certificate); err != nil {
 		f.fault = err.Error()
 	} else if c.unknownKey == "" && (mustProve || !strings.Contains(c.key, "ENCRYPTED")) {
 		f.fault = c.keyFault()
@@ -89,13 +156,4 @@ func (c content) keyFault() string {
 	default:
 		return c.Key + " does not have its key (" + err.Error() + ")"
 	}
-}
-
-func firstCertificate(text []byte) (*x509.Certificate, error) {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			return x509.ParseCertificate(block.Bytes)
-		}
-	}
-	return nil, errors.New("it has no certificate in PEM format")
 }

@@ -8,5 +8,5 @@ import (
 
 func TestThePathsOfEachReleaseAreReadWhole(t *testing.T) {
 	sinceSchema3 := frozen.Schemas(t, "../../..")[2:]
-	frozen.ReadsWhole[Files](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/certificate.json")
+	frozen.ReadsWhole[record](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/certificate.json")
 }

@@ -1,18 +1,20 @@
-// Package mailcert watches the certificates of one mail daemon: those that its ports serve, and the
-// one in its file. It reloads the daemon after a renewal. It must not know who gets clients. Begin
+// Package mailcert watches the certificates of one mail daemon: those that its ports serve, and those
+// in its files. It reloads the daemon after a renewal. It must not know who gets clients. Begin
 // reading at Watch.Run. A Watch is safe for concurrent use.
 package mailcert
 
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
-	"errors"
-	"fmt"
 	"maps"
+	"reflect"
+	"strings"
 	"sync"
 	"time"
 
+	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/tlshello"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,17 +25,14 @@ const (
 	readEvery = 2 * time.Second
 	// askEvery is how often the daemon is asked for the names of its files.
 	askEvery = time.Minute
-	// reloadEvery is the pause before the reload for one file is repeated.
-	reloadEvery = 5 * time.Minute
 )
-
-var errNotLoaded = errors.New("it serves the old certificate after a reload; fix: read its log")
 
 // Config describes one daemon.
 type Config struct {
-	// Ports are those with TLS.
-	Ports  []uint32
-	Daemon Daemon
+	// Endpoints is a result of Secure. Probe connects to one of them.
+	Endpoints []*v1.Endpoint
+	Probe     func(context.Context, *v1.Endpoint) error
+	Daemon    Daemon
 	// Reloads is true if a renewal causes a reload. MayReload returns why that must wait, or nil.
 	Reloads   bool
 	MayReload func() error
@@ -47,45 +46,62 @@ type Config struct {
 type Watch struct {
 	cfg Config
 
-	mu     sync.Mutex
-	served map[uint32]handshake
-	// file is nil before the first read.
-	file        *file
+	mu sync.Mutex
+	// Only Run or Once changes facts.files, so they may read it without the lock.
+	facts facts
+	trust *trust
+	// verdicts is replaced, and never changed.
+	verdicts    []verdict
 	reloadError error
 }
 
-type handshake struct {
-	leaf *x509.Certificate
-	at   time.Time
-}
-
 // New returns a Watch. It starts nothing.
-func New(cfg Config) *Watch { return &Watch{cfg: cfg, served: map[uint32]handshake{}} }
-
-// Saw takes the certificate of a handshake. It reports before it returns, so that a service is
-// never ready before its certificate is known.
-func (w *Watch) Saw(port uint32, leaf *x509.Certificate) {
-	w.update(func() { w.served[port] = handshake{leaf, time.Now()} })
+func New(cfg Config) *Watch {
+	k := facts{endpoints: cfg.Endpoints, name: cfg.Daemon.Config.GetCertificateName(), probed: map[string]handshake{}, extra: map[string]extra{}}
+	return &Watch{cfg: cfg, facts: k, trust: readTrust(cfg.Daemon.Runner.Spec.Dir)}
 }
 
-// update makes a change, and reports. It returns whether a port serves an older certificate than
-// the file has.
-func (w *Watch) update(change func()) (behind bool) {
+// Observe returns the context for the daemon's probes. Each of their handshakes is reported before it
+// returns, so that a service is never ready before its certificate is known.
+func (w *Watch) Observe(ctx context.Context) context.Context {
+	return tlshello.With(ctx, tlshello.Observer{Saw: w.saw})
+}
+
+func (w *Watch) saw(h tlshello.Handshake) {
+	w.update(func() {
+		if !w.facts.probed[h.Address].chain.equal(h.Chain) {
+			w.facts.forgetExtras()
+		}
+		place := strings.TrimSpace("served at " + h.Address + " " + h.Name)
+		w.facts.probed[h.Address] = handshake{chain: h.Chain, name: h.Name, place: place, at: time.Now()}
+	})
+}
+
+// update makes a change, judges all certificates, and reports.
+func (w *Watch) update(change func()) []verdict {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change()
-	maps.DeleteFunc(w.served, func(_ uint32, h handshake) bool { return time.Since(h.at) > w.cfg.ProbedWithin })
-	all := describe(w.cfg.Ports, w.served, w.file, time.Now())
-	for _, c := range all {
-		c.ReloadError, behind = text(w.reloadError), behind || c.GetFileIsNewer()
+	now := time.Now()
+	maps.DeleteFunc(w.facts.probed, func(_ string, h handshake) bool { return now.Sub(h.at) > w.cfg.ProbedWithin })
+	w.verdicts = slice.Map(w.facts.pairs(), func(p pair) verdict {
+		return verdict{p, p.describe(w.trust.judge(p, now), w.facts.name, now)}
+	})
+	harmful := harm(w.verdicts)
+	for _, v := range w.verdicts {
+		if v.report.GetFileIsNewer() {
+			v.report.ReloadError = text(cmp.Or(v.obstacle(harmful), w.reloadError))
+		} else if v.report != nil {
+			v.report.ReloadError = text(w.reloadError)
+		}
 	}
-	w.cfg.Report(all)
-	return behind
+	w.cfg.Report(merge(w.verdicts, w.facts.name))
+	return w.verdicts
 }
 
 // settings is what the daemon has said about its config.
 type settings struct {
-	names Files
+	names []Files
 	err   error
 	// unsafe says why a reload would cut sessions.
 	unsafe error
@@ -96,7 +112,7 @@ type settings struct {
 
 func (w *Watch) ask(ctx context.Context) settings {
 	s := settings{asked: time.Now(), served: w.serves()}
-	if s.names, s.err = w.cfg.Daemon.files(ctx); w.cfg.Reloads {
+	if s.names, s.err = w.cfg.Daemon.files(ctx, w.cfg.Endpoints); w.cfg.Reloads {
 		s.unsafe = w.cfg.Daemon.cutsSessions(ctx)
 	}
 	return s
@@ -104,88 +120,67 @@ func (w *Watch) ask(ctx context.Context) settings {
 
 // Once reads the files, and reports. It does not reload.
 func (w *Watch) Once(ctx context.Context) {
-	if len(w.cfg.Ports) > 0 {
-		is := w.ask(ctx)
-		w.update(func() { w.file, w.reloadError = parse(read(is.names, is.err), w.cfg.Reloads), is.unsafe })
+	if len(w.cfg.Endpoints) == 0 {
+		return
+	}
+	is := w.ask(ctx)
+	files := parseAll(readAll(is.names, is.err), nil, w.cfg.Reloads)
+	w.update(func() { w.facts.files, w.reloadError = files, is.unsafe })
+	for range mostAtOnce {
+		w.shakeHands(ctx)
 	}
 }
 
 // Run reads the files and reloads the daemon, until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	var (
-		is    settings
-		last  content
-		tried attempt
+		is            settings
+		last, inForce []content
+		tried         attempt
+		lastExtra     time.Time
 	)
-	for ; len(w.cfg.Ports) > 0 && ctx.Err() == nil; pause.For(ctx, readEvery) {
+	for ; len(w.cfg.Endpoints) > 0 && ctx.Err() == nil; pause.For(ctx, readEvery) {
 		if time.Since(is.asked) >= askEvery || is.served != w.serves() { // Stalwart answers only while it runs
 			is = w.ask(ctx)
 		}
-		now, failure := read(is.names, is.err), is.unsafe
-		switch was := w.file; { // only this goroutine changes it
-		case was != nil && was.content == now:
-			// Members have heard of the file one read ago, so they can forbid the reload.
+		now, failure := readAll(is.names, is.err), is.unsafe
+		switch {
+		case reflect.DeepEqual(now, inForce):
+			// Members have heard of the files one read ago, so they can forbid the reload.
 			if w.cfg.Reloads {
 				failure = cmp.Or(w.follow(ctx, &tried), failure)
 			}
-		case was == nil || now == last:
-			tried = attempt{repairs: was != nil && was.fault != ""}
-			w.update(func() { w.file = parse(now, w.cfg.Reloads) })
+		case inForce == nil || reflect.DeepEqual(now, last):
+			files := parseAll(now, w.facts.files, w.cfg.Reloads)
+			inForce, tried = now, tried.after(w.facts.files, files)
+			w.update(func() { w.facts.files = files })
+		default:
+			is.asked = time.Time{} // a bundle may have another number of keys now
 		}
 		last = now
 		w.update(func() { w.reloadError = failure })
+		isReloading := time.Since(tried.at) < readEvery
+		if !isReloading && time.Since(lastExtra) >= extraEvery && w.shakeHands(ctx) {
+			lastExtra = time.Now()
+		}
+		w.saveTrust()
 	}
 }
 
-// follow reloads a daemon that lacks the certificate in its file, and returns why that fails.
-func (w *Watch) follow(ctx context.Context, tried *attempt) error {
-	if behind := w.update(func() {}); behind {
-		tried.repairs = false
-		return w.reload(ctx, tried)
+// saveTrust writes without the lock, so that a slow disk delays no probe.
+func (w *Watch) saveTrust() {
+	w.mu.Lock()
+	places := w.trust.toSave()
+	w.mu.Unlock()
+	if places != nil && jsonfile.Write(w.trust.path, places) != nil {
+		w.update(func() { w.trust.unsaved = true })
 	}
-	// A daemon that has started with a wrong key serves no certificate at all.
-	if tried.repairs && !w.serves() && w.file.unserved(time.Now()).GetValidity().Accepted() {
-		once := attempt{}
-		_ = w.reload(ctx, &once) // it may not run
-		tried.repairs = once.at.IsZero()
-	}
-	return nil
 }
 
 func (w *Watch) serves() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.served) > 0
-}
-
-// attempt is the last reload for one file.
-type attempt struct {
-	at  time.Time
-	err error
-	// repairs is true if the file has replaced an unusable one.
-	repairs bool
-}
-
-// reload reloads the daemon if that is due. It returns why the daemon has the old certificate, or nil
-// while the next probe may still confirm the new one.
-func (w *Watch) reload(ctx context.Context, last *attempt) error {
-	if time.Since(last.at) >= reloadEvery {
-		if err := w.cfg.MayReload(); err != nil {
-			return err
-		}
-		if err := w.cfg.Daemon.cutsSessions(ctx); err != nil {
-			return err
-		}
-		last.err = w.cfg.Daemon.reload(ctx)
-		last.at = time.Now()
-	}
-	switch {
-	case last.err != nil:
-		return fmt.Errorf("the reload failed: %w", last.err)
-	case time.Since(last.at) > w.cfg.ProbedWithin:
-		return errNotLoaded
-	}
-	return nil
+	return len(w.facts.probed) > 0
 }
 
 func text(err error) string {

@@ -2,6 +2,7 @@ package mailcert
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"slices"
 	"strings"
@@ -12,9 +13,11 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
+	"roster/agent/internal/tlshello"
 	"roster/internal/slice"
 	"roster/internal/testcert"
 	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,9 +29,26 @@ const (
 	day      = 24 * time.Hour
 )
 
-func onDisk(t *testing.T, p testcert.Pair) *file {
-	certificate, key := p.Write(t.TempDir())
-	return parse(read(Files{Certificate: certificate, Key: key}, nil), false)
+func at(port uint32) *v1.Endpoint { return &v1.Endpoint{Host: "127.0.0.1", Port: port} }
+
+// serve tells a watch about a probe, unless the pair is zero.
+func serve(w *Watch, port uint32, p testcert.Pair) {
+	if p.Leaf != nil {
+		all, _ := parseChain(p.Certificate)
+		w.saw(tlshello.Handshake{Address: address(at(port)), Chain: all})
+	}
+}
+
+// reports returns what a new agent with a folder says about the ports 143 and 993, and a `certificate_file`.
+func reports(t *testing.T, dir string, at143, at993, onDisk testcert.Pair) (all []*v1.MailCertificate) {
+	d := Daemon{Config: &filev1.DaemonConfig{CertificateName: "mail.test"}, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}
+	d.Config.CertificateFile, d.Config.KeyFile = onDisk.Write(dir)
+	w := New(Config{Endpoints: []*v1.Endpoint{at(143), at(993)}, Daemon: d, ProbedWithin: time.Hour, Report: func(is []*v1.MailCertificate) { all = is }})
+	serve(w, 143, at143)
+	serve(w, 993, at993)
+	w.Once(t.Context())
+	w.saveTrust()
+	return all
 }
 
 func codes(c *v1.MailCertificate) []string {
@@ -53,6 +73,8 @@ func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
 		"renewed":                {good, renewed, valid, []string{newer}},
 		"renewed too late":       {old, renewed, expired, []string{ends, newer}},
 		"wrong key":              {good, wrongKey, valid, []string{broken}},
+		"another name":           {good, testcert.New(60*day, "other.test"), valid, []string{broken}},
+		"another type of key":    {good, testcert.Pair{}.Issue(x509.RSA, 60*day), valid, []string{newer}},
 		"empty file":             {good, testcert.Pair{}, valid, []string{broken}},
 		"expired file":           {good, old, valid, []string{broken}},
 		"made by Stalwart":       {testcert.New(9000*day, selfMade), old, unusable, []string{ends, broken}},
@@ -60,8 +82,7 @@ func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
 		"expired spare":          {testcert.Pair{}, old, expired, []string{ends}},
 		"spare with a wrong key": {testcert.Pair{}, wrongKey, unusable, []string{broken}},
 	} {
-		served := map[uint32]handshake{143: {leaf: c.served.Leaf}, 993: {leaf: c.served.Leaf}}
-		got := describe([]uint32{143, 993}, served, onDisk(t, c.file), time.Now())
+		got := reports(t, t.TempDir(), c.served, c.served, c.file)
 		if len(got) != 1 || len(got[0].GetPorts()) != 2 || got[0].GetValidity() != c.want || !slices.Equal(codes(got[0]), c.says) {
 			t.Errorf("%s: %v", name, got)
 		}
@@ -70,15 +91,14 @@ func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
 
 func TestAMissingFileIsAFaultUnlessAContainerMayHaveIt(t *testing.T) {
 	for _, elsewhere := range []bool{false, true} {
-		if f := parse(read(Files{Certificate: t.TempDir() + "/gone.pem", Elsewhere: elsewhere}, nil), false); (f.fault == "") != elsewhere {
+		if f := parse(read(Files{Certificate: t.TempDir() + "/gone.pem", Elsewhere: elsewhere}), false); (f.fault == "") != elsewhere {
 			t.Errorf("%+v", f)
 		}
 	}
 }
 
 func TestAPortWithOtherNamesHasAnotherFile(t *testing.T) {
-	served := map[uint32]handshake{25: {leaf: testcert.New(testcert.Month).Leaf}, 587: {leaf: testcert.New(testcert.Month, "other.test").Leaf}}
-	got := describe([]uint32{25, 587}, served, onDisk(t, testcert.New(60*day)), time.Now())
+	got := reports(t, t.TempDir(), testcert.New(testcert.Month), testcert.New(testcert.Month, "other.test"), testcert.New(60*day))
 	if len(got) != 2 || !got[0].GetFileIsNewer() || got[1].GetFile() != "" {
 		t.Error(got)
 	}
@@ -127,7 +147,7 @@ func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
 		dir, served, renewed, s := t.TempDir(), testcert.New(testcert.Month), testcert.New(60*day), &server{}
 		s.Certificate, s.Key = served.Write(dir)
 		w := New(Config{
-			Ports: []uint32{993}, Daemon: Daemon{Driver: s, Reloader: s, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}, Reloads: true, ProbedWithin: 20 * time.Second,
+			Endpoints: []*v1.Endpoint{at(993)}, Daemon: Daemon{Driver: s, Reloader: s, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}, Reloads: true, ProbedWithin: 20 * time.Second,
 			MayReload: func() (err error) { s.locked(func() { err = s.forbid }); return err },
 			Report:    func(all []*v1.MailCertificate) { s.locked(func() { s.last = all[0] }) },
 		})
@@ -135,9 +155,7 @@ func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
 		step := func(name string, file testcert.Pair, reloads int, fails bool) {
 			file.Write(dir)
 			for range 12 {
-				if served.Leaf != nil {
-					w.Saw(993, served.Leaf)
-				}
+				serve(w, 993, served)
 				time.Sleep(5 * time.Second)
 			}
 			s.locked(func() {
