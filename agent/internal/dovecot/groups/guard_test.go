@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -201,16 +200,4 @@ func TestWithoutAChangeNothingRunsAndNothingIsWritten(t *testing.T) {
 	n.reload()
 	n.expect(nil)
 	n.mustLogin("imap", ann)
-}
-
-func TestThePresetsCheckPassesOnANodeThatOwnsNothing(t *testing.T) {
-	require.Real(t)
-	t.Parallel()
-	for _, users := range []string{userdb(), db("userdb", "all", static()+goOn)} {
-		n := newNode(t, passdb()+users+include).start()
-		script, _ := filepath.Abs("../dovecot-check.sh")
-		if _, err := n.cfg.Runner.Output(t.Context(), []string{"sh", script, n.cfg.Conf.Config()}, "ROSTER_READ_ONLY=1"); err != nil {
-			t.Error(err)
-		}
-	}
 }

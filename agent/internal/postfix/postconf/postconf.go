@@ -44,9 +44,6 @@ func (r *Reader) Main(ctx context.Context) (Values, error) { return r.Of(ctx, Se
 // Written returns only the parameters that main.cf sets.
 func (r *Reader) Written(ctx context.Context) (Values, error) { return r.read(ctx, "-nx") }
 
-// Unexpanded is like Written, with the values as they are in the file.
-func (r *Reader) Unexpanded(ctx context.Context) (Values, error) { return r.read(ctx, "-n") }
-
 // Of returns all parameters as a service sees them. An option also changes the parameters that refer to it.
 func (r *Reader) Of(ctx context.Context, s Service) (Values, error) {
 	args := []string{"-x"}
