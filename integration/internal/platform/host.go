@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -109,7 +110,9 @@ func (h *Host) Log(program string) string {
 	return string(text)
 }
 
-// reportLogs fails the test if the agent has crashed, and prints the ends of the logs after any failure.
+var dovecotCrash = regexp.MustCompile(`.*(Panic: |killed with signal 11).*`)
+
+// reportLogs fails the test if the agent or Dovecot has crashed, and prints the ends of the logs after any failure.
 func (h *Host) reportLogs() {
 	const most = 3 << 10
 	t := h.p.t
@@ -117,6 +120,9 @@ func (h *Host) reportLogs() {
 		if _, after, found := strings.Cut(h.Log("agent"), word); found {
 			t.Errorf("the agent of %s said: %s%.*s", h.Name, word, most, after)
 		}
+	}
+	if line := dovecotCrash.FindString(h.Log("dovecot")); line != "" {
+		t.Errorf("Dovecot on %s said: %s", h.Name, line)
 	}
 	for _, program := range []string{"agent", "dovecot", "postfix"} {
 		if text := h.Log(program); t.Failed() && text != "" {

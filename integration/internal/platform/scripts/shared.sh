@@ -1,10 +1,10 @@
 #!/bin/bash
 # Makes what all hosts share: the mail store, and a certificate with its two authorities.
-set -eu
+set -eu -o pipefail
 cd "$SHARED"
 mkdir store far
 mount -t tmpfs -o mode=755,size=256m store store
-awk -F @ '{ print "store/" $2 "/" $1 }' accounts.txt | xargs mkdir -p
+awk -F @ '{ print "store/" $2 "/" $1 "/Maildir" }' accounts.txt | xargs mkdir -p
 mkdir -p store/example.test/full/Maildir/{cur,new,tmp}
 echo "Subject: more than the quota" >store/example.test/full/Maildir/new/1
 chown -R 5000:5000 store
@@ -18,4 +18,6 @@ issue intermediate intermediate -days 800 -CA root.pem -CAkey root.key
 issue leaf mail.example.test -days 90 -CA intermediate.pem -CAkey intermediate.key \
   -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.test'
 cat leaf.pem intermediate.pem >chain.pem
-openssl x509 -in leaf.pem -days -1 -CA intermediate.pem -CAkey intermediate.key | cat - intermediate.pem >expired.pem
+openssl x509 -in leaf.pem -x509toreq -key leaf.key -copy_extensions copy -ext subjectAltName |
+  openssl x509 -req -days -1 -copy_extensions copy -CA intermediate.pem -CAkey intermediate.key |
+  cat - intermediate.pem >expired.pem
