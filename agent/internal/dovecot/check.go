@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
 	"roster/agent/check"
 	"roster/agent/internal/dovecot/authsocket"
+	"roster/agent/internal/dovecot/doveconf"
 	"roster/agent/internal/dovecot/mailstore"
 	"roster/internal/checkpart"
 	v1 "roster/proto/roster/v1"
@@ -53,15 +56,20 @@ type lookup struct {
 	client *authsocket.Client
 	// knownUser returns a real user, or "". A database may need the domain of a name.
 	knownUser func() string
-	// socket is from the last config that could be read. A broken file does not harm a running Dovecot.
-	socket string
+	// socket and mayCrash are from the last config that could be read. A broken file does not harm a running Dovecot.
+	socket   string
+	mayCrash bool
 }
 
 func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
 	if settings, err := l.server.conf().All(ctx); err == nil {
 		l.socket = filepath.Join(settings.Get("base_dir"), "auth-userdb")
+		l.mayCrash = l.kind == authsocket.PassDB && passwordsInPostgreSQL(settings)
 	} else if l.socket == "" {
 		return fmt.Errorf("read the settings of Dovecot: %w", err)
+	}
+	if l.mayCrash {
+		return checkpart.NotTried("this lookup can crash Dovecot 2.3 with PostgreSQL; a `check` with a user tests the passwords")
 	}
 	name := inventedUser + "-" + strings.ToLower(rand.Text()[:8])
 	if _, domain, has := strings.Cut(l.knownUser(), "@"); has {
@@ -75,6 +83,22 @@ func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
 		return fmt.Errorf("%w: its auth process does not answer: %w", check.ErrUnhealthy, err)
 	}
 	return l.judge(answer)
+}
+
+var postgreSQLDriver = regexp.MustCompile(`(?m)^\s*driver\s*=\s*"?pgsql`)
+
+// passwordsInPostgreSQL reports whether a passdb of Dovecot 2.3 uses PostgreSQL. The auth process of 2.3.19
+// crashes in a lookup without a login if it has lost a connection to that server. It loses its cache then.
+func passwordsInPostgreSQL(settings *doveconf.Section) bool {
+	for _, db := range settings.Each("passdb") {
+		if db.Get("driver") != "sql" {
+			continue
+		}
+		if text, err := os.ReadFile(db.Get("args")); err == nil && postgreSQLDriver.Match(text) {
+			return true
+		}
+	}
+	return false
 }
 
 func (l *lookup) judge(answer authsocket.Answer) error {
