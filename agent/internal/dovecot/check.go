@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -59,6 +60,8 @@ type lookup struct {
 	// socket and mayCrash are from the last config that could be read. A broken file does not harm a running Dovecot.
 	socket   string
 	mayCrash bool
+	// ended is when the auth process last ended during a lookup of a password.
+	ended time.Time
 }
 
 func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
@@ -71,6 +74,19 @@ func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
 	if l.mayCrash {
 		return checkpart.NotTried("this lookup can crash Dovecot 2.3 with PostgreSQL; a `check` with a user tests the passwords")
 	}
+	return l.ask(ctx)
+}
+
+// pauseAfterEnd keeps a lookup that may have crashed the auth process from doing so again and again. Most
+// platforms never look up a password without a login, so Dovecot's code for that is little used.
+const pauseAfterEnd = time.Hour
+
+var errEnded = checkpart.NotTried("the auth process has ended during this lookup, so it pauses for an hour")
+
+func (l *lookup) ask(ctx context.Context) error {
+	if time.Since(l.ended) < pauseAfterEnd {
+		return errEnded
+	}
 	name := inventedUser + "-" + strings.ToLower(rand.Text()[:8])
 	if _, domain, has := strings.Cut(l.knownUser(), "@"); has {
 		name += "@" + domain
@@ -79,6 +95,9 @@ func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return checkpart.NotTried("the agent may not open %s; run it as root", l.socket)
+	case errors.Is(err, io.ErrUnexpectedEOF) && l.kind == authsocket.PassDB:
+		l.ended = time.Now()
+		return errEnded
 	case err != nil:
 		return fmt.Errorf("%w: its auth process does not answer: %w", check.ErrUnhealthy, err)
 	}

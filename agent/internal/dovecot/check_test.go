@@ -3,6 +3,7 @@ package dovecot
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/internal/dovecot/authsocket"
 	"roster/agent/internal/dovecot/doveconf"
 	"roster/agent/internal/mailserver"
 	"roster/integration/await"
@@ -157,4 +159,26 @@ func TestTheCheckOfARealDovecotFindsEachFault(t *testing.T) {
 	d.gives(checkpart.StoreWrite, acts, checkpart.ErrNotTried)
 	d.sh("rm " + checkpart.RecordFile)
 	d.gives(checkpart.StoreWrite, acts, nil)
+}
+
+func TestALookupThatEndsTheAuthProcessIsNotRepeated(t *testing.T) {
+	socket := fmt.Sprint("@roster-test-auth-", os.Getpid())
+	listener, err := net.Listen("unix", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		conn, err := listener.Accept()
+		_ = listener.Close()
+		if err == nil {
+			_, _ = conn.Read(make([]byte, 1024))
+			_ = conn.Close()
+		}
+	}()
+	l := &lookup{kind: authsocket.PassDB, client: authsocket.New(), socket: socket, knownUser: func() string { return "" }}
+	for range 2 { // a second connection would be refused, and that is a failure
+		if err := l.ask(t.Context()); !errors.Is(err, checkpart.ErrNotTried) {
+			t.Error(err)
+		}
+	}
 }
