@@ -111,7 +111,8 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 // lines in the daemon's log, and counts for its limits.
 func (s *service) greetedByCheck() bool {
 	isRoutine := !s.next.IsZero() && s.serves() && s.probes.Failures == 0
-	return isRoutine && s.envelope.ReplacesProbe()
+	wantsQuickProbes := s.a.servingInterval < defaultServingInterval
+	return isRoutine && !wantsQuickProbes && s.envelope.ReplacesProbe()
 }
 
 // probeEndpoints probes every endpoint, each with its own timeout. All must answer.
