@@ -52,6 +52,14 @@ func (c chain) equal(other chain) bool { return slices.EqualFunc(c, other, (*x50
 
 func (c chain) hasName(name string) bool { return len(c) > 0 && c[0].VerifyHostname(name) == nil }
 
+// sharesAName reports whether two certificates have a name in common. It is true if there is nothing to compare.
+func (c chain) sharesAName(other chain) bool {
+	if len(c) == 0 || len(other) == 0 || len(c[0].DNSNames) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(c[0].DNSNames, other.hasName) || slices.ContainsFunc(other[0].DNSNames, c.hasName)
+}
+
 // verifies reports whether a chain leads to one of the roots. The dates of the leaf are judged elsewhere.
 func (c chain) verifies(roots *x509.CertPool, now time.Time) bool {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: now}

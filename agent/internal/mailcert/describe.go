@@ -36,6 +36,9 @@ func (p pair) describe(broken chainFaults, name string, now time.Time) *v1.MailC
 	if fault == "" && broken.file && !isLoaded {
 		fault = brokenChain
 	}
+	if fault == "" && broken.otherNames && !p.file.chain.hasName(name) {
+		fault = "it has none of the names that are served now; if that is intended, reload the daemon yourself"
+	}
 	served := p.served.chain.leaf()
 	if served == nil {
 		return p.fromFile(fault, now)

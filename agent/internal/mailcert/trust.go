@@ -38,7 +38,11 @@ func readTrust(dir string) *trust {
 }
 
 // chainFaults says which chains of a pair clients refuse.
-type chainFaults struct{ served, file bool }
+type chainFaults struct {
+	served, file bool
+	// otherNames means that clients accept the served one, and that the file has none of its names.
+	otherNames bool
+}
 
 // judge learns from a pair, and returns its faults.
 func (t *trust) judge(p pair, now time.Time) chainFaults {
@@ -61,7 +65,11 @@ func (t *trust) judge(p pair, now time.Time) chainFaults {
 	if fileIsBroken && isLoaded {
 		t.put(p.served.place, verified) // a spare has started with it
 	}
-	return chainFaults{file: fileIsBroken, served: servedKnown && !servedVerifies && t.places[p.served.place] == verified}
+	return chainFaults{
+		file:       fileIsBroken,
+		served:     servedKnown && !servedVerifies && t.places[p.served.place] == verified,
+		otherNames: servedVerifies && !isLoaded && !p.served.chain.sharesAName(p.file.chain),
+	}
 }
 
 func (t *trust) put(place, state string) {

@@ -59,3 +59,14 @@ func TestAChainCountsOnlyIfTheOneBeforeItVerified(t *testing.T) {
 		}
 	}
 }
+
+func TestARenewalMustKeepANameThatClientsAccept(t *testing.T) {
+	public := trustedRoot(t).Authority("public", 800*day)
+	first := public.Issue(x509.ECDSA, 30*day, "mail.example.org", "old.example.org")
+	for name, isLoaded := range map[string]bool{"mail.example.org": true, "*.example.org": true, "www.example.org": false} {
+		got := reports(t, t.TempDir(), first, first, public.Issue(x509.ECDSA, 60*day, name))
+		if len(got) != 1 || got[0].GetFileIsNewer() != isLoaded {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
