@@ -85,6 +85,8 @@ func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
 		got := reports(t, t.TempDir(), c.served, c.served, c.file)
 		if len(got) != 1 || len(got[0].GetPorts()) != 2 || got[0].GetValidity() != c.want || !slices.Equal(codes(got[0]), c.says) {
 			t.Errorf("%s: %v", name, got)
+		} else if got[0].GetFileIsNewer() != slices.Contains(c.says, newer) {
+			t.Errorf("%s: file_is_newer is wrong: %v", name, got)
 		}
 	}
 }
