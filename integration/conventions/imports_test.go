@@ -67,7 +67,7 @@ var mayImport = []struct {
 	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "setfile", "versions"))},
 	{"agent/internal/link", append(inAgent("decide", "setfile"), "proto", "client", "internal")},
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
-	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "agent/check")},
+	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
 

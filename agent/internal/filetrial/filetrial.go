@@ -26,8 +26,8 @@ var ErrNoRights = errors.New("the agent may not act as the owner of the files; r
 
 // Runner runs one trial at a time. The zero value is ready to use. It is for one goroutine.
 type Runner struct {
-	// unfinished gets the result of a trial that has outlasted its context. It is nil if there is none.
-	unfinished chan error
+	// unfinished is closed at the end of a trial that has outlasted its context. It is nil if there is none.
+	unfinished chan struct{}
 }
 
 // Do calls trial with the rights of an owner, and waits for it until ctx ends. It first waits for an
@@ -40,17 +40,17 @@ func (r *Runner) Do(ctx context.Context, as Owner, trial func() error) error {
 			return ctx.Err()
 		}
 	}
-	done := make(chan error, 1)
+	var err error
+	done := make(chan struct{})
 	r.unfinished = done
 	go onOwnThread(func() {
-		if err := become(as); err != nil {
-			done <- err
-			return
+		defer close(done)
+		if err = become(as); err == nil {
+			err = trial()
 		}
-		done <- trial()
 	})
 	select {
-	case err := <-done:
+	case <-done:
 		r.unfinished = nil
 		return err
 	case <-ctx.Done():
