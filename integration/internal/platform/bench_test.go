@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"roster/integration/cluster"
 	"roster/integration/haproxy"
 	"roster/integration/internal/outage"
 	"roster/integration/internal/platform/accounts"
@@ -24,6 +25,10 @@ func TestBenchFaultsOfDovecot(t *testing.T) {
 		h.Signal("dovecot", syscall.SIGKILL)
 		return func() {} // the agent starts it
 	}
+	withoutDirectory := func(h *Host) func() {
+		h.Sh("doveadm auth cache flush") // or the result would depend on the users of earlier runs
+		return Refused(DirectoryPorts)(h)
+	}
 	baseline := haproxy.Service{Name: "imap", Check: haproxy.Careful("* OK"), LeastConn: true}
 	p.bench(baseline, ":143", func(c Client) error { return c.Read(p.NextUser()) }).Run(t,
 		p.benchRow("Dovecot is killed", killed),
@@ -31,7 +36,7 @@ func TestBenchFaultsOfDovecot(t *testing.T) {
 		p.benchRow("host frozen", Frozen),
 		p.benchRow("Dovecot hangs", Hangs("dovecot")),
 		p.benchRow("Dovecot loses its store", StoreUnmounted),
-		p.benchRow("Dovecot loses its directory", Refused(DirectoryPorts)))
+		p.benchRow("Dovecot loses its directory", withoutDirectory))
 }
 
 func TestBenchFaultsOfPostfix(t *testing.T) {
@@ -58,8 +63,11 @@ func (p *Platform) bench(baseline haproxy.Service, port string, use func(Client)
 	}
 	side := func(proxy *haproxy.Proxy, address string) outage.Side {
 		side := outage.Side{
-			Await: func() { proxy.Await(baseline.Name, p.Names()...) },
-			Use:   func() error { return use(p.ClientOf(address)) },
+			// Postfix waits a minute before it tries a lost database again, which is too long for Proxy.Await.
+			Await: func() {
+				cluster.Until(p.t, Bound, "all nodes get clients", func() error { return proxy.Sends(baseline.Name, p.Names()...) })
+			},
+			Use: func() error { return use(p.ClientOf(address)) },
 		}
 		if baseline.LeastConn {
 			side.Idle = func(node int) net.Conn { return p.sessionOn(proxy, address, p.Hosts[node]) }
