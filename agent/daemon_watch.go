@@ -93,6 +93,9 @@ func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, server mailserver.Serve
 	c.Report = func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
 		w.health.PutReport(func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
 	}
+	c.ReportFlow = func(f *v1.MailFlow) {
+		w.health.PutReport(func(r *v1.DaemonReport) { r.Flow = f })
+	}
 	c.ReportEntry = func(h *v1.QueueHandover) {
 		w.health.PutReport(func(r *v1.DaemonReport) { r.Handover = h })
 	}

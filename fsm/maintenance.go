@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
@@ -44,6 +45,9 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 	}
 	if d.since(schema3) {
 		d.noteUnchecked(m)
+	}
+	if d.since(schema4) {
+		m.KnownEvidence = evidence.Of(d.nodes.list()).Keys()
 	}
 	if err := copyAcceptedGrades(m, c.GetAcceptedGrades()); err != nil {
 		return invalid(err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/evidence"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -40,6 +41,7 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 		d.order.Canary = &v1.Canary{}
 		if d.since(schema4) {
 			d.order.Canary.StartTime = d.env.GetTime()
+			d.order.Canary.KnownEvidence = evidence.Of(d.nodes.list()).Keys()
 		}
 	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {

@@ -45,7 +45,7 @@ func (d *draft) resumeRollout(reason string) *storev1.Result {
 	}
 	d.editOrder().Pause = nil
 	if d.order.GetCanary() != nil {
-		d.order.Canary = &v1.Canary{Nodes: d.order.GetCanary().GetNodes(), StartTime: d.order.GetCanary().GetStartTime()}
+		d.order.Canary = unjudged(d.order.GetCanary())
 	}
 	d.emit(&v1.Event{Kind: EventRolloutResumed, Revision: d.revision(), Reason: reasons.Quote(reason)})
 	return &storev1.Result{Changed: true}
@@ -101,7 +101,15 @@ func (d *draft) joinCanary(nodes []string) {
 	}
 	nodes = slices.Concat(c.GetNodes(), nodes)
 	slices.Sort(nodes)
-	d.editOrder().Canary = &v1.Canary{Nodes: slices.Compact(nodes), HealthyTime: c.GetHealthyTime(), PromoteTime: c.GetPromoteTime(), Failure: c.GetFailure(), StartTime: c.GetStartTime()}
+	next := unjudged(c)
+	next.Nodes = slices.Compact(nodes)
+	next.HealthyTime, next.PromoteTime, next.Failure = c.GetHealthyTime(), c.GetPromoteTime(), c.GetFailure()
+	d.editOrder().Canary = next
+}
+
+// unjudged returns a copy of a canary without the leader's decisions.
+func unjudged(c *v1.Canary) *v1.Canary {
+	return &v1.Canary{Nodes: c.GetNodes(), StartTime: c.GetStartTime(), KnownEvidence: c.GetKnownEvidence()}
 }
 
 // settleCanary records the leader's decision on the canary.
@@ -119,7 +127,8 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 	switch {
 	case c.GetFailure() != nil:
 		failure := boundReason(c.GetFailure())
-		d.editOrder().Canary = &v1.Canary{Nodes: before.GetNodes(), Failure: failure, StartTime: before.GetStartTime()}
+		d.editOrder().Canary = unjudged(before)
+		d.order.Canary.Failure = failure
 		d.emit(&v1.Event{Kind: EventCanaryFailed, Revision: d.revision(), Reason: failure})
 		d.handleCanaryFailure(reasons.With(reasons.New(reasons.CanaryNotWell), failure))
 	case c.GetPassed():
@@ -129,7 +138,8 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 			Message: reasons.OfEvent(EventCanaryPassed, "count", reasons.Number(len(before.GetNodes()))),
 		})
 	default:
-		next := &v1.Canary{Nodes: before.GetNodes(), HealthyTime: c.GetHealthyTime(), StartTime: before.GetStartTime()}
+		next := unjudged(before)
+		next.HealthyTime = c.GetHealthyTime()
 		if bake := d.effective.GetPolicy().GetRollout().GetBake(); next.GetHealthyTime() != nil {
 			next.PromoteTime = timestamppb.New(next.GetHealthyTime().AsTime().Add(bake.AsDuration()))
 		}

@@ -24,6 +24,8 @@ type mailDaemon struct {
 	address string
 	// starts is how long it takes to start.
 	starts time.Duration
+	// delivered is when its newest delivered message had arrived.
+	delivered time.Time
 
 	// running is true while it has a process. up is true once that has started.
 	running, up bool

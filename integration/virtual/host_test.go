@@ -77,6 +77,9 @@ const (
 	wrongCheck fault = "wrong check"
 	firewalled fault = "reaches only SMTP ports"
 	deferring  fault = "receivers defer"
+	noReceiver fault = "receivers are unreachable"
+	noSocket   fault = "the socket for deliveries is missing"
+	noAttempts fault = "the queue manager hangs"
 )
 
 func cutOff(direction string) fault    { return fault("cut off: " + direction) }
@@ -215,7 +218,7 @@ func (h *host) config(life context.Context) agent.Config {
 		}
 		if d.store() != "" {
 			d.addChecks(&cfg, d.service)
-		} else if w.story.Has(story.MoveQueue) { // a listing in each round makes a story slower
+		} else if w.story.Has(story.MoveQueue) || w.story.Has(story.DeferMail) { // a listing in each round makes a story slower
 			cfg.Drivers[d.service] = postfix{driver{d}, life}
 		}
 	}

@@ -18,6 +18,36 @@ type queued struct {
 	id             string
 	arrival        time.Time
 	held, deferred bool
+	// failure is the error of its last attempt.
+	failure string
+}
+
+// mailFaults has the fault for each way of the step defer-mail.
+var mailFaults = map[string]fault{"greylist": deferring, "unreachable": noReceiver, "socket": noSocket, "untried": noAttempts}
+
+// deliveryError returns why a delivery fails now, or "".
+func (h *host) deliveryError() string {
+	switch {
+	case h.has(noSocket):
+		return "connect to mail[private/lmtp]: No such file or directory"
+	case h.has(noReceiver):
+		return "connect to mx.example.net[192.0.2.1]:25: Connection refused"
+	case h.has(deferring):
+		return "host mx.example.net[192.0.2.1] said: 450 4.2.0 Greylisted"
+	}
+	return ""
+}
+
+// deliver tries each message of the queue.
+func (d *mailDaemon) deliver() {
+	failure := d.h.deliveryError()
+	for i, m := range d.queue {
+		d.queue[i].deferred, d.queue[i].failure = failure != "", failure
+		if failure == "" && !m.held {
+			d.queue[i].sent, d.delivered = true, m.arrival
+			d.h.w.log.note(judge.Fact{Kind: judge.Delivered, Message: m.number})
+		}
+	}
 }
 
 // accept takes a new message from a client.
@@ -45,16 +75,12 @@ func (d *mailDaemon) connect() {
 
 // work does what a daemon does in one tick.
 func (d *mailDaemon) work() {
-	w := d.h.w
 	if !d.up || d.stalls() {
 		return
 	}
 	d.queue = slices.DeleteFunc(d.queue, func(m queued) bool { return m.sent })
-	for i, m := range d.queue {
-		if d.queue[i].deferred = d.h.has(deferring); !d.h.has(deferring) && !m.held {
-			d.queue[i].sent = true
-			w.log.note(judge.Fact{Kind: judge.Delivered, Message: m.number})
-		}
+	if !d.h.has(noAttempts) {
+		d.deliver()
 	}
 	open := len(d.sessions)
 	d.sessions = slices.DeleteFunc(d.sessions, func(end time.Time) bool { return !time.Now().Before(end) })

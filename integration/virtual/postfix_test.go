@@ -53,6 +53,12 @@ func (p postfix) Run(ctx context.Context, argv []string, input io.Reader, output
 	return err
 }
 
+// Delivered returns what an agent learns from its samples of queue files.
+func (p postfix) Delivered() (newest map[string]time.Time) {
+	p.d.h.w.locked(func() { newest = map[string]time.Time{"example.net": p.d.delivered} })
+	return newest
+}
+
 func (d *mailDaemon) queueFolder() string {
 	return filepath.Join(d.h.w.dir, fmt.Sprint(d.h.ID, "-", d.h.disks, "-", d.service))
 }
@@ -67,7 +73,8 @@ func (d *mailDaemon) tool(argv []string) (text string, _ error) {
 		return "queue_directory = " + d.queueFolder() + "\n", nil
 	case "postqueue":
 		for _, m := range d.queue {
-			text += fmt.Sprintf(`{"queue_name":%q,"queue_id":%q,"arrival_time":%d}`, m.folder(), m.id, m.arrival.Unix())
+			text += fmt.Sprintf(`{"queue_name":%q,"queue_id":%q,"arrival_time":%d,`, m.folder(), m.id, m.arrival.Unix())
+			text += fmt.Sprintf(`"recipients":[{"address":"b@example.net","delay_reason":%q}]}`, m.failure)
 		}
 		return text, nil
 	}

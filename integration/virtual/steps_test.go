@@ -24,7 +24,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.CutLink:     func(w *world, s story.Step) { w.fault(s, cutFrom(s.Options["member"])) },
 	story.Hang:        func(w *world, s story.Step) { w.fault(s, hung(s.Options["service"])) },
 	story.IgnoreStop:  func(w *world, s story.Step) { w.hiddenFault(s, ignoresStop(s.Options["service"])) },
-	story.DeferMail:   func(w *world, s story.Step) { w.hiddenFault(s, deferring) },
+	story.DeferMail:   func(w *world, s story.Step) { w.hiddenFault(s, mailFaults[s.How()]) },
 	story.LoseResult:  func(w *world, s story.Step) { w.fault(s, noResult(s.How())) },
 	story.Crash:       (*world).crash,
 	story.BreakStarts: (*world).breakStarts,

@@ -122,6 +122,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	}
 	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(node)
 	c.acked.Drained = isDrained(node)
+	c.acked.FailingDomains = all.domains().For(node)
 	addIdentity(c.acked, all, node)
 	for _, a := range node.GetAssignments() {
 		if weight := rule.Weight(node, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {

@@ -48,6 +48,7 @@ func (t *sentenceWriter) addProblems() {
 	}
 	addEach(t, t.f.failing, t.failureReason)
 	addEach(t, t.f.impaired, itself)
+	t.addEvidence()
 	t.addRepairWait()
 	t.addTraffic()
 	addEach(t, slices.Concat(t.f.users.Faults, t.f.users.Notes), itself)
@@ -66,6 +67,14 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.s.GetSurvival().GetUnkept(), itself)
 	if t.f.impossible != nil {
 		t.add(t.f.impossible)
+	}
+}
+
+// addEvidence reports the evidence from outside, and a canary that it holds. A maintenance says itself why it waits.
+func (t *sentenceWriter) addEvidence() {
+	addEach(t, t.f.evidence.Reasons(), itself)
+	if why := t.f.evidence.HoldsCanary(t.in.State.RolloutOrder().GetCanary()); why != nil {
+		t.add(why)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/evidence"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
@@ -64,6 +65,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		away: map[string]bool{},
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		impaired:     impairedServices(nodes),
+		evidence:     evidence.Of(nodes),
 		claimedTwice: claimedTwice(nodes),
 		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
 		renderers:    rendererProblems(in.State, in.Now),
@@ -135,6 +137,9 @@ func worstState(s *v1.Status, in Input, f facts) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f facts) bool {
+	if len(f.evidence) > 0 {
+		return true
+	}
 	return f.impossible != nil || len(f.failing)+len(f.impaired)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)

@@ -13,6 +13,7 @@ import (
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/memo"
+	"roster/agent/internal/postfix/deliveries"
 	"roster/agent/internal/postfix/handover"
 	"roster/agent/internal/postfix/postconf"
 	"roster/agent/internal/queue"
@@ -53,6 +54,7 @@ func New(d mailserver.Daemon) *Server {
 
 // Queue implements mailserver.QueueKeeper.
 func (s *Server) Queue(c queue.Config) queue.Config {
+	c.Sampler = &deliveries.Sampler{Runner: c.Runner, Conf: s.conf()}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 

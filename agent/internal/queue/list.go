@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/mailflow"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -44,6 +45,7 @@ type message struct {
 type entry struct {
 	id      string
 	arrival int64
+	stage   mailflow.Stage
 	// A message that is neither held nor deferred is being delivered, or soon will be.
 	held, deferred bool
 	// The daemon is delivering it, has yet to take it from sendmail, or must return it to its sender.
@@ -103,17 +105,23 @@ func readListing(r io.Reader) (l listing, err error) {
 		seen[m.ID] = m.ID != ""
 		e := entry{
 			id: m.ID, arrival: m.Arrival, held: m.Queue == "hold", deferred: m.Queue == "deferred", reasons: make(map[string]string),
-			delivering: m.Queue == "active", submitted: m.Queue == "maildrop", expired: m.Expired,
+			delivering: m.Queue == "active", submitted: m.Queue == "maildrop", expired: m.Expired, stage: stages[m.Queue],
 		}
 		for _, to := range m.Recipients {
-			domain := ""
-			if at := strings.LastIndex(to.Address, "@"); at >= 0 {
-				domain = readable.Line(strings.ToLower(to.Address[at+1:]), mostText)
-			}
+			domain := Domain(to.Address)
 			e.reasons[domain] = cmp.Or(readable.Line(to.Reason, mostText), e.reasons[domain])
 		}
 		l.entries = append(l.entries, e)
 	}
+}
+
+// Domain returns the domain of a recipient as reports have it, or "".
+func Domain(address string) string {
+	at := strings.LastIndex(address, "@")
+	if at < 0 {
+		return ""
+	}
+	return readable.Line(strings.ToLower(address[at+1:]), mostText)
 }
 
 func (l listing) count(matches func(entry) bool) (n uint32) {

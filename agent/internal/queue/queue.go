@@ -50,6 +50,9 @@ type Config struct {
 	Leftover Leftover
 	// Report gets each summary and each progress of a move. Both may be nil.
 	Report func(*v1.QueueSummary, *v1.QueueMoveProgress)
+	// Sampler may be nil. ReportFlow gets each verdict on whether mail leaves.
+	Sampler    Sampler
+	ReportFlow func(*v1.MailFlow)
 	// ReportEntry gets the state of the entry for other nodes' messages, if the daemon has one.
 	ReportEntry func(*v1.QueueHandover)
 	Logger      *slog.Logger
@@ -92,6 +95,7 @@ type Keeper struct {
 	earlyAt    time.Time
 	flushError string
 	growth     growth
+	flow       flow
 	move       *move
 	// unconfirmed has the messages that another node may have, by id. settledAt is when they were found.
 	unconfirmed map[string]*Stay
@@ -104,12 +108,16 @@ type heard struct {
 	order   *v1.QueueMove
 	target  *v1.QueueHandover
 	sources []*v1.QueueSource
+	failing []*v1.FailingDomain
 }
 
 // New returns a keeper. It starts nothing.
 func New(c Config) *Keeper {
 	if c.Stream == nil {
 		c.Stream = c.Runner.Stream
+	}
+	if c.ReportFlow == nil {
+		c.ReportFlow = func(*v1.MailFlow) {}
 	}
 	k := &Keeper{c: c}
 	k.changing.Store(c.Leftover != nil && c.Leftover.Exists())
@@ -129,13 +137,14 @@ func (k *Keeper) Observe(s State) {
 	k.state = s
 }
 
-// Hear tells the keeper which queues must move from and to its daemon.
+// Hear tells the keeper which queues must move from and to its daemon, and which domains fail.
 func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
 	if !ack.GetHasLeader() { // such a member may have an old state
 		return
 	}
 	name := k.c.Runner.Spec.Name
 	h := heard{time: time.Now(), sources: slice.Filter(ack.GetQueueSources(), func(s *v1.QueueSource) bool { return s.GetToDaemon() == name })}
+	h.failing = slice.Filter(ack.GetFailingDomains(), func(d *v1.FailingDomain) bool { return d.GetDaemon() == name })
 	if ack.GetQueueMove().GetDaemon() == name {
 		h.order, h.target = ack.GetQueueMove(), ack.GetQueueTarget()
 	}
@@ -164,15 +173,19 @@ func (k *Keeper) Run(ctx context.Context) {
 		entry.Go(func() { k.keepEntry(ctx) })
 	}
 	defer k.dropMove()
+	defer k.forgetFlow()
 	for k.settle(ctx); pause.For(ctx, roundEvery); {
 		s := k.stateNow()
-		if k.removeLeftover(ctx); !k.followOrder(ctx, s, k.heardNow().order) {
+		k.removeLeftover(ctx)
+		moves := k.followOrder(ctx, s, k.heardNow().order)
+		if !moves {
 			if k.listedAt.IsZero() || time.Since(k.settledAt) >= listEvery {
 				k.settle(ctx)
 			}
 			k.flush(ctx, s)
 			k.summarize(ctx, s)
 		}
+		k.judgeFlow(ctx, s, moves)
 		if ctx.Err() == nil {
 			k.c.Report(k.summary, k.move.reported())
 		}
@@ -284,6 +297,9 @@ func (k *Keeper) list(ctx context.Context) (listing, error) {
 	l, err := list(ctx, k.c.Stream, k.c.List)
 	k.listedAt, k.listTook, k.summary = time.Now(), time.Since(began), l.summary()
 	k.summary.Unconfirmed = countStays(l.entries, func(e entry) *Stay { return k.unconfirmed[e.id] })
+	if err == nil {
+		k.flow.listed(began, l)
+	}
 	if err == nil && !l.partial {
 		// A deferred message is active during each retry.
 		late := func(e entry) bool {

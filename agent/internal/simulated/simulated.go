@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/agent/check"
+	"roster/agent/internal/mailflow"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/postfix/handover"
 	"roster/agent/internal/queue"
@@ -18,7 +19,7 @@ import (
 // Server returns the server of a daemon on a simulated host. checks are those of agent.SimulatedHost.
 func Server(d mailserver.Daemon, checks map[string]func(context.Context) error) mailserver.Server {
 	all := mailserver.Server{server{check: checks[d.Spec.Name], idle: checks[d.Spec.Name+"/idle"]}}
-	if driver, has := d.Driver.(handover.Simulation); has {
+	if driver, has := d.Driver.(queueDriver); has {
 		all = append(all, withQueue{driver})
 	}
 	if driver, has := d.Driver.(userDriver); has {
@@ -40,10 +41,25 @@ func (server) Endpoints([]*v1.ServiceClaim, int, int64) []*v1.Endpoint { return 
 func (server) Remote(_ []*v1.Endpoint, reported int) (int, error)      { return reported, nil }
 func (server) CanReset() bool                                          { return false }
 
-// withQueue runs the real handover against the driver.
-type withQueue struct{ driver handover.Simulation }
+// queueDriver also says, by domain, when the newest delivered message had arrived.
+type queueDriver interface {
+	handover.Simulation
+	Delivered() map[string]time.Time
+}
 
-func (s withQueue) Queue(c queue.Config) queue.Config { return handover.Simulate(s.driver, c) }
+// withQueue runs the real handover against the driver.
+type withQueue struct{ driver queueDriver }
+
+func (s withQueue) Queue(c queue.Config) queue.Config {
+	c.Sampler = s
+	return handover.Simulate(s.driver, c)
+}
+
+func (s withQueue) Sample(context.Context) (mailflow.Deliveries, error) {
+	return mailflow.Deliveries{Newest: s.driver.Delivered()}, nil
+}
+
+func (withQueue) StopSampling() {}
 
 // userDriver also simulates the command `fence`.
 type userDriver interface {

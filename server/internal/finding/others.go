@@ -39,6 +39,7 @@ var kinds = map[string]kind{
 	reasons.SeriesConflict: {effect: reasons.EffectMailAtRisk, command: getNode},
 	reasons.UsersMixed:     {effect: reasons.EffectMailAtRisk, command: agentCheck},
 	reasons.SenderFault:    {effect: reasons.EffectMailWaits, command: agentCheck},
+	reasons.MailStalls:     {effect: reasons.EffectMailWaits},
 	reasons.QueueGrows:     {effect: reasons.EffectMailWaits, command: "roster queue list"},
 
 	reasons.UsersWithoutNode:    {effect: reasons.EffectUnserved, fix: reasons.FixUndrainNode, command: getNode},
@@ -161,7 +162,7 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 	if is(reasons.FloorShort)(r) && len(f.GetEffects()) > 0 {
 		f.Fix = g.moreNodes(r, f.GetFix())
 	}
-	if r.GetArgs()["canary"] != "" {
+	if r.GetArgs()["canary"] != "" && !is(reasons.EvidenceHolds)(r) {
 		f.Fix = cmp.Or(g.abort(), f.GetFix())
 	}
 	if k.fix != "" {

@@ -45,7 +45,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
-	why = cmp.Or(why, v.unhealthy(n))
+	why = cmp.Or(why, v.unhealthy(n), v.newEvidence(n))
 	for _, notice := range record.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
 			why = cmp.Or(why, notice.Reason())

@@ -87,7 +87,7 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	if why, failed := v.unreadyDone(); failed {
 		return why
 	}
-	return nil
+	return v.heldByEvidence(n)
 }
 
 // change returns the command for a node, or nil if its entry is up to date.
@@ -147,6 +147,9 @@ func (v *maintenanceView) mayBegin() bool {
 // against returns why a node is not taken now, or nil. A record must stay small.
 func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason {
 	if why := v.hold(n); why != nil {
+		return why
+	}
+	if why := v.heldByEvidence(n); why != nil {
 		return why
 	}
 	// The drain of n may start the service on a finished node, and so repeat its check. The work still waits.

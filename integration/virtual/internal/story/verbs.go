@@ -117,7 +117,7 @@ var (
 		HangStore:   {targets: hosts, most: 4},
 		FailCheck:   {targets: hosts, most: 8},
 		FlapStore:   {targets: hosts},
-		DeferMail:   {targets: hosts, most: 4},
+		DeferMail:   {targets: hosts, most: 4, ways: []string{"greylist", "unreachable", "socket", "untried"}},
 		Load:        {needs: []string{"total"}},
 		Claim:       {targets: hosts, ways: []string{"proxy", "capacity", "figure", "figure-with-store"}},
 

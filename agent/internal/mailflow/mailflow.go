@@ -1,0 +1,182 @@
+// Package mailflow decides whether mail waits because of this node. It compares listings of a queue with
+// the deliveries of this node and of its peers. Only new mail counts: the error of an old deferred
+// message says nothing about the present.
+//
+// The package is pure. It must not know how a queue is read. Begin reading at History.Judge.
+package mailflow
+
+import (
+	"maps"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Stage says where a message waits.
+type Stage int
+
+// The stages. Held mail is in none of them.
+const (
+	// Submitted mail comes from a local program, and the daemon has yet to take it.
+	Submitted Stage = iota + 1
+	Incoming
+	Active
+	Deferred
+)
+
+// Message is one message of a listing.
+type Message struct {
+	ID      string
+	Stage   Stage
+	Arrival time.Time
+	// Errors has each domain of its recipients, with its last error or "".
+	Errors map[string]string
+}
+
+// Deliveries is a sample of the mail that has left since the last sample.
+type Deliveries struct {
+	// Newest has, by domain, when the newest delivered message had arrived.
+	Newest map[string]time.Time
+	// Pause is the longest time for which the daemon waits between two deliveries on purpose.
+	Pause time.Duration
+}
+
+// History is what the rule remembers of one queue.
+type History struct {
+	// began is when the history began. sampledFrom is since when deliveries are seen, or zero.
+	began, sampledFrom time.Time
+	pause              time.Duration
+
+	// The last listing: its time, its messages that are not deferred, and its new mail that has not left.
+	listed   time.Time
+	waiting  map[string]Message
+	failures []failure
+	// unmoved has, for each stage with messages, since when none has left it.
+	unmoved map[Stage]time.Time
+
+	// delivered has the samples. reached also has weaker signs that the way to a domain works.
+	delivered, reached map[string]time.Time
+	questions          map[string]question
+}
+
+// failure is a new message that has not reached a domain.
+type failure struct {
+	domain, text string
+	place        place
+	arrival      time.Time
+}
+
+// question is a domain that fails here or on a peer.
+type question struct {
+	// asked is when the agent heard of it.
+	asked time.Time
+	// answered and confirmed are when it first and last heard that peer delivers there.
+	answered, confirmed time.Time
+	peer                string
+}
+
+// New returns a history in which only mail counts that arrives from now on, or waits untried.
+func New(now time.Time) *History {
+	return &History{began: now, delivered: map[string]time.Time{}, reached: map[string]time.Time{}}
+}
+
+// Sampled adds deliveries.
+func (h *History) Sampled(now time.Time, d Deliveries) {
+	if h.sampledFrom.IsZero() {
+		h.sampledFrom = now
+	}
+	h.pause = d.Pause
+	for domain, arrival := range d.Newest {
+		raise(h.delivered, domain, arrival)
+		raise(h.reached, domain, arrival)
+	}
+}
+
+// NotSampled says that deliveries may have gone unseen.
+func (h *History) NotSampled() { h.sampledFrom = time.Time{} }
+
+// Heard replaces what the members say about peers.
+func (h *History) Heard(now time.Time, domains []*v1.FailingDomain) {
+	next := map[string]question{}
+	for _, d := range domains {
+		q, known := h.questions[d.GetDomain()]
+		if !known {
+			q.asked = now
+		}
+		if q.peer == "" {
+			q.answered = now
+		}
+		// A stall does not end at once because the peer restarts, or fails one message.
+		if d.GetDeliveredBy() != "" {
+			q.peer, q.confirmed = d.GetDeliveredBy(), now
+		} else if now.Sub(q.confirmed) > endsAfter {
+			q.peer = ""
+		}
+		next[d.GetDomain()] = q
+	}
+	h.questions = next
+}
+
+// Listed adds a listing.
+func (h *History) Listed(now time.Time, all []Message) {
+	h.noteProgress(now, all)
+	h.listed, h.waiting, h.failures = now, map[string]Message{}, nil
+	unmoved, read := map[Stage]time.Time{}, places{}
+	for _, m := range all {
+		if m.Stage != Deferred {
+			h.waiting[m.ID] = m
+		}
+		since, known := h.unmoved[m.Stage]
+		if !known {
+			since = now
+		}
+		unmoved[m.Stage] = since
+		if m.Arrival.After(h.began) && now.Sub(m.Arrival) < newFor {
+			h.noteFailures(now, m, read)
+		}
+	}
+	h.unmoved = unmoved
+	isOld := func(_ string, t time.Time) bool { return now.Sub(t) > newFor }
+	maps.DeleteFunc(h.delivered, isOld)
+	maps.DeleteFunc(h.reached, isOld)
+}
+
+// noteProgress compares a listing with the one before.
+func (h *History) noteProgress(now time.Time, all []Message) {
+	stages := make(map[string]Stage, len(all))
+	for _, m := range all {
+		stages[m.ID] = m.Stage
+	}
+	for id, was := range h.waiting {
+		stage, stays := stages[id]
+		if stage != was.Stage {
+			delete(h.unmoved, was.Stage)
+		}
+		// A listing can miss a message on its way to Active, so only one from there has surely left.
+		if !stays && was.Stage == Active {
+			for domain := range was.Errors {
+				raise(h.reached, domain, now)
+			}
+		}
+	}
+}
+
+func (h *History) noteFailures(now time.Time, m Message, read places) {
+	hangs := m.Stage == Active && now.Sub(m.Arrival) > attemptTakes+h.pause
+	if m.Stage != Deferred && !hangs {
+		return
+	}
+	for domain, text := range m.Errors {
+		if where := read.of(text); where == atReceiver {
+			raise(h.reached, domain, m.Arrival)
+		} else {
+			h.failures = append(h.failures, failure{domain: domain, text: text, place: where, arrival: m.Arrival})
+		}
+	}
+}
+
+func raise(times map[string]time.Time, domain string, to time.Time) {
+	if to.After(times[domain]) {
+		times[domain] = to
+	}
+}

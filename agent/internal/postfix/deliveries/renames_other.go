@@ -1,0 +1,12 @@
+//go:build !linux
+
+package deliveries
+
+import (
+	"errors"
+	"os"
+)
+
+func watchRenames(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+
+func readRenames(*os.File, func(string)) {}

@@ -1,0 +1,22 @@
+package leader
+
+import (
+	"roster/internal/evidence"
+	"roster/internal/maintenance"
+	v1 "roster/proto/roster/v1"
+)
+
+// newEvidence returns why evidence from outside holds the bake of a node, or nil.
+func (v *maintenanceView) newEvidence(n *v1.Node) *v1.Reason {
+	return evidence.Of([]*v1.Node{n}).HoldsMaintenance(v.m, n.GetId())
+}
+
+// heldByEvidence returns why evidence against a changed node holds the work on the next one, or nil.
+func (v *maintenanceView) heldByEvidence(next *v1.Node) *v1.Reason {
+	all := evidence.Of(v.state.Nodes())
+	if all.Names(next.GetId()) {
+		return nil // the work may be its repair
+	}
+	changed := maintenance.In(v.m, maintenance.Baking, maintenance.Done)
+	return all.HoldsMaintenance(v.m, changed...)
+}
