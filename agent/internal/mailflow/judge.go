@@ -21,7 +21,7 @@ const (
 	// Failures are a stall once the first message has waited for stallsAfter, and until the last one has for endsAfter.
 	stallsAfter = 30 * time.Second
 	endsAfter   = 2 * time.Minute
-	// A domain fails after this many messages in a row.
+	// A stall for one domain needs this many messages in a row.
 	failsAfter = 3
 	// All mail fails after this many messages in a row, for this many domains.
 	allMessages, allDomains = 5, 3
@@ -113,11 +113,10 @@ func (h *History) answers(streaks []streak) (domains []string) {
 	return domains
 }
 
+// failingDomains names a domain from its first failure, so that peers have answered when enough have followed.
 func failingDomains(streaks []streak) (domains []string) {
 	for _, s := range streaks[:min(len(streaks), mostFailing)] {
-		if len(s) >= failsAfter {
-			domains = append(domains, s.domain())
-		}
+		domains = append(domains, s.domain())
 	}
 	slices.Sort(domains)
 	return domains

@@ -24,7 +24,7 @@ func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
 	switch {
 	case why == nil:
-		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
+		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.bakeTime(n)))
 		if !baked && len(n.GetAssignments()) == 0 {
 			why = reasons.New(reasons.BakeTestsNothing, "node", n.GetId())
 		}
