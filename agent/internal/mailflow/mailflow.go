@@ -53,6 +53,8 @@ type History struct {
 	failures []failure
 	// unmoved has, for each stage with messages, since when none has left it.
 	unmoved map[Stage]time.Time
+	// tried is when the newest message arrived that the daemon has tried.
+	tried time.Time
 
 	// delivered has the samples. reached also has weaker signs that the way to a domain works.
 	delivered, reached map[string]time.Time
@@ -87,6 +89,7 @@ func (h *History) Sampled(now time.Time, d Deliveries) {
 	}
 	h.pause = d.Pause
 	for domain, arrival := range d.Newest {
+		h.noteAttempt(now, arrival)
 		raise(h.delivered, domain, arrival)
 		raise(h.reached, domain, arrival)
 	}
@@ -126,6 +129,10 @@ func (h *History) Listed(now time.Time, all []Message) {
 		if m.Stage != Deferred {
 			h.waiting[m.ID] = m
 		}
+		// After a reload, Postfix puts the messages that it was delivering back for a minute or more.
+		if putBack := m.Stage == Incoming && !m.Arrival.After(h.tried); putBack {
+			continue
+		}
 		since, known := h.unmoved[m.Stage]
 		if !known {
 			since = now
@@ -146,6 +153,9 @@ func (h *History) noteProgress(now time.Time, all []Message) {
 	stages := make(map[string]Stage, len(all))
 	for _, m := range all {
 		stages[m.ID] = m.Stage
+		if m.Stage == Active || m.Stage == Deferred {
+			h.noteAttempt(now, m.Arrival)
+		}
 	}
 	for id, was := range h.waiting {
 		stage, stays := stages[id]
@@ -158,6 +168,12 @@ func (h *History) noteProgress(now time.Time, all []Message) {
 				raise(h.reached, domain, now)
 			}
 		}
+	}
+}
+
+func (h *History) noteAttempt(now, arrival time.Time) {
+	if arrival.After(h.tried) && !arrival.After(now) {
+		h.tried = arrival
 	}
 }
 

@@ -136,6 +136,7 @@ func TestAWorkingNodeIsNeverReported(t *testing.T) {
 		"greylisting":                    {waits(Deferred, greylisted, "a", "b", "c"), peerDelivers},
 		"old mail":                       {oldMail, peerDelivers},
 		"a restart of the local server":  {during(0, 10, waits(Deferred, noSocket, "a"))},
+		"a reload during a delivery":     {during(0, 10, waits(Incoming, "", "a")), during(10, 15, leaves("b"))},
 		"a burst":                        {waits(Incoming, "", "a", "a"), oldestLeavesEvery(10), peerDelivers},
 		"a slow destination":             {oneIsSlow, oldestLeavesEvery(20), peerDelivers},
 		"a rate limit":                   {oneIsSlow, oldestLeavesEvery(120), peerDelivers, func(w *world) { w.rate = 2 * time.Minute }},
