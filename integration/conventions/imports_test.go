@@ -58,7 +58,7 @@ var mayImport = []struct {
 	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible")},
 	{"fsm/internal/users", append(shared, "fsm/internal/fence", "fsm/internal/traffic")},
 	{"fsm/placement", shared},
-	{"fsm/rollout", append(shared, "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
+	{"fsm/rollout", append(shared, "internal/evidence", "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
 	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background")},
 	{"fsm/planner", []string{"proto", "fsm"}},
@@ -75,7 +75,7 @@ var mayImport = []struct {
 	{"proto", []string{"proto"}},
 	{"client", []string{"proto", "client"}},
 	{"internal", []string{"proto", "client", "internal"}},
-	{"fsm", append(shared, "internal/maintenance", "fsm/internal/fence", "fsm/canonical")}, // what Apply may use
+	{"fsm", append(shared, "internal/evidence", "internal/maintenance", "fsm/internal/fence", "fsm/canonical")}, // what Apply may use
 	{"server", []string{"proto", "client", "internal", "fsm", "server"}},
 	{"agent", []string{"proto", "client", "internal", "agent"}},
 	{"cmd", []string{"proto", "client", "internal", "fsm", "server", "agent", "cmd"}},
@@ -87,7 +87,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",
