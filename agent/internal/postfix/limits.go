@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -96,7 +95,7 @@ func callersOf(e *v1.Endpoint, in mailserver.Inspection) (all []caller) {
 
 // excesses returns the limits of a port that some callers pass.
 func excesses(v postconf.Values, callers []caller) (all []excess) {
-	unit := duration(v["anvil_rate_time_unit"])
+	unit := v.Duration("anvil_rate_time_unit")
 	loopbackIsExempt, _ := exempts(v.List(exceptions), netip.MustParsePrefix("127.0.0.1/32"))
 	for _, c := range callers {
 		exempt, certain := exempts(v.List(exceptions), c.from)
@@ -148,13 +147,4 @@ func network(p netip.Prefix) string {
 		return fmt.Sprintf("[%s]/%d", p.Addr(), p.Bits())
 	}
 	return p.String()
-}
-
-// duration reads a time of Postfix whose default unit is seconds.
-func duration(text string) time.Duration {
-	const day = 24 * time.Hour
-	units := map[string]time.Duration{"": time.Second, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day}
-	digits := strings.TrimRight(text, "smhdw")
-	count, _ := strconv.Atoi(digits) // Postfix refuses any other text
-	return time.Duration(count) * units[text[len(digits):]]
 }

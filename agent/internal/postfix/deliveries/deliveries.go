@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -127,18 +126,10 @@ func doneDomains(text string, arrivals map[string]time.Time) map[string]time.Tim
 	return newest
 }
 
-var timeUnits = map[string]time.Duration{
-	"": time.Second, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour, "w": 7 * 24 * time.Hour,
-}
-
 func longestRateDelay(settings postconf.Values) (longest time.Duration) {
-	for name, value := range settings {
-		if !strings.HasSuffix(name, "_rate_delay") {
-			continue
-		}
-		digits := strings.TrimRight(value, "smhdw")
-		if n, err := strconv.Atoi(digits); err == nil {
-			longest = max(longest, time.Duration(n)*timeUnits[value[len(digits):]])
+	for name := range settings {
+		if strings.HasSuffix(name, "_rate_delay") {
+			longest = max(longest, settings.Duration(name))
 		}
 	}
 	return longest

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Values are parameters by name.
@@ -17,6 +18,17 @@ func (v Values) On(name string) bool { return strings.EqualFold(v[name], "yes") 
 func (v Values) Int(name string) int64 {
 	n, _ := strconv.ParseInt(v[name], 10, 64)
 	return n
+}
+
+var timeUnits = map[string]time.Duration{
+	"": time.Second, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour, "w": 7 * 24 * time.Hour,
+}
+
+// Duration returns a time whose default unit is seconds, or 0.
+func (v Values) Duration(name string) time.Duration {
+	digits := strings.TrimRight(v[name], "smhdw")
+	count, _ := strconv.Atoi(digits)
+	return time.Duration(count) * timeUnits[v[name][len(digits):]]
 }
 
 // List returns the words of a parameter.
