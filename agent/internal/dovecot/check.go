@@ -1,15 +1,15 @@
 package dovecot
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,12 +67,12 @@ type lookup struct {
 func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
 	if settings, err := l.server.conf().All(ctx); err == nil {
 		l.socket = filepath.Join(settings.Get("base_dir"), "auth-userdb")
-		l.mayCrash = l.kind == authsocket.PassDB && passwordsInPostgreSQL(settings)
+		l.mayCrash = l.kind == authsocket.PassDB && passwordsInSQL(settings)
 	} else if l.socket == "" {
 		return fmt.Errorf("read the settings of Dovecot: %w", err)
 	}
 	if l.mayCrash {
-		return checkpart.NotTried("this lookup can crash Dovecot 2.3 with PostgreSQL; a `check` with a user tests the passwords")
+		return checkpart.NotTried("this lookup can crash Dovecot if the passwords are in SQL; a `check` with a user tests the passwords")
 	}
 	return l.ask(ctx)
 }
@@ -104,20 +104,18 @@ func (l *lookup) ask(ctx context.Context) error {
 	return l.judge(answer)
 }
 
-var postgreSQLDriver = regexp.MustCompile(`(?m)^\s*driver\s*=\s*"?pgsql`)
+// passwordsInSQL reports whether a passdb uses SQL. Dovecot 2.3.19 crashes in a lookup without a login if
+// it has lost its connection to PostgreSQL or MariaDB.
+func passwordsInSQL(settings *doveconf.Section) bool {
+	return slices.Contains(drivers(settings, "passdb"), "sql")
+}
 
-// passwordsInPostgreSQL reports whether a passdb of Dovecot 2.3 uses PostgreSQL. The auth process of 2.3.19
-// crashes in a lookup without a login if it has lost a connection to that server. It loses its cache then.
-func passwordsInPostgreSQL(settings *doveconf.Section) bool {
-	for _, db := range settings.Each("passdb") {
-		if db.Get("driver") != "sql" {
-			continue
-		}
-		if text, err := os.ReadFile(db.Get("args")); err == nil && postgreSQLDriver.Match(text) {
-			return true
-		}
+// drivers returns the driver of each passdb or userdb. In Dovecot 2.4, the default is the section's name.
+func drivers(settings *doveconf.Section, kind string) (all []string) {
+	for _, db := range settings.Each(kind) {
+		all = append(all, cmp.Or(db.Get("driver"), db.Name))
 	}
-	return false
+	return all
 }
 
 func (l *lookup) judge(answer authsocket.Answer) error {

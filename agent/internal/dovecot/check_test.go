@@ -182,3 +182,11 @@ func TestALookupThatEndsTheAuthProcessIsNotRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestNoPasswordIsLookedUpInSQL(t *testing.T) {
+	for config, want := range map[string]bool{"passdb {\ndriver = sql\n}": true, "passdb sql {\n}": true, "passdb ldap {\n}\nuserdb sql {\n}": false} {
+		if got := passwordsInSQL(doveconf.Parse(config)); got != want {
+			t.Errorf("%q: %v", config, got)
+		}
+	}
+}
