@@ -92,7 +92,7 @@ func startCheckedDovecot(t *testing.T) *checkedDovecot {
 	d := &checkedDovecot{t: t, dir: dir}
 	d.sh("cat >dovecot.conf <<END\n" + config + fmt.Sprintf(database, "userdb") + fmt.Sprintf(database, "passdb") + "END")
 	d.sh(`chmod 755 .; install -d -o 5000 store; mount -t tmpfs -o size=64k,mode=700 none store
-		mkdir -p store/example.org/ann/Maildir; chown -R 5000 store
+		mkdir store/example.org; chown -R 5000 store
 		echo "ann@example.org:{PLAIN}pw:5000:5000::$PWD/store/example.org/ann" | tee userdb >passdb; chmod 644 userdb passdb`)
 	master := exec.Command("dovecot", "-F", "-c", dir+"/dovecot.conf")
 	if err := master.Start(); err != nil {

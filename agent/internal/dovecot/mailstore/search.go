@@ -101,7 +101,7 @@ func (s *Store) find(ctx context.Context, attempt checkpart.Attempt) place {
 	return s.place
 }
 
-// findUser returns the location of a user whose mail exists.
+// findUser returns the location of a user whose mail exists, or will be made in a folder of its owner.
 func (s *Store) findUser(ctx context.Context, attempt checkpart.Attempt) (_ Location, found bool) {
 	names := slices.Clone(s.cfg.Finder.Users(ctx))
 	if attempt.Owns != nil {
@@ -111,6 +111,9 @@ func (s *Store) findUser(ctx context.Context, attempt checkpart.Attempt) (_ Loca
 		at, err := s.cfg.Finder.OfUser(ctx, names[s.tried%len(names)])
 		s.tried++
 		exists := func() error {
+			if ownedBy(at.Above, *at.Owner) {
+				return nil
+			}
 			_, err := os.Stat(at.Mail)
 			return err
 		}
