@@ -15,6 +15,9 @@ import (
 // differ each time, and each new text costs a write on this host and on the members.
 const detailLasts = 5 * time.Minute
 
+// noteLasts replaces it for the note on what a part has tried. That changes only with its cause.
+const noteLasts = 10 * time.Second
+
 // Result is what the agent knows about one check. It is stored as JSON.
 type Result struct {
 	// Config is the fingerprint of the check. Passed means that it has passed with this config, and
@@ -33,7 +36,11 @@ type Result struct {
 
 // After returns the result after a check that has ended now.
 func (r Result) After(value v1.SignalValue, err error, now time.Time) Result {
-	outdated := causeOf(err) != r.Detail && now.Sub(r.DetailTime) >= detailLasts
+	lasts := detailLasts
+	if value == health.True || value == health.NotApplicable {
+		lasts = noteLasts
+	}
+	outdated := causeOf(err) != r.Detail && now.Sub(r.DetailTime) >= lasts
 	if full := errors.Is(err, checkpart.ErrFull); value != r.Value || full != r.Full || outdated {
 		r.Value, r.Detail, r.DetailTime, r.Full = value, causeOf(err), now, full
 	}
@@ -114,6 +121,9 @@ func (c Checks) State(now time.Time) check.State {
 		}
 		if s.Status == check.Works && checkpart.Passed(s.Err) {
 			s.Err = nil
+		}
+		if s.Err != nil && p.Name != "" {
+			s.Err = fmt.Errorf("%s: %w", p.Name, s.Err)
 		}
 		if s.Err != nil {
 			s.Err = fmt.Errorf("%s%w", p.prefix(), s.Err)
