@@ -62,8 +62,6 @@ type Part struct {
 	Interval, Timeout, StallAfter time.Duration
 	// NeedsNoDaemon means that it also runs while the daemon of a spare is stopped.
 	NeedsNoDaemon bool
-	// BesideOwn means that it stays on if the operator writes a check. Otherwise that check replaces it.
-	BesideOwn bool
 	// OptIn means that it is off unless the config turns it on.
 	OptIn bool
 	// MayNotFit means that it always fails on some platforms that work. It only warns until it has passed.

@@ -30,7 +30,9 @@ func ChooseParts(d *filev1.DaemonConfig, offered []checkpart.Part) (all []checkp
 		if why := whyOff(d, p); why != "" && p.Try != nil {
 			p.Try, p.Does = nil, why
 		}
-		if !hasOwnCheck(d) {
+		if hasOwnCheck(d) {
+			p.MayNotFit = true // that may be why the operator has written a check
+		} else {
 			p.Interval = cmp.Or(d.GetCheck().GetInterval().AsDuration(), p.Interval)
 		}
 		all = append(all, p)
@@ -41,16 +43,13 @@ func ChooseParts(d *filev1.DaemonConfig, offered []checkpart.Part) (all []checkp
 // whyOff returns why the config of a daemon turns a part off, or "".
 func whyOff(d *filev1.DaemonConfig, p checkpart.Part) string {
 	on, written := d.GetCheck().GetParts()[p.Name]
-	fix := fmt.Sprintf("; to try it, write `parts: {%s: true}` under `check`", p.Name)
 	switch {
 	case on:
 		return ""
 	case written:
 		return "the config turns it off"
 	case p.OptIn:
-		return "it is off for this kind of daemon" + fix
-	case hasOwnCheck(d) && !p.BesideOwn:
-		return "your own check replaces it" + fix
+		return fmt.Sprintf("it is off for this kind of daemon; to try it, write `parts: {%s: true}` under `check`", p.Name)
 	}
 	return ""
 }

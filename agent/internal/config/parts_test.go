@@ -12,18 +12,21 @@ import (
 
 func TestTheConfigChoosesThePartsThatRun(t *testing.T) {
 	try := func(context.Context, checkpart.Attempt) error { return nil }
-	offered := []checkpart.Part{{Name: "usual", Try: try}, {Name: "beside", Try: try, BesideOwn: true}, {Name: "optional", Try: try, OptIn: true}}
+	offered := []checkpart.Part{{Name: "usual", Try: try}, {Name: "second", Try: try}, {Name: "optional", Try: try, OptIn: true}}
 	for _, c := range []struct {
 		check *filev1.CheckConfig
 		want  []string
 	}{
-		{nil, []string{"usual", "beside"}},
-		{&filev1.CheckConfig{Command: []string{"true"}}, []string{"beside"}},
-		{&filev1.CheckConfig{User: "u", Parts: map[string]bool{"usual": true}}, []string{"usual", "beside"}},
-		{&filev1.CheckConfig{Parts: map[string]bool{"beside": false, "optional": true}}, []string{"usual", "optional"}},
+		{nil, []string{"usual", "second"}},
+		{&filev1.CheckConfig{Command: []string{"true"}}, []string{"usual", "second"}},
+		{&filev1.CheckConfig{User: "u", Parts: map[string]bool{"usual": true}}, []string{"usual", "second"}},
+		{&filev1.CheckConfig{Parts: map[string]bool{"second": false, "optional": true}}, []string{"usual", "optional"}},
 	} {
 		var got []string
 		for _, p := range ChooseParts(&filev1.DaemonConfig{Check: c.check}, offered) {
+			if p.MayNotFit != hasOwnCheck(&filev1.DaemonConfig{Check: c.check}) {
+				t.Errorf("%v: %s only warns at first: %v", c.check, p.Name, p.MayNotFit)
+			}
 			if p.Try != nil {
 				got = append(got, p.Name)
 			} else if p.Does == "" {

@@ -81,7 +81,7 @@ func New(cfg Config) *Check {
 func (c *Check) Part() checkpart.Part {
 	return checkpart.Part{
 		Name: checkpart.Envelope, Service: c.cfg.Service.GetName(), Does: "each port takes a sender and a local recipient",
-		Try: c.try, Interval: Interval, Timeout: probe.PatientTimeout + answerWithin, StallAfter: stallsAfter, BesideOwn: true,
+		Try: c.try, Interval: Interval, Timeout: probe.PatientTimeout + answerWithin, StallAfter: stallsAfter,
 	}
 }
 
