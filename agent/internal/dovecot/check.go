@@ -17,6 +17,7 @@ import (
 	"roster/agent/internal/dovecot/authsocket"
 	"roster/agent/internal/dovecot/doveconf"
 	"roster/agent/internal/dovecot/mailstore"
+	"roster/agent/internal/envelope"
 	"roster/internal/checkpart"
 	v1 "roster/proto/roster/v1"
 )
@@ -44,10 +45,10 @@ func (s *Server) CheckParts() []checkpart.Part {
 	return append(store.Parts(), users, passwords, checkpart.WithoutLogin(""))
 }
 
-// Recipient implements envelope.Adviser. The name never changes, since a static userdb knows every name,
+// Envelope implements envelope.Adviser. The name never changes, since a static userdb knows every name,
 // and a check of the quota then makes a folder for it.
-func (s *Server) Recipient(context.Context, *v1.Endpoint) (string, error) {
-	return inventedUser + "@roster.invalid", nil
+func (s *Server) Envelope(context.Context, *v1.Endpoint) envelope.Advice {
+	return envelope.Advice{Recipient: inventedUser + "@roster.invalid"}
 }
 
 // lookup asks one kind of database for a name that no cache has.

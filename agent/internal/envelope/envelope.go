@@ -41,9 +41,19 @@ const inbound, lmtp = "smtp-inbound", "lmtp"
 
 // Adviser is a mail server that knows which recipients are local.
 type Adviser interface {
-	// Recipient returns an address for which the server asks its user database. It need not exist. An
-	// error says why no recipient may be named at this endpoint.
-	Recipient(context.Context, *v1.Endpoint) (string, error)
+	Envelope(context.Context, *v1.Endpoint) Advice
+}
+
+// Advice says what to send to one endpoint. Each field may be zero.
+type Advice struct {
+	// Hello is a name of this host that DNS knows.
+	Hello string
+	// Recipient is an address for which the server asks its user database. It need not exist.
+	Recipient string
+	// Doubt says why the server may not ask that database for it.
+	Doubt string
+	// Forbidden says why no recipient may be named.
+	Forbidden error
 }
 
 // Config describes the check of one service.
@@ -118,7 +128,7 @@ func worst(results []result) error {
 		if errors.Is(r.err, check.ErrUnhealthy) {
 			return r.err
 		}
-		if r.err != nil {
+		if r.err != nil && !errors.Is(incomplete, errDeferred) {
 			incomplete = r.err
 		}
 		if !errors.Is(r.err, checkpart.ErrNotTried) {

@@ -89,7 +89,7 @@ func TestTheRepliesOfAllPortsDecide(t *testing.T) {
 		want  error
 	}{
 		"accepted":                  {[]replies{{}}, nil},
-		"an unknown recipient":      {[]replies{{"RCPT": unknownUser}}, nil},
+		"an unknown recipient":      {[]replies{{"RCPT": unknownUser}}, checkpart.ErrPartly},
 		"greylisting":               {[]replies{{"RCPT": "450 4.2.0 Greylisted"}}, nil},
 		"a lost directory":          {[]replies{{"RCPT": lookupFails}}, check.ErrUnhealthy},
 		"a full disk":               {[]replies{{"MAIL": "452 4.3.1 Insufficient system storage"}}, check.ErrUnhealthy},
@@ -138,8 +138,8 @@ func TestARefusalThatMayCauseABanIsNotRepeated(t *testing.T) {
 
 type asksOthers struct{}
 
-func (asksOthers) Recipient(context.Context, *v1.Endpoint) (string, error) {
-	return "", errors.New("the server would ask another one")
+func (asksOthers) Envelope(context.Context, *v1.Endpoint) Advice {
+	return Advice{Forbidden: errors.New("the server would ask another one")}
 }
 
 func TestNoRecipientIsNamedIfThatCouldDoHarm(t *testing.T) {
@@ -147,6 +147,20 @@ func TestNoRecipientIsNamedIfThatCouldDoHarm(t *testing.T) {
 		checked, s := newCheck(t, inbound, func(c *Config) { c.Adviser = adviser }, replies{})
 		if err := checked.try(t.Context(), attempt); !errors.Is(err, checkpart.ErrPartly) || s.count("RCPT") > 0 {
 			t.Errorf("%v: %v", adviser, err)
+		}
+	}
+}
+
+func TestAPolicyThatBeginsToDeferTheHostLeavesNoResult(t *testing.T) {
+	checked, s := newCheck(t, inbound, unchanged, replies{})
+	const noResolver = "450 4.7.1 Helo command rejected: Host not found"
+	for _, step := range []struct {
+		reply string
+		want  error
+	}{{"", nil}, {noResolver, errDeferred}, {noResolver, errDeferred}, {"", nil}, {denied, checkpart.ErrPartly}} {
+		checked.ports[0].endpoint = s.listen(t, inbound, replies{ownAddress + " RCPT": step.reply})
+		if got := checked.try(t.Context(), checkpart.Attempt{}); !errors.Is(got, step.want) {
+			t.Errorf("%q: %v, want %v", step.reply, got, step.want)
 		}
 	}
 }

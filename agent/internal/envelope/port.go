@@ -3,12 +3,15 @@ package envelope
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"roster/agent/check"
 	"roster/agent/internal/smtpreply"
 	"roster/agent/probe"
 	"roster/internal/checkpart"
@@ -20,7 +23,11 @@ import (
 // The other services have trusted clients, and are tried from the loopback address.
 
 // otherSourceFor is how long a port is dialled from its second source. So a refusal is too rare for a ban.
-const otherSourceFor = 10 * time.Minute
+const otherSourceFor = 3 * time.Minute
+
+// errDeferred is for a policy that has let the host pass before. It may have lost its resolver, and defer
+// every client. Or it is new, and aims only at this host.
+var errDeferred = errors.New("a policy now defers the host's own address, and perhaps all clients")
 
 // port tries one endpoint.
 type port struct {
@@ -31,6 +38,8 @@ type port struct {
 	// first is the result that made it use its second source, until a time.
 	first result
 	until time.Time
+	// passedPolicies is true once no policy has refused the first source.
+	passedPolicies bool
 }
 
 func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
@@ -38,24 +47,35 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	if p.cfg.Service.GetName() == inbound {
 		first, second = second, first
 	}
-	to := p.recipient(ctx, attempt)
+	to := p.advice(ctx, attempt)
 	if time.Now().After(p.until) {
-		if p.first = converse(ctx, first, p.endpoint, to); !p.needsSecondSource(p.first) {
+		p.first = converse(ctx, first, p.endpoint, to)
+		p.passedPolicies = p.passedPolicies || p.first.passedPolicies()
+		if !p.needsSecondSource(p.first) {
 			return p.first
 		}
 	}
 	r := converse(ctx, second, p.endpoint, to)
 	switch {
-	case !r.greeted:
+	case !r.greeted, p.newlyDeferred() && !p.cfg.RefusalsMayBan():
 		p.until = time.Time{}
 	case time.Now().After(p.until):
 		p.until = time.Now().Add(otherSourceFor)
+	}
+	if p.newlyDeferred() && !errors.Is(r.err, check.ErrUnhealthy) {
+		r.err = fmt.Errorf("port %d: %w: %q; fix: check its resolver and its restrictions; if that is intended, restart the agent",
+			p.endpoint.GetPort(), errDeferred, p.first.reply)
 	}
 	if second == p.loopback && checkpart.Passed(r.err) {
 		r.err = checkpart.Partly("port %d is tried from the loopback address, which may skip policies; the host's own address got %q",
 			p.endpoint.GetPort(), p.first.reply)
 	}
 	return r
+}
+
+// newlyDeferred reports whether errDeferred applies.
+func (p *port) newlyDeferred() bool {
+	return p.passedPolicies && p.first.meaning == smtpreply.CallerRefused && strings.HasPrefix(p.first.reply, "4")
 }
 
 // needsSecondSource reports whether a result is only about the address from which the port was dialled.
@@ -85,24 +105,21 @@ func (p *port) fromLoopback() *probe.Prober {
 	return p.loopback
 }
 
-// recipient is an address, or the reason why none may be named.
-type recipient struct {
-	address string
-	whyNone error
-}
-
 // defaultRecipient is for a server that gives no advice. Every SMTP server must know it (RFC 5321).
 const defaultRecipient = "postmaster"
 
-func (p *port) recipient(ctx context.Context, attempt checkpart.Attempt) (to recipient) {
-	to.address = cmp.Or(p.cfg.Recipient, defaultRecipient)
-	if p.cfg.Recipient == "" && p.cfg.Adviser != nil {
-		to.address, to.whyNone = p.cfg.Adviser.Recipient(ctx, p.endpoint)
+// advice returns what to send.
+func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice) {
+	if p.cfg.Adviser != nil {
+		a = p.cfg.Adviser.Envelope(ctx, p.endpoint)
 	}
-	if to.whyNone == nil {
-		to.address, to.whyNone = attempt.OwnedName(to.address)
+	if p.cfg.Recipient != "" {
+		a = Advice{Hello: a.Hello, Recipient: p.cfg.Recipient}
 	}
-	return to
+	if a.Forbidden == nil {
+		a.Recipient, a.Forbidden = attempt.OwnedName(cmp.Or(a.Recipient, defaultRecipient))
+	}
+	return a
 }
 
 // LogsAreWatched reports whether this host has one of the usual programs that read the mail log, and ban

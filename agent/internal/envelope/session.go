@@ -1,9 +1,11 @@
 package envelope
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"roster/agent/check"
@@ -23,8 +25,15 @@ type result struct {
 	meaning smtpreply.Meaning
 }
 
+// passedPolicies reports whether the session has passed, and no refusal was aimed at the caller.
+func (r result) passedPolicies() bool {
+	return checkpart.Passed(r.err) && r.meaning != smtpreply.CallerRefused && r.meaning != smtpreply.Limited
+}
+
+const useRealAddress = "fix: write a user's address as `recipient` under `check`"
+
 // converse runs one session.
-func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to recipient) result {
+func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advice) result {
 	ctx, cancel := context.WithTimeout(ctx, probe.PatientTimeout)
 	defer cancel()
 	s, err := prober.Open(ctx, e)
@@ -34,17 +43,27 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to reci
 	defer s.Close()
 	defer time.AfterFunc(answerWithin, cancel).Stop()
 
-	if _, err := s.Offers(""); err != nil { // it sends EHLO or LHLO
+	hello := "EHLO "
+	if e.GetService() == lmtp {
+		hello = "LHLO "
+	}
+	if _, err := s.Ask(hello + cmp.Or(to.Hello, "probe.roster.invalid")); err != nil {
 		return judge(e, smtpreply.Hello, err)
 	}
 	if _, err := s.Ask("MAIL FROM:<>"); err != nil {
 		return judge(e, smtpreply.Sender, err)
 	}
-	if to.whyNone != nil {
-		return result{greeted: true, err: checkpart.Partly("port %d takes a sender; a recipient is not tried: %v", e.GetPort(), to.whyNone)}
+	if to.Forbidden != nil {
+		return result{greeted: true, err: checkpart.Partly("port %d takes a sender; a recipient is not tried: %v", e.GetPort(), to.Forbidden)}
 	}
-	if _, err := s.Ask("RCPT TO:<" + to.address + ">"); err != nil {
+	if _, err := s.Ask("RCPT TO:<" + to.Recipient + ">"); err != nil {
+		if refusal, is := errors.AsType[*probe.AnswerError](err); is { // the spelling may vary, and a report must not
+			refusal.Answer = strings.ReplaceAll(refusal.Answer, to.Recipient, strings.ToLower(to.Recipient))
+		}
 		return judge(e, smtpreply.Recipient, err)
+	}
+	if to.Doubt != "" {
+		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; %s", e.GetPort(), strings.ToLower(to.Recipient), to.Doubt, useRealAddress)}
 	}
 	return result{greeted: true}
 }
@@ -61,6 +80,8 @@ func judge(e *v1.Endpoint, step smtpreply.Step, err error) result {
 		r.err = fmt.Errorf("%w: port %d: %w", check.ErrUnhealthy, e.GetPort(), err)
 	case step != smtpreply.Recipient:
 		r.err = checkpart.NotTried("port %d needs a login, or refuses the agent: %v", e.GetPort(), err)
+	case r.meaning == smtpreply.AddressRefused && e.GetService() != lmtp:
+		r.err = checkpart.Partly("port %d looks the recipient up, and refuses it, so later policies are not tried; %s", e.GetPort(), useRealAddress)
 	case r.meaning == smtpreply.CallerRefused, r.meaning == smtpreply.Limited:
 		r.err = checkpart.Partly("port %d takes a sender; a recipient is not tried, since it needs a login or is refused: %v", e.GetPort(), err)
 	}

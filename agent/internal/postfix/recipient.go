@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"roster/agent/internal/envelope"
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/memo"
 	"roster/agent/internal/postfix/postconf"
@@ -21,17 +22,27 @@ const tablesWithin = 3 * time.Second
 
 var errVerifies = errors.New("with reject_unverified_recipient, Postfix would ask another server; to allow that, write `recipient` under `check`")
 
-// Recipient implements envelope.Adviser.
-func (s *Server) Recipient(ctx context.Context, e *v1.Endpoint) (string, error) {
+// Envelope implements envelope.Adviser.
+func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	port, err := s.conf().At(ctx, e.GetHost(), e.GetPort())
 	if err != nil {
-		return "", err
+		return envelope.Advice{Forbidden: err}
 	}
+	advice := envelope.Advice{Hello: port.Values["myhostname"]}
 	if verifiesRecipients(port.Values) {
-		return "", errVerifies
+		advice.Forbidden = errVerifies
+		return advice
 	}
-	domain := localDomain(port.Values, func(domain, table string) bool { return s.tableHas(ctx, table, domain) })
-	return inRandomCase("postmaster") + "@" + domain, nil
+	var asked, found bool
+	domain := localDomain(port.Values, func(domain, table string) bool {
+		asked, found = true, s.tableHas(ctx, table, domain)
+		return found
+	})
+	advice.Recipient = inRandomCase("postmaster") + "@" + domain
+	if asked && !found {
+		advice.Doubt = "the domains in your tables are not tried"
+	}
+	return advice
 }
 
 // verifiesRecipients reports whether a recipient makes Postfix call the next server.
