@@ -29,7 +29,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons", "outlasts_maintenance"},
 	"SetVersion":    {"epoch", "generation"},
 	"Assignment":    {"node", "reason", "retry_time", "drain_idle", "awaited_zone"},
-	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "refuses_clients", "daemon_stopped", "certificate", "signals", "unplaced", "standby", "unchecked"},
+	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "daemon_stopped", "certificate", "signals", "unplaced", "standby", "unchecked"},
 	"Backoff":       {"reason"},
 }
 
