@@ -20,8 +20,9 @@ import (
 const (
 	// PublicName is the name for which clients verify certificates.
 	PublicName = "mail." + accounts.Domain
-	// Far is a user of another domain. The MX of Unreachable refuses all connections.
-	Far         = "bob@far.test"
+	// Far is a user of another domain.
+	Far = "bob@far.test"
+	// Unreachable is in a domain whose MX refuses all connections.
 	Unreachable = "bob@dead.test"
 	// patience is how long a client waits for a whole session, and then for its message.
 	patience = 20 * time.Second

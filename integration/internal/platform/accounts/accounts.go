@@ -8,13 +8,15 @@ import (
 )
 
 const (
-	// Domain is the domain of all accounts, and Password is the password of each.
-	Domain   = "example.test"
+	// Domain is the domain of all accounts.
+	Domain = "example.test"
+	// Password is the password of each account.
 	Password = "test-word"
 	// Numbered is the number of the accounts user0, user1 and so on.
 	Numbered = 1000
-	// Full has no room for a message. Locked gets mail, but cannot log in.
-	Full   = "full@" + Domain
+	// Full has no room for a message.
+	Full = "full@" + Domain
+	// Locked gets mail, but cannot log in.
 	Locked = "locked@" + Domain
 )
 
