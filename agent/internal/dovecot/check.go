@@ -51,6 +51,16 @@ func (s *Server) Envelope(context.Context, *v1.Endpoint) envelope.Advice {
 	return envelope.Advice{Recipient: inventedUser + "@roster.invalid"}
 }
 
+// authSettings returns the path of the socket for lookups, and all settings.
+func (s *Server) authSettings(ctx context.Context) (socket string, all *doveconf.Section, err error) {
+	named, err := s.conf().Named(ctx, "base_dir") // Dovecot 2.4 prints its default only in this way
+	if err != nil {
+		return "", nil, err
+	}
+	all, err = s.conf().All(ctx)
+	return filepath.Join(named.Get("base_dir"), "auth-userdb"), all, err
+}
+
 // lookup asks one kind of database for a name that no cache has.
 type lookup struct {
 	server *Server
@@ -66,8 +76,8 @@ type lookup struct {
 }
 
 func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
-	if settings, err := l.server.conf().All(ctx); err == nil {
-		l.socket = filepath.Join(settings.Get("base_dir"), "auth-userdb")
+	if socket, settings, err := l.server.authSettings(ctx); err == nil {
+		l.socket = socket
 		l.mayCrash = l.kind == authsocket.PassDB && passwordsInSQL(settings)
 	} else if l.socket == "" {
 		return fmt.Errorf("read the settings of Dovecot: %w", err)

@@ -47,8 +47,9 @@ func (f *finder) Users(ctx context.Context) (names []string) {
 	if len(names) > 0 {
 		return names
 	}
-	if settings, err := f.server.conf().All(ctx); err == nil && !f.hasListed && !slices.Contains(drivers(settings, "userdb"), "static") {
-		answer, _ := authsocket.New().List(ctx, filepath.Join(settings.Get("base_dir"), "auth-userdb")) // not every database can
+	socket, settings, err := f.server.authSettings(ctx)
+	if err == nil && !f.hasListed && !slices.Contains(drivers(settings, "userdb"), "static") {
+		answer, _ := authsocket.New().List(ctx, socket) // not every database can
 		f.listed, f.hasListed = answer.Names, true
 	}
 	return f.listed
