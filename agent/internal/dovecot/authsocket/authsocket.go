@@ -53,7 +53,7 @@ func (c *Client) Lookup(ctx context.Context, socket, kind, user string) (Answer,
 
 // List asks for the names of all users.
 func (c *Client) List(ctx context.Context, socket string) (Answer, error) {
-	return c.ask(ctx, socket, "LIST\t1")
+	return c.ask(ctx, socket, "LIST\t1\tuser=*")
 }
 
 func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error) {
