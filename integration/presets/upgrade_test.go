@@ -51,7 +51,7 @@ func upgrade(t *testing.T, on *netns.Host, released, source, driver string) {
 	before, was, stop := processes(h), h.Run("sh", "-c", stored), refused(t, on, "pop3")
 
 	h.Run("sh", "-ec", "cp -r --remove-destination /upgrade/. /; systemctl daemon-reload; systemctl restart roster-agent")
-	until(t, h, "the new check of Dovecot has passed", "test /var/lib/roster/agent/daemons/dovecot/check -nt /usr/bin/roster")
+	until(t, h, "the new check of Dovecot has passed", "test /var/lib/roster/agent/daemons/dovecot/check.user-lookup -nt /usr/bin/roster")
 	c.Until(bound, "it serves as before", ready(served...))
 	stop()
 	untouched(t, h, imap, before, driver+", upgraded")

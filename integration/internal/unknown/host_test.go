@@ -3,6 +3,7 @@ package unknown
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -69,12 +70,11 @@ var tools = map[string]string{
   echo LoadState=loaded; pid=$(status) && printf 'ActiveState=active\nMainPID=%s\n' $pid || echo ActiveState=inactive;;
 start|stop) $1;; esac`,
 	"journalctl": `true`,
-	"doveadm":    `fails health && exit 75; exit 67`,
-	"doveconf":   `true`,
+	"doveadm":    `exit 67`,
+	"doveconf":   `echo base_dir = @dir`,
 	"postconf": `case $* in
 *-xh\ queue_directory) ! fails queue && echo @dir/spool;;
-*queue_directory) echo @dir/spool;;
-*) ! fails health && echo 1;; esac`,
+*) ! fails health && echo queue_directory = @dir/spool;; esac`,
 }
 
 // mailHost is a cluster with the node "mail", whose daemon is under test, and a healthy node.
@@ -132,9 +132,30 @@ func newMailHost(t *testing.T, d subject) *mailHost {
 	for name, text := range d.files {
 		h.write(name, text)
 	}
+	h.answerLookups()
 	t.Cleanup(h.endDaemons)
 	h.agent = h.AddAgent(cluster.Node{ID: "mail", Within: func(argv ...string) []string { return append([]string{"env", h.path()}, argv...) }})
 	return h
+}
+
+// answerLookups stands in for Dovecot's auth process.
+func (h *mailHost) answerLookups() {
+	listener, err := net.Listen("unix", h.dir+"/auth-userdb")
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			answer := "NOTFOUND"
+			if _, err := os.Stat(h.dir + "/broken-health"); err == nil {
+				answer = "FAIL"
+			}
+			_, _ = conn.Read(make([]byte, 1024))
+			_, _ = fmt.Fprintf(conn, "%s\t1\n", answer)
+			_ = conn.Close()
+		}
+	}()
 }
 
 // configure writes the agent's config. endpoint has further keys of the daemon's endpoint.
