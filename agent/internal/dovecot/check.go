@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -75,7 +76,11 @@ type lookup struct {
 	ended time.Time
 }
 
-func (l *lookup) try(ctx context.Context, _ checkpart.Attempt) error {
+func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
+	lacksRights := attempt.Observes || os.Geteuid() != 0 // Dovecot would log an error each time
+	if l.kind == authsocket.PassDB && lacksRights {
+		return checkpart.NotTried("that needs an active agent that runs as root")
+	}
 	if socket, settings, err := l.server.authSettings(ctx); err == nil {
 		l.socket = socket
 		l.mayCrash = l.kind == authsocket.PassDB && passwordsInSQL(settings)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,9 @@ func (f *finder) doveadm(ctx context.Context, args ...string) (string, error) {
 
 // Users returns the users that have a session. If none has, it returns the first ones of the database.
 func (f *finder) Users(ctx context.Context) (names []string) {
+	if os.Geteuid() != 0 {
+		return nil // Dovecot would refuse their lookups, and log errors
+	}
 	text, err := f.doveadm(ctx, "-f", "tab", "who")
 	if err != nil {
 		return nil // Dovecot does not run
