@@ -9,9 +9,9 @@ host mail-5 region=b store=a zone=b1
 35s maintain mail-1 mail-3 mail-4 bake=12s deadline=25s how=reboot-some max=3 takes=4s
 1m7s fail-check mail-1 mail-2 for=50s
 expect never event maintenance.node_done until=62s
-expect always reason SERVICE_CHECK_FAILS mail-3 from=68s until=84s
+expect reason SERVICE_CHECK_FAILS until=66s
 expect never command mail-1 until=85s
-expect event maintenance.stopped mail-3
+expect event maintenance.stopped until=85s
 -- t1 --
 name: t1
 pools:
