@@ -33,7 +33,7 @@ Several nodes are activated in order, until one fails. JSON and YAML show the la
 		}
 		var response *v1.ActivateNodeResponse
 		for i, node := range nodes {
-			one := write                                         // each node has a request id of its own
+			one := write                                           // each node has a request id of its own
 			limited, cancel := sh.connect.Long(ctx, 3*time.Minute) // the member waits for first checks
 			response, err = v1.NewNodeServiceClient(link).ActivateNode(limited, &v1.ActivateNodeRequest{
 				RequestId: one.id(link), Id: node, ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
