@@ -50,8 +50,8 @@ type Advice struct {
 	Hello string
 	// Recipient is an address for which the server asks its user database. It need not exist.
 	Recipient string
-	// Doubt says why the server may not ask that database for it.
-	Doubt string
+	// Untried names the lookups that this recipient leaves out.
+	Untried string
 	// Forbidden says why no recipient may be named.
 	Forbidden error
 }

@@ -62,8 +62,8 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 		}
 		return judge(e, smtpreply.Recipient, err)
 	}
-	if to.Doubt != "" {
-		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; %s", e.GetPort(), strings.ToLower(to.Recipient), to.Doubt, useRealAddress)}
+	if to.Untried != "" {
+		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; %s", e.GetPort(), strings.ToLower(to.Recipient), to.Untried, useRealAddress)}
 	}
 	return result{greeted: true}
 }

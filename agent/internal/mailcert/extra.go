@@ -43,7 +43,8 @@ func (x extra) isDue(v verdict, now time.Time) bool {
 	}
 	isLoaded := x.chain.equal(v.file.chain)
 	// A daemon may add to the chain, and an observer may be unable to read the file.
-	seemsLoaded := urgency(v.report) == 0 && (len(v.file.chain) == 0 || x.chain.leaf().Equal(v.file.chain.leaf()))
+	mayBeSameLeaf := len(v.file.chain) == 0 || x.chain.leaf().Equal(v.file.chain.leaf())
+	seemsLoaded := urgency(v.report) == 0 && mayBeSameLeaf
 	return !isLoaded && !seemsLoaded && now.Sub(x.at) >= differsEvery
 }
 

@@ -40,7 +40,7 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	})
 	advice.Recipient = inRandomCase("postmaster") + "@" + domain
 	if asked && !found {
-		advice.Doubt = "the domains in your tables are not tried"
+		advice.Untried = "the domains in your tables are not tried"
 	}
 	return advice
 }
