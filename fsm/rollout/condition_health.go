@@ -19,7 +19,7 @@ func mayLeave(w *wave) rule[change] {
 	cluster := w.healthCluster()
 	if w.Heard != nil {
 		cluster.ChecksPass = false
-		cluster.Doubts = func(n *v1.Node, _ string) bool { return !w.Heard(n.GetId()) }
+		cluster.MayHaveEnded = func(n *v1.Node, _ string) bool { return !w.Heard(n.GetId()) }
 	}
 	departure := once(cluster.Departure)
 	return rule[change]{

@@ -111,7 +111,7 @@ func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string
 // health holds the stopping nodes. lost has the shared servers that stop with them.
 func heldByHealth(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool, lost floor.Shared) (gone []record.Mailboxes, others []*v1.Reason) {
 	cluster := health.Cluster{Nodes: nodes, Floors: floors, FloorsOf: floor.PartsAmong(floors).Keys}
-	cluster.Doubts = func(n *v1.Node, service string) bool {
+	cluster.MayHaveEnded = func(n *v1.Node, service string) bool {
 		return slices.ContainsFunc(lost, func(s *floor.Server) bool { return s.Service == service && slices.Contains(s.Nodes, n) })
 	}
 	for _, hold := range cluster.HoldsTogether(func(n *v1.Node) bool { return stopping[n.GetId()] }) {

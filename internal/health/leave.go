@@ -18,8 +18,8 @@ type Cluster struct {
 	// Floors are those in force. FloorsOf returns the keys of those for which a service on a node counts.
 	Floors   map[string]*storev1.FloorInForce
 	FloorsOf func(n *v1.Node, service string) []string
-	// Doubts reports whether a service may have ended although its record is ready. It may be nil.
-	Doubts func(n *v1.Node, service string) bool
+	// MayHaveEnded reports whether a service may have ended although its record is ready. It may be nil.
+	MayHaveEnded func(n *v1.Node, service string) bool
 	// Revision is that of the topology that a rollout follows. It is nil if no rollout asks.
 	Revision *uint64
 	// ChecksPass is true for a plan, in which the first check of each agent gives the result from before.
@@ -88,7 +88,7 @@ func (d *Departure) peerOf(n *v1.Node) *peer {
 	p := d.newPeer(n, is.Outlook)
 	p.ready = Serves(s.report)
 	p.doubted = readHeard(s).value != True
-	if d.c.Doubts != nil && d.c.Doubts(n, d.service) {
+	if d.c.MayHaveEnded != nil && d.c.MayHaveEnded(n, d.service) {
 		p.doubted = true
 	}
 	if !d.c.ChecksPass {
