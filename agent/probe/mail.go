@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/internal/smtpreply"
+	"roster/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 

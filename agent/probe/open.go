@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"roster/agent/internal/smtpreply"
+	"roster/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/agent/internal/smtpreply"
 	"roster/agent/probe"
 	"roster/internal/checkpart"
+	"roster/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 
