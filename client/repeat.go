@@ -16,12 +16,18 @@ import (
 // readVerbs are the first words in the names of methods that change nothing.
 var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch", "Simulate", "Survive", "Explain"}
 
+// idempotentWrites are the writes that need no request id.
+var idempotentWrites = []string{
+	v1.MaintenanceService_NextMaintenanceNodes_FullMethodName,
+	v1.BackendService_ReportRenderer_FullMethodName,
+	v1.VerifyService_ReportVerifier_FullMethodName,
+}
+
 // repeatable reports whether a call may be repeated after it may have reached a member.
-// That is safe for reads, for asking a maintenance for nodes, for a renderer's report, and if
-// every write in the call has a request id. All other calls count as unsafe.
+// That is safe for reads, for asking a maintenance for nodes, for the report of a renderer or a
+// verifier, and if every write in the call has a request id. All other calls count as unsafe.
 func repeatable(method string, args any) bool {
-	if reads(method) || method == v1.MaintenanceService_NextMaintenanceNodes_FullMethodName ||
-		method == v1.BackendService_ReportRenderer_FullMethodName {
+	if reads(method) || slices.Contains(idempotentWrites, method) {
 		return true
 	}
 	m, ok := args.(proto.Message)

@@ -26,6 +26,7 @@ type draft struct {
 	tokens       stagedTable[storev1.Token]
 	certificates stagedTable[v1.ExpiringCertificate]
 	renderers    stagedTable[v1.Renderer]
+	verifiers    stagedTable[v1.Verifier]
 
 	// recorded has the request results of this entry. trimmed has the results
 	// that were deleted to make room for them.
@@ -66,6 +67,7 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 		tokens:       tableTokens.stage(txn),
 		certificates: tableCertificates.stage(txn),
 		renderers:    tableRenderers.stage(txn),
+		verifiers:    tableVerifiers.stage(txn),
 		touched:      map[string]uint32{},
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
@@ -79,6 +81,7 @@ func (d *draft) now() time.Time { return d.env.GetTime().AsTime() }
 func (d *draft) flush(txn *memdb.Txn) error {
 	return errors.Join(
 		d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
-		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn), d.renderers.flush(txn),
+		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
+		d.renderers.flush(txn), d.verifiers.flush(txn),
 	)
 }

@@ -204,7 +204,8 @@ func (m *Machine) replace(l *loader) error {
 	if err := errors.Join(
 		tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
 		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
-		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates), tableRenderers.replace(txn, l.renderers),
+		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates),
+		tableRenderers.replace(txn, l.renderers), tableVerifiers.replace(txn, l.verifiers),
 	); err != nil {
 		return err
 	}

@@ -179,7 +179,10 @@ func (s commandGenerator) failover(id string) proto.Message {
 	case 11:
 		zone := &storev1.ConfirmZone{HasSecondaries: rapid.Bool().Draw(s.t, "secondaries"), Version: rapid.Uint64().Draw(s.t, "zone")}
 		table := &storev1.PutUserTable{Table: &v1.UserTable{Store: id, Epoch: s.m.State().Cluster().GetEpoch(), Version: 1, Hosts: []*v1.UserHost{{Node: id}}}}
-		return rapid.SampledFrom([]proto.Message{&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}, zone, table, &storev1.ConfirmFenced{Id: id}}).Draw(s.t, "report")
+		return rapid.SampledFrom([]proto.Message{
+			&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}, zone, table, &storev1.ConfirmFenced{Id: id},
+			failedRound(freeze, id, within.GetSeconds()), &storev1.ForgetVerifier{Name: freeze},
+		}).Draw(s.t, "report")
 	case 0:
 		return &storev1.DrainNode{Id: id, Drained: rapid.Bool().Draw(s.t, "drained"), Timeout: within}
 	case 1:

@@ -48,6 +48,11 @@ func goldenLog(t *testing.T) []logEntry {
 		Hosts: []*v1.UserHost{{Node: "mail-9", Ticket: "t", Owned: []byte{1}, Open: []byte{1}}},
 	}})
 	b.mustDo(&storev1.ConfirmFenced{Id: "mail-9"})
+	b.mustDo(&storev1.ReportRenderer{Name: "lb-1", Unusable: []*v1.UnusableServers{{Service: "imap", Error: "timeout", Nodes: []string{"node-1"}}}})
+	b.mustDo(failedRound("office", "node-1", 1))
+	b.mustDo(failedRound("office", "node-1", 2))
+	b.mustDo(failedRound("home", "node-1", 1))
+	b.mustDo(&storev1.ForgetVerifier{Name: "home"})
 	return b.log
 }
 

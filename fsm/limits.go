@@ -28,6 +28,7 @@ type limits struct {
 	certificates        int
 	revocations         int
 	renderers           int
+	verifiers           int
 	// The newest schema that this build reads.
 	schema uint32
 }
@@ -36,7 +37,7 @@ var standardLimits = limits{
 	events: 100_000, eventBytes: 64 << 20, audit: 20_000,
 	revisions: 100, requests: 128 << 10,
 	nodes: 20_000, members: 32,
-	freezes: 256, revocations: 1 << 16, tokens: 1024, certificates: 20_000, renderers: 256,
+	freezes: 256, revocations: 1 << 16, tokens: 1024, certificates: 20_000, renderers: 256, verifiers: 32,
 	schema: Schema,
 }
 

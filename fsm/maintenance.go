@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
-	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
@@ -47,7 +46,7 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		d.noteUnchecked(m)
 	}
 	if d.since(schema4) {
-		m.KnownEvidence = evidence.Of(d.nodes.list()).Keys()
+		m.KnownEvidence = d.knownEvidence()
 	}
 	if err := copyAcceptedGrades(m, c.GetAcceptedGrades()); err != nil {
 		return invalid(err)

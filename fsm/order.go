@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/internal/evidence"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -41,7 +40,7 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 		d.order.Canary = &v1.Canary{}
 		if d.since(schema4) {
 			d.order.Canary.StartTime = d.env.GetTime()
-			d.order.Canary.KnownEvidence = evidence.Of(d.nodes.list()).Keys()
+			d.order.Canary.KnownEvidence = d.knownEvidence()
 		}
 	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {

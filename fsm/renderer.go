@@ -2,10 +2,17 @@ package fsm
 
 import (
 	"cmp"
+	"fmt"
 
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+)
+
+// Limits for the servers that a balancer cannot use.
+const (
+	maxUnusableEntries = 64
+	maxUnusableNodes   = 4096
 )
 
 // Renderers returns the last report of each renderer, sorted by name.
@@ -14,7 +21,8 @@ func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(
 // reportRenderer stores a renderer's report. Another user cannot report under the same name, since
 // that would hide a failure.
 func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
-	if err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText)); err != nil {
+	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText), checkUnusable(c.GetUnusable()))
+	if err != nil {
 		return invalid(err)
 	}
 	switch before, count := d.renderers.get(c.GetName()), len(d.renderers.list()); {
@@ -23,8 +31,28 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	case before != nil && before.GetActor() != d.env.GetCaller():
 		return refused(codeAlreadyExists, reasons.RendererExists, "name", c.GetName(), "identity", before.GetActor())
 	}
-	d.renderers.put(&v1.Renderer{Name: c.GetName(), Failure: c.GetFailure(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime()})
+	d.renderers.put(&v1.Renderer{
+		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
+	})
 	return &storev1.Result{Changed: true}
+}
+
+func checkUnusable(all []*v1.UnusableServers) error {
+	nodes := 0
+	for _, u := range all {
+		err := cmp.Or(checkIdentifier("unusable.service", u.GetService()), checkText("unusable.error", u.GetError(), MaxText))
+		for _, id := range u.GetNodes() {
+			err = cmp.Or(err, checkIdentifier("unusable.nodes", id))
+		}
+		if err != nil {
+			return err
+		}
+		nodes += len(u.GetNodes())
+	}
+	if len(all) > maxUnusableEntries || nodes > maxUnusableNodes {
+		return fmt.Errorf("unusable has %d entries with %d nodes; at most %d with %d", len(all), nodes, maxUnusableEntries, maxUnusableNodes)
+	}
+	return nil
 }
 
 func (d *draft) forgetRenderer(c *storev1.ForgetRenderer) *storev1.Result {

@@ -38,6 +38,7 @@ type loader struct {
 	tokens       []*storev1.Token
 	certificates []*v1.ExpiringCertificate
 	renderers    []*v1.Renderer
+	verifiers    []*v1.Verifier
 	seen         map[requestKey]*storev1.RequestRecord
 	lastFloor    string
 	lastEvent    *v1.Event
@@ -185,6 +186,8 @@ func (l *loader) takeAccess(record *storev1.SnapshotRecord, kind protoreflect.Na
 		return appendSorted(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
 	case *storev1.SnapshotRecord_Renderer:
 		return appendSorted(&l.renderers, r.Renderer, tableRenderers.key, l.limits.renderers)
+	case *storev1.SnapshotRecord_Verifier:
+		return appendSorted(&l.verifiers, r.Verifier, tableVerifiers.key, l.limits.verifiers)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

@@ -112,6 +112,11 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Canary.known_evidence":                  {schema: schema4},
 	"roster.v1.Canary.start_time":                      {schema: schema4},
 	"roster.v1.NodeDrain.outlasts_maintenance":         {schema: schema4},
+	"roster.store.v1.ReportRenderer.unusable":          {schema: schema4},
+	"roster.v1.Renderer.unusable":                      {schema: schema4},
+	"roster.store.v1.Command.report_verifier":          {schema: schema4},
+	"roster.store.v1.Command.forget_verifier":          {schema: schema4},
+	"roster.store.v1.SnapshotRecord.verifier":          {schema: schema4},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

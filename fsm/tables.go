@@ -31,6 +31,7 @@ var (
 	tableFreezes    = table[v1.Freeze]{name: "freezes", key: (*v1.Freeze).GetId}
 	tableTokens     = table[storev1.Token]{name: "tokens", key: tokenKey}
 	tableRenderers  = table[v1.Renderer]{name: "renderers", key: (*v1.Renderer).GetName}
+	tableVerifiers  = table[v1.Verifier]{name: "verifiers", key: (*v1.Verifier).GetName}
 	// tableCertificates has the certificates that expire soon.
 	tableCertificates = table[v1.ExpiringCertificate]{name: "certificates", key: (*v1.ExpiringCertificate).GetIdentity}
 )
@@ -74,7 +75,8 @@ func newDB() *memdb.MemDB {
 	schema := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
 	for _, t := range []*memdb.TableSchema{
 		tableMembers.schema(), tableTopologies.schema(), tableRemoved.schema(),
-		tableEvicted.schema(), tableFreezes.schema(), tableTokens.schema(), tableCertificates.schema(), tableRenderers.schema(),
+		tableEvicted.schema(), tableFreezes.schema(), tableTokens.schema(), tableCertificates.schema(),
+		tableRenderers.schema(), tableVerifiers.schema(),
 	} {
 		schema.Tables[t.Name] = t
 	}

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
-	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -97,9 +96,6 @@ func (w *wave) failedTooLong(t *task) bool {
 // healthy. In that case, moves in progress on other nodes do not matter.
 func (w *wave) canaryHealthy(was bool) bool {
 	if slices.ContainsFunc(w.moves, func(m *v1.Move) bool { return m.GetCause() != v1.Cause_CAUSE_REPAIR }) {
-		return false
-	}
-	if evidence.Of(w.Nodes).HoldsCanary(w.Restraints.Canary) != nil {
 		return false
 	}
 	empty := len(w.Restraints.Canary.GetNodes()) == 0

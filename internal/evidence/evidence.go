@@ -1,78 +1,130 @@
-// Package evidence lists what contradicts "ready" from outside a node's checks, such as a queue that
-// does not deliver. Evidence makes status not OK, and new evidence on a changed node holds planned work.
+// Package evidence lists what contradicts "ready" from outside a node's checks: a queue that does not
+// deliver, a balancer that cannot use the node, or a verifier that fails. Evidence makes status not OK,
+// and new evidence after a change holds planned work.
 //
 // The package is pure. It must not know grades, placement or traffic, and they must not read it. To add
-// a source, extend [Of]. Apply stores [List.Keys], so a new source needs a schema.
+// a source, extend [Reports.List]. Apply uses [Reports.Known] and [AddRound], so their changes need a schema.
 package evidence
 
 import (
 	"slices"
+	"strings"
+	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/health"
 	"roster/internal/lookup"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// Item says that one source sees a fault of one node.
-type Item struct {
-	Source string
-	Node   *v1.Node
-	// Why has the source's own error, and a fix.
-	Why *v1.Reason
+// Reports has the records that evidence comes from.
+type Reports struct {
+	// Nodes are sorted by id.
+	Nodes     []*v1.Node
+	Renderers []*v1.Renderer
+	Verifiers []*v1.Verifier
 }
 
-func (i Item) key() string { return i.Source + "/" + i.Node.GetId() }
+// State is the state of a cluster.
+type State interface {
+	Nodes() []*v1.Node
+	Renderers() []*v1.Renderer
+	Verifiers() []*v1.Verifier
+}
+
+// In returns the reports in a state.
+func In(s State) Reports {
+	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
+}
+
+func (r Reports) node(id string) *v1.Node {
+	i, found := slices.BinarySearchFunc(r.Nodes, id, func(n *v1.Node, id string) int { return strings.Compare(n.GetId(), id) })
+	if !found {
+		return nil
+	}
+	return r.Nodes[i]
+}
+
+// item says that one source sees one fault.
+type item struct {
+	// key stays the same while the fault lasts.
+	key string
+	// node has the fault. It is empty if any node may be the cause.
+	node string
+	// why has the source's own error, and a fix.
+	why *v1.Reason
+}
+
+func keyOf(parts ...string) string { return strings.Join(parts, "/") }
 
 // List is the evidence about a cluster.
-type List []Item
+type List []item
 
-// Of returns the evidence against these nodes. The reports of a node that is down are too old.
-func Of(nodes []*v1.Node) (all List) {
-	for _, n := range nodes {
-		if lookup.Live(n) {
+// List returns all evidence.
+func (r Reports) List() (all List) {
+	for _, n := range r.Nodes {
+		if lookup.Live(n) { // otherwise its reports are too old
 			all = append(all, stalledQueues(n)...)
 		}
+	}
+	for _, balancer := range r.Renderers {
+		all = append(all, r.unusableServers(balancer)...)
+	}
+	for _, v := range r.Verifiers {
+		all = append(all, r.failedPaths(v, FailuresInARow)...)
 	}
 	return all
 }
 
-// Keys returns what planned work stores at its start, so that it can tell new evidence from old.
-func (l List) Keys() []string {
-	keys := slice.Map(l, Item.key)
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
-
-// Reasons returns one sentence for each fault, with all nodes that share it.
+// Reasons returns one sentence for each fault, with all nodes and services that share it.
 func (l List) Reasons() []*v1.Reason {
-	return reasons.Merged(slice.Map(l, func(i Item) *v1.Reason { return i.Why }))
+	return merged(slice.Map(l, func(i item) *v1.Reason { return i.why }))
 }
 
-// Names reports whether there is evidence against a node.
-func (l List) Names(node string) bool {
-	return slices.ContainsFunc(l, func(i Item) bool { return i.Node.GetId() == node })
-}
-
-// HoldsCanary returns why a canary must not pass, or nil.
-func (l List) HoldsCanary(c *v1.Canary) *v1.Reason {
-	return l.holds(c.GetNodes(), c.GetKnownEvidence(), "canary", "true")
-}
-
-// HoldsMaintenance returns why the work on some nodes must not reach further ones, or nil.
-func (l List) HoldsMaintenance(m *v1.Maintenance, changed ...string) *v1.Reason {
-	return l.holds(changed, m.GetKnownEvidence())
-}
-
-func (l List) holds(changed, known []string, args ...string) *v1.Reason {
-	for _, i := range l {
-		id, settings := i.Node.GetId(), i.Node.GetSettings()
-		gotWorse := slices.Contains(changed, id) && !slices.Contains(known, i.key())
-		givenUp := settings.GetCordoned() || settings.GetDrain() != nil
-		if gotWorse && !givenUp {
-			cause, _ := reasons.CutFix(i.Why)
-			return reasons.With(reasons.New(reasons.EvidenceHolds, append(args, "node", id)...), reasons.Quote(cause.GetText()))
+// merged makes one reason of those that differ only in their nodes, and then only in their services.
+func merged(all []*v1.Reason) (fewer []*v1.Reason) {
+	for _, r := range reasons.Merged(all) {
+		service := r.GetArgs()["services"]
+		i := slices.IndexFunc(fewer, func(other *v1.Reason) bool { return service != "" && sameButServices(r, other) })
+		if i < 0 {
+			fewer = append(fewer, proto.CloneOf(r))
+			continue
 		}
+		fewer[i].Args["services"] += "," + service
 	}
-	return nil
+	return fewer
+}
+
+func sameButServices(a, b *v1.Reason) bool {
+	if a.GetArgs()["nodes"] != b.GetArgs()["nodes"] {
+		return false
+	}
+	a = proto.CloneOf(a)
+	a.Args["services"] = b.GetArgs()["services"]
+	return proto.Equal(a, b)
+}
+
+// contradicts reports whether a failure that was seen at some time is news: the service counts as
+// ready, and has not been started again since.
+func contradicts(n *v1.Node, service string, seen time.Time) bool {
+	ready := n.GetState() == v1.NodeState_NODE_STATE_UP && health.Serves(lookup.Report(n, service))
+	a := lookup.Assignment(n, service)
+	return ready && shouldServe(a) && !seen.Before(startOf(a))
+}
+
+func shouldServe(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
+
+// startOf returns when Roster last started or restarted a service.
+func startOf(a *v1.Assignment) time.Time {
+	return later(a.GetChangeTime().AsTime(), a.GetRestartTime().AsTime())
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }

@@ -22,7 +22,7 @@ func stalledQueues(n *v1.Node) (all List) {
 		}
 		why := reasons.New(reasons.MailStalls, "nodes", n.GetId(), "daemon", d.GetName(), "why", enum.Word(s.GetKind()),
 			"domain", s.GetDomain(), "peer", s.GetPeer(), "command", s.GetFlushCommand())
-		all = append(all, Item{Source: "queue", Node: n, Why: reasons.With(why, reasons.Quote(s.GetError()))})
+		all = append(all, item{key: keyOf("queue", n.GetId()), node: n.GetId(), why: reasons.With(why, reasons.Quote(s.GetError()))})
 	}
 	return all
 }

@@ -25,6 +25,7 @@ var catalogs = []map[string]string{
 	noticeTexts,
 	dnsTexts,
 	rendererTexts,
+	verifierTexts,
 	figureTexts,
 	daemonTexts,
 	identityTexts,

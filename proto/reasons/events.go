@@ -102,6 +102,7 @@ var kindTexts = map[string]string{
 	"fence.failed":                `{{.node}} could not be powered off`,
 	"fence.confirmed":             `an operator stated that {{.node}} is powered off`,
 	"renderer.forgotten":          `the renderer {{.name}} is no longer expected to report`,
+	"verifier.forgotten":          `the verifier {{.verifier}} is no longer expected to report`,
 	"token.revoked":               `join token {{.token}} was revoked`,
 	"token.used":                  `{{.kind}} {{.name}} got a certificate with join token {{.token}}{{with .address}} from {{.}}{{end}}`,
 	"token.repeated":              `{{.subject}} repeated its join{{with .address}} from {{.}}{{end}}, and got another certificate for the same key`,

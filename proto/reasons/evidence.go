@@ -2,8 +2,9 @@ package reasons
 
 // Evidence from outside: something contradicts that a node is ready.
 const (
-	MailStalls    = "MAIL_STALLS"
-	EvidenceHolds = "EVIDENCE_HOLDS"
+	MailStalls        = "MAIL_STALLS"
+	BalancerCannotUse = "BALANCER_CANNOT_USE"
+	EvidenceHolds     = "EVIDENCE_HOLDS"
 )
 
 var evidenceTexts = map[string]string{
@@ -15,7 +16,10 @@ var evidenceTexts = map[string]string{
 		`{{else if .domain}} for {{.domain}}{{end}}{{with .details}}: {{join . "; "}}{{end}}` +
 		"; fix: find the cause with `roster queue list` and the log of {{.daemon}}" +
 		"{{with .command}}; after the repair, run `{{.}}` there{{end}}",
-	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because {{.node}} has a new fault after its change` +
-		`{{with .details}}: {{join . "; "}}{{end}}; fix: repair it, ` +
-		"{{if .canary}}go back with `roster rollout abort`, {{end}}or go on without it: `roster node cordon {{.node}}`",
+	BalancerCannotUse: `the balancer {{.name}} cannot use {{list .services}} on {{list .nodes}}, although the checks there pass` + withAnswer +
+		"; fix: connect from the balancer's host to the service, and look for what is in the way, such as a firewall or a ban",
+	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because there is a new fault after the change of {{.node}}` +
+		withAnswer + "; fix: repair it, {{if .canary}}go back with `roster rollout abort`, {{end}}" +
+		"or go on without the node: `roster node cordon {{.node}}`" +
+		"{{with .verifier}}. If the verifier is wrong, stop it, and run `roster verify forget {{.}}`{{end}}",
 }

@@ -104,6 +104,9 @@ var table = map[string][]identity.Role{
 	v1.BackendService_WatchBackends_FullMethodName:   readers,
 	v1.BackendService_ReportRenderer_FullMethodName:  identity.UserRoles(),
 	v1.BackendService_ForgetRenderer_FullMethodName:  operators,
+	v1.VerifyService_ListVerifiers_FullMethodName:    readers,
+	v1.VerifyService_ReportVerifier_FullMethodName:   identity.UserRoles(),
+	v1.VerifyService_ForgetVerifier_FullMethodName:   operators,
 
 	v1.UserGroupService_ExplainUser_FullMethodName:   readers,
 	v1.UserGroupService_ConfirmFenced_FullMethodName: operators,

@@ -45,6 +45,16 @@ groups:
         annotations:
           summary: no node is ready for {{ $labels.service }}
           description: Nobody serves {{ $labels.service }}.
+      - alert: RosterVerifyFails
+        expr: |
+          max by (job, cluster, verifier) (
+            (roster_verify_ok == 0 and on(job, instance) roster_leads == 1)
+            * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
+        for: 1m
+        labels: {severity: page, state: degraded}
+        annotations:
+          summary: the verifier {{ $labels.verifier }} does not confirm that mail works
+          description: A user's work has failed twice in a row, or the verifier is silent. `roster status` names the node and the step.
       - alert: RosterLeaderChanges
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_leader_changes) >= 5
         for: 5m

@@ -42,6 +42,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterAssignmentServiceHandlerClient(ctx, mux, v1.NewAssignmentServiceClient(api)),
 		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
 		gateway.RegisterBackendServiceHandlerClient(ctx, mux, v1.NewBackendServiceClient(api)),
+		gateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
 		gateway.RegisterUserGroupServiceHandlerClient(ctx, mux, v1.NewUserGroupServiceClient(api)),
 		gateway.RegisterClusterServiceHandlerClient(ctx, mux, v1.NewClusterServiceClient(api)),
 		gateway.RegisterEventServiceHandlerClient(ctx, mux, v1.NewEventServiceClient(api)),

@@ -264,6 +264,7 @@ func metricsOf(t *testing.T) string {
 		Plans:    []*v1.ProposedPlan{{State: v1.PlanState_PLAN_STATE_PENDING}, {State: v1.PlanState_PLAN_STATE_REJECTED}},
 
 		ScaledPools: []*v1.PoolSize{{Pool: "mx", Size: 3, Needed: 7, Missing: 2}},
+		Verifiers:   []*v1.VerifierStatus{{Name: "office", Ok: true}},
 	}
 	for _, n := range p.status.GetNodes() {
 		n.Services = []string{"imap"}

@@ -61,7 +61,9 @@ func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRenderer
 	if refusal := refuseRendererName(b.Machine.State(), r.GetName(), auth.Caller(ctx)); refusal != nil {
 		return nil, problem.FromRefusal(refusal)
 	}
-	result, err := b.Leader.writeOnce(ctx, &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure()})
+	command := &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable()}
+	b.Machine.State().DropNewerFields(command)
+	result, err := b.Leader.writeOnce(ctx, command)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
-	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -30,7 +29,7 @@ type facts struct {
 	pushFails  bool
 	renderers  []*v1.Reason
 	acceptance acceptance
-	evidence   evidence.List
+	outside    outside
 	users      whatif.UserFindings
 	traffic    *whatif.Traffic
 	// pools maps each pool to its services.

@@ -70,14 +70,6 @@ func (t *sentenceWriter) addProblems() {
 	}
 }
 
-// addEvidence reports the evidence from outside, and a canary that it holds. A maintenance says itself why it waits.
-func (t *sentenceWriter) addEvidence() {
-	addEach(t, t.f.evidence.Reasons(), itself)
-	if why := t.f.evidence.HoldsCanary(t.in.State.RolloutOrder().GetCanary()); why != nil {
-		t.add(why)
-	}
-}
-
 // addRepairWait says until when a broken floor waits for the nodes whose checks fail.
 func (t *sentenceWriter) addRepairWait() {
 	var first time.Time

@@ -10,7 +10,6 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
-	"roster/internal/evidence"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
@@ -65,13 +64,14 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		away: map[string]bool{},
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		impaired:     impairedServices(nodes),
-		evidence:     evidence.Of(nodes),
+		outside:      fromOutside(in.State, in.Now),
 		claimedTwice: claimedTwice(nodes),
 		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
 		renderers:    rendererProblems(in.State, in.Now),
 		traffic:      c.backends.Rule(in.State),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
+	s.Verifiers = found.outside.verifiers
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
 	zone := c.checkZone(in.State)
 	found.acceptance = acceptanceOf(nodes, found.traffic, lackingNames(zone.traffic, in.State.Node))
@@ -137,7 +137,7 @@ func worstState(s *v1.Status, in Input, f facts) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f facts) bool {
-	if len(f.evidence) > 0 {
+	if len(f.outside.faults) > 0 {
 		return true
 	}
 	return f.impossible != nil || len(f.failing)+len(f.impaired)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||

@@ -32,6 +32,7 @@ func Status(look Look, s *v1.Status, all bool) string {
 		fmt.Fprintf(&rest, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
 	}
 	spares(&rest, look, s.GetSpares(), all)
+	lastDeliveries(&rest, look, s)
 	if !all {
 		fmt.Fprintf(&rest, "%s: `roster status --all`\n", hostCounts(s))
 		room := cmp.Or(look.Lines, usualLines) - 1 - look.height(head.String()+rest.String())

@@ -548,6 +548,7 @@ type Renderer struct {
 	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	Actor         string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
 	ReportTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
+	Unusable      []*UnusableServers     `protobuf:"bytes,5,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -610,19 +611,90 @@ func (x *Renderer) GetReportTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Renderer) GetUnusable() []*UnusableServers {
+	if x != nil {
+		return x.Unusable
+	}
+	return nil
+}
+
+// UnusableServers names ready nodes that a balancer cannot use for a service.
+type UnusableServers struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	// The balancer's own error, as one line of at most 512 bytes.
+	Error         string   `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	Nodes         []string `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnusableServers) Reset() {
+	*x = UnusableServers{}
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnusableServers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnusableServers) ProtoMessage() {}
+
+func (x *UnusableServers) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnusableServers.ProtoReflect.Descriptor instead.
+func (*UnusableServers) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UnusableServers) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *UnusableServers) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *UnusableServers) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
 // The result of a renderer's last attempt. Send one each minute.
 type ReportRendererRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Empty, or one line of at most 512 bytes.
-	Failure       string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	// At most 64 entries, with 4,096 nodes together.
+	Unusable      []*UnusableServers `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportRendererRequest) Reset() {
 	*x = ReportRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +706,7 @@ func (x *ReportRendererRequest) String() string {
 func (*ReportRendererRequest) ProtoMessage() {}
 
 func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +719,7 @@ func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererRequest.ProtoReflect.Descriptor instead.
 func (*ReportRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportRendererRequest) GetName() string {
@@ -664,6 +736,13 @@ func (x *ReportRendererRequest) GetFailure() string {
 	return ""
 }
 
+func (x *ReportRendererRequest) GetUnusable() []*UnusableServers {
+	if x != nil {
+		return x.Unusable
+	}
+	return nil
+}
+
 // The index of the report.
 type ReportRendererResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -674,7 +753,7 @@ type ReportRendererResponse struct {
 
 func (x *ReportRendererResponse) Reset() {
 	*x = ReportRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +765,7 @@ func (x *ReportRendererResponse) String() string {
 func (*ReportRendererResponse) ProtoMessage() {}
 
 func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +778,7 @@ func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererResponse.ProtoReflect.Descriptor instead.
 func (*ReportRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportRendererResponse) GetIndex() uint64 {
@@ -720,7 +799,7 @@ type ForgetRendererRequest struct {
 
 func (x *ForgetRendererRequest) Reset() {
 	*x = ForgetRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +811,7 @@ func (x *ForgetRendererRequest) String() string {
 func (*ForgetRendererRequest) ProtoMessage() {}
 
 func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +824,7 @@ func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgetRendererRequest) GetRequestId() string {
@@ -772,7 +851,7 @@ type ForgetRendererResponse struct {
 
 func (x *ForgetRendererResponse) Reset() {
 	*x = ForgetRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +863,7 @@ func (x *ForgetRendererResponse) String() string {
 func (*ForgetRendererResponse) ProtoMessage() {}
 
 func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +876,7 @@ func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForgetRendererResponse) GetIndex() uint64 {
@@ -852,16 +931,22 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\x8b\x01\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xc3\x01\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
 	"\x05actor\x18\x03 \x01(\tR\x05actor\x12;\n" +
 	"\vreport_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"reportTime\"E\n" +
+	"reportTime\x126\n" +
+	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\"W\n" +
+	"\x0fUnusableServers\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"}\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\afailure\x18\x02 \x01(\tR\afailure\".\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
+	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\".\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +
@@ -888,7 +973,7 @@ func file_roster_v1_backend_proto_rawDescGZIP() []byte {
 	return file_roster_v1_backend_proto_rawDescData
 }
 
-var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_roster_v1_backend_proto_goTypes = []any{
 	(*Traffic)(nil),                // 0: roster.v1.Traffic
 	(*Backend)(nil),                // 1: roster.v1.Backend
@@ -898,37 +983,40 @@ var file_roster_v1_backend_proto_goTypes = []any{
 	(*WatchBackendsRequest)(nil),   // 5: roster.v1.WatchBackendsRequest
 	(*WatchBackendsResponse)(nil),  // 6: roster.v1.WatchBackendsResponse
 	(*Renderer)(nil),               // 7: roster.v1.Renderer
-	(*ReportRendererRequest)(nil),  // 8: roster.v1.ReportRendererRequest
-	(*ReportRendererResponse)(nil), // 9: roster.v1.ReportRendererResponse
-	(*ForgetRendererRequest)(nil),  // 10: roster.v1.ForgetRendererRequest
-	(*ForgetRendererResponse)(nil), // 11: roster.v1.ForgetRendererResponse
-	(*Dns)(nil),                    // 12: roster.v1.Dns
-	(*Endpoint)(nil),               // 13: roster.v1.Endpoint
-	(Verdict)(0),                   // 14: roster.v1.Verdict
-	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
+	(*UnusableServers)(nil),        // 8: roster.v1.UnusableServers
+	(*ReportRendererRequest)(nil),  // 9: roster.v1.ReportRendererRequest
+	(*ReportRendererResponse)(nil), // 10: roster.v1.ReportRendererResponse
+	(*ForgetRendererRequest)(nil),  // 11: roster.v1.ForgetRendererRequest
+	(*ForgetRendererResponse)(nil), // 12: roster.v1.ForgetRendererResponse
+	(*Dns)(nil),                    // 13: roster.v1.Dns
+	(*Endpoint)(nil),               // 14: roster.v1.Endpoint
+	(Verdict)(0),                   // 15: roster.v1.Verdict
+	(*timestamppb.Timestamp)(nil),  // 16: google.protobuf.Timestamp
 }
 var file_roster_v1_backend_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	12, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
+	13, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
 	2,  // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	13, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	14, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	14, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	15, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
 	0,  // 5: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
 	0,  // 6: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	15, // 7: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
-	3,  // 8: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	5,  // 9: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	8,  // 10: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	10, // 11: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
-	4,  // 12: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	6,  // 13: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	9,  // 14: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	11, // 15: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	16, // 7: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	8,  // 8: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
+	8,  // 9: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
+	3,  // 10: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	5,  // 11: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	9,  // 12: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	11, // 13: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	4,  // 14: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	6,  // 15: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	10, // 16: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	12, // 17: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	14, // [14:18] is the sub-list for method output_type
+	10, // [10:14] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }
@@ -944,7 +1032,7 @@ func file_roster_v1_backend_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_backend_proto_rawDesc), len(file_roster_v1_backend_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1278,7 +1278,9 @@ type Status struct {
 	// The sentences, grouped by their cause. Those that harm users most come first.
 	Findings []*Finding `protobuf:"bytes,82,rep,name=findings,proto3" json:"findings,omitempty"`
 	// The spares, sorted by node.
-	Spares        []*Spare `protobuf:"bytes,83,rep,name=spares,proto3" json:"spares,omitempty"`
+	Spares []*Spare `protobuf:"bytes,83,rep,name=spares,proto3" json:"spares,omitempty"`
+	// The verifiers, sorted by name.
+	Verifiers     []*VerifierStatus `protobuf:"bytes,84,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1540,6 +1542,13 @@ func (x *Status) GetFindings() []*Finding {
 func (x *Status) GetSpares() []*Spare {
 	if x != nil {
 		return x.Spares
+	}
+	return nil
+}
+
+func (x *Status) GetVerifiers() []*VerifierStatus {
+	if x != nil {
+		return x.Verifiers
 	}
 	return nil
 }
@@ -2490,7 +2499,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xf0\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2588,7 +2597,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\x94\f\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xcd\f\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2626,7 +2635,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x12.\n" +
 	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x12.\n" +
 	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x12(\n" +
-	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x1aU\n" +
+	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x127\n" +
+	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
@@ -2781,7 +2791,8 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*ExpiringCertificate)(nil),        // 43: roster.v1.ExpiringCertificate
 	(*Maintenance)(nil),                // 44: roster.v1.Maintenance
 	(*Spare)(nil),                      // 45: roster.v1.Spare
-	(*Event)(nil),                      // 46: roster.v1.Event
+	(*VerifierStatus)(nil),             // 46: roster.v1.VerifierStatus
+	(*Event)(nil),                      // 47: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2819,45 +2830,46 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	44, // 32: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
 	13, // 33: roster.v1.Status.findings:type_name -> roster.v1.Finding
 	45, // 34: roster.v1.Status.spares:type_name -> roster.v1.Spare
-	33, // 35: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 36: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 37: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 38: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	12, // 39: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 40: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 41: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 42: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 43: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 44: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 45: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 46: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	46, // 47: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 48: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 49: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 50: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 51: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 52: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 53: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 54: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 55: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 56: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 57: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 58: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 59: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 60: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 61: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 62: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 63: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 64: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 65: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 66: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 67: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 68: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	61, // [61:69] is the sub-list for method output_type
-	53, // [53:61] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	46, // 35: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
+	33, // 36: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 37: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 38: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 39: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	12, // 40: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 41: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 42: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 43: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 44: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 45: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 46: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 47: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	47, // 48: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 49: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 50: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 51: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 52: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 53: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 54: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 55: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 56: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 57: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 58: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 59: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 60: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 61: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 62: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 63: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 64: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 65: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 66: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 67: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 68: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 69: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	62, // [62:70] is the sub-list for method output_type
+	54, // [54:62] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2875,6 +2887,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_rollout_proto_init()
 	file_roster_v1_scale_proto_init()
+	file_roster_v1_verify_proto_init()
 	file_roster_v1_cluster_proto_msgTypes[5].OneofWrappers = []any{}
 	file_roster_v1_cluster_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}

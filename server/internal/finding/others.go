@@ -53,6 +53,10 @@ var kinds = map[string]kind{
 	reasons.RendererFailing:     {effect: reasons.EffectMayFail, command: "journalctl -u roster-render -n 20"},
 	reasons.RendererSilent:      {effect: reasons.EffectMayFail},
 	reasons.RendererLockedOut:   {effect: reasons.EffectMayFail},
+	reasons.BalancerCannotUse:   {effect: reasons.EffectMayFail},
+	reasons.VerifyFails:         {effect: reasons.EffectMayFail},
+	reasons.VerifierFailing:     {effect: reasons.EffectNone},
+	reasons.VerifierSilent:      {effect: reasons.EffectNone},
 	reasons.DNSNoAddress:        {effect: reasons.EffectMayFail, command: zone},
 	reasons.DNSNameTaken:        {effect: reasons.EffectMayFail, command: zone},
 	reasons.DNSSecondaryBehind:  {effect: reasons.EffectMayFail},
@@ -162,7 +166,7 @@ func (g *grouping) other(r *v1.Reason, k kind) *v1.Finding {
 	if is(reasons.FloorShort)(r) && len(f.GetEffects()) > 0 {
 		f.Fix = g.moreNodes(r, f.GetFix())
 	}
-	if r.GetArgs()["canary"] != "" && !is(reasons.EvidenceHolds)(r) {
+	if r.GetArgs()["canary"] != "" && !is(reasons.EvidenceHolds, reasons.VerifyAwaited)(r) {
 		f.Fix = cmp.Or(g.abort(), f.GetFix())
 	}
 	if k.fix != "" {

@@ -28,7 +28,10 @@ func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		if !baked && len(n.GetAssignments()) == 0 {
 			why = reasons.New(reasons.BakeTestsNothing, "node", n.GetId())
 		}
-		return verdict{advance: baked && v.lags(n) == nil, ready: true, waiting: why, timed: e.GetDeadlineTime() != nil}
+		if baked {
+			why = v.workOn(n).Awaited(v.now)
+		}
+		return verdict{advance: baked && why == nil && v.lags(n) == nil, ready: true, waiting: why, timed: e.GetDeadlineTime() != nil}
 	case v.hold(n) != nil:
 		return verdict{waiting: v.hold(n)}
 	case failed:
@@ -45,7 +48,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
-	why = cmp.Or(why, v.unhealthy(n), v.newEvidence(n))
+	why = cmp.Or(why, v.unhealthy(n), v.workOn(n).NewFault())
 	for _, notice := range record.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
 			why = cmp.Or(why, notice.Reason())

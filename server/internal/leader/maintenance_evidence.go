@@ -22,17 +22,16 @@ func (v *maintenanceView) bakeTime(n *v1.Node) time.Duration {
 	return bake
 }
 
-// newEvidence returns why evidence from outside holds the bake of a node, or nil.
-func (v *maintenanceView) newEvidence(n *v1.Node) *v1.Reason {
-	return evidence.Of([]*v1.Node{n}).HoldsMaintenance(v.m, n.GetId())
+// workOn returns what evidence from outside says about the work on a node.
+func (v *maintenanceView) workOn(n *v1.Node) evidence.Work {
+	return evidence.In(v.state).Maintenance(v.m, n.GetId())
 }
 
-// heldByEvidence returns why evidence against a changed node holds the work on the next one, or nil.
-func (v *maintenanceView) heldByEvidence(next *v1.Node) *v1.Reason {
-	all := evidence.Of(v.state.Nodes())
-	if all.Names(next.GetId()) {
-		return nil // the work may be its repair
+// workBefore is like workOn, for the changed nodes that can hold the work on the next one.
+func (v *maintenanceView) workBefore(next *v1.Node) evidence.Work {
+	reports := evidence.In(v.state)
+	if reports.MayRepair(next.GetId()) {
+		return evidence.Work{}
 	}
-	changed := maintenance.In(v.m, maintenance.Baking, maintenance.Done)
-	return all.HoldsMaintenance(v.m, changed...)
+	return reports.Maintenance(v.m, maintenance.In(v.m, maintenance.Baking, maintenance.Done)...)
 }

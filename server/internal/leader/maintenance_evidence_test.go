@@ -4,7 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/fsm"
+	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -57,5 +61,55 @@ func TestNewEvidenceAfterTheBakeHoldsOnlyWorkingNodes(t *testing.T) {
 		s.reportStall("n3", nil)
 		s.Must(fsm.Command(&storev1.CordonNode{Id: "n1", Cordoned: true}))
 		s.awaitState(finished)
+	})
+}
+
+// verify reports a round in which IMAP passes on all nodes that have it.
+func (s *site) verify() {
+	round := &v1.VerifyRound{StartTime: timestamppb.Now()}
+	for _, n := range s.Machine.State().Nodes() {
+		if record.Ready(n, "imap") {
+			round.Results = append(round.Results, &v1.VerifyResult{Node: n.GetId(), Service: "imap", Outcome: v1.VerifyOutcome_VERIFY_OUTCOME_PASSED})
+		}
+	}
+	s.Must(fsm.Command(&storev1.ReportVerifier{Name: "office", Round: round, Interval: durationpb.New(time.Minute)}))
+}
+
+// awaitsVerifier checks that a node still waits for the verifier after a while.
+func (s *site) awaitsVerifier(id string) {
+	s.t.Helper()
+	s.pass(2 * time.Minute)
+	if e := s.entry(id); e.GetWaiting().GetCode() != reasons.VerifyAwaited {
+		s.t.Fatalf("%s does not wait for the verifier: %v", id, s.m())
+	}
+}
+
+func TestTheBakeWaitsForAVerifierUntilItIsForgotten(t *testing.T) {
+	inSite(t, 3, 0, withoutASpare, func(s *site) {
+		s.verify()
+		s.startCommands(func(*host) {})
+		s.awaitsVerifier("n1")
+		s.hasWorked("n1")
+
+		s.verify()
+		s.awaitsVerifier("n2")
+		s.hasWorked("n1", "n2")
+
+		s.Must(fsm.Command(&storev1.ForgetVerifier{Name: "office"}))
+		s.awaitState(finished)
+	})
+}
+
+func TestTheNextNodeWaitsForAVerifierIfTheLastOneBakedAsASpare(t *testing.T) {
+	inSite(t, 2, 0, withoutASpare, func(s *site) {
+		s.verify()
+		s.Apply("name: t\npools: [{name: mail, services: [imap], count: 1}]\n")
+		s.pass(time.Minute)
+		s.startCommands(func(*host) {})
+		s.awaitsVerifier("n2")
+		s.hasWorked("n1")
+
+		s.verify()
+		s.await("the work goes on", func() bool { return len(s.worked) == 2 })
 	})
 }

@@ -87,7 +87,7 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	if why, failed := v.unreadyDone(); failed {
 		return why
 	}
-	return v.heldByEvidence(n)
+	return v.workBefore(n).NewFault()
 }
 
 // change returns the command for a node, or nil if its entry is up to date.
@@ -149,7 +149,7 @@ func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 	if why := v.hold(n); why != nil {
 		return why
 	}
-	if why := v.heldByEvidence(n); why != nil {
+	if why := v.workBefore(n).NewFault(); why != nil {
 		return why
 	}
 	// The drain of n may start the service on a finished node, and so repeat its check. The work still waits.
@@ -168,8 +168,10 @@ func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 		return notTaken(n, v.state.BrokenFloor())
 	case len(outages) > 0 && e.GetPhase() == maintenance.Pending && len(maintenance.Taken(v.m)) > 0:
 		return reasons.New(reasons.OutageWaits)
+	case len(outages) > 0 && e.GetPhase() == maintenance.Draining: // no message may be able to pass until n is back
+		return nil
 	}
-	return nil
+	return v.workBefore(n).Awaited(v.now)
 }
 
 func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) verdict {

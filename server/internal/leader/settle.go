@@ -92,7 +92,7 @@ func (l *Loop) settleCanary(ctx context.Context, state *fsm.State, view rollout.
 	if !order.GetOpen() || order.GetCanary() == nil || order.GetPause() != nil || l.canaries.waiting(time.Now()) {
 		return false
 	}
-	result := rollout.EvaluateCanary(view)
+	result := withEvidence(rollout.EvaluateCanary(view), state, view.Now)
 	if result == nil {
 		return false
 	}

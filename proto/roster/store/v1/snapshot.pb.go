@@ -255,6 +255,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_ExpiringCertificate
 	//	*SnapshotRecord_Revocation
 	//	*SnapshotRecord_Renderer
+	//	*SnapshotRecord_Verifier
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -504,6 +505,15 @@ func (x *SnapshotRecord) GetRenderer() *v1.Renderer {
 	return nil
 }
 
+func (x *SnapshotRecord) GetVerifier() *v1.Verifier {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Verifier); ok {
+			return x.Verifier
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Record interface {
 	isSnapshotRecord_Record()
 }
@@ -601,6 +611,10 @@ type SnapshotRecord_Renderer struct {
 	Renderer *v1.Renderer `protobuf:"bytes,61,opt,name=renderer,proto3,oneof"`
 }
 
+type SnapshotRecord_Verifier struct {
+	Verifier *v1.Verifier `protobuf:"bytes,62,opt,name=verifier,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Header) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Cluster) isSnapshotRecord_Record() {}
@@ -646,6 +660,8 @@ func (*SnapshotRecord_ExpiringCertificate) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_Revocation) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Renderer) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_Verifier) isSnapshotRecord_Record() {}
 
 // SnapshotTrailer is the end of a snapshot.
 type SnapshotTrailer struct {
@@ -850,7 +866,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\"\xdf\x03\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"\xdf\x03\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -872,7 +888,7 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xb3\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe6\n" +
 	"\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
@@ -901,7 +917,8 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"revocation\x18< \x01(\v2\x15.roster.v1.RevocationH\x00R\n" +
 	"revocation\x121\n" +
-	"\brenderer\x18= \x01(\v2\x13.roster.v1.RendererH\x00R\brendererB\b\n" +
+	"\brenderer\x18= \x01(\v2\x13.roster.v1.RendererH\x00R\brenderer\x121\n" +
+	"\bverifier\x18> \x01(\v2\x13.roster.v1.VerifierH\x00R\bverifierB\b\n" +
 	"\x06record\"C\n" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x16\n" +
@@ -965,8 +982,9 @@ var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*v1.ExpiringCertificate)(nil), // 24: roster.v1.ExpiringCertificate
 	(*v1.Revocation)(nil),          // 25: roster.v1.Revocation
 	(*v1.Renderer)(nil),            // 26: roster.v1.Renderer
-	(*timestamppb.Timestamp)(nil),  // 27: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 28: roster.v1.StatusTopology
+	(*v1.Verifier)(nil),            // 27: roster.v1.Verifier
+	(*timestamppb.Timestamp)(nil),  // 28: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 29: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	5,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
@@ -994,15 +1012,16 @@ var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	24, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
 	25, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
 	26, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
-	6,  // 25: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	27, // 26: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	7,  // 27: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	28, // 28: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	27, // 25: roster.store.v1.SnapshotRecord.verifier:type_name -> roster.v1.Verifier
+	6,  // 26: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	28, // 27: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	7,  // 28: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	29, // 29: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -1035,6 +1054,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_ExpiringCertificate)(nil),
 		(*SnapshotRecord_Revocation)(nil),
 		(*SnapshotRecord_Renderer)(nil),
+		(*SnapshotRecord_Verifier)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -1,0 +1,129 @@
+package fsm
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
+	"roster/internal/evidence"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Limits for the report of a verifier.
+const (
+	maxVerifyResults  = 4096
+	maxVerifyAnswer   = 256
+	maxVerifyInterval = 24 * time.Hour
+)
+
+// Verifiers returns what each verifier has reported, sorted by name.
+func (s *State) Verifiers() []*v1.Verifier { return tableVerifiers.all(s.db.Txn(false)) }
+
+// knownEvidence returns the evidence from outside that is older than planned work that begins now.
+func (d *draft) knownEvidence() []string {
+	return evidence.Reports{Nodes: d.nodes.list(), Renderers: d.renderers.list(), Verifiers: d.verifiers.list()}.Known()
+}
+
+// reportVerifier stores a verifier's round. Another user cannot report under the same name, since
+// that would hide a failure.
+func (d *draft) reportVerifier(c *storev1.ReportVerifier) *storev1.Result {
+	if err := checkVerifierReport(c); err != nil {
+		return invalid(err)
+	}
+	before, count := d.verifiers.get(c.GetName()), len(d.verifiers.list())
+	switch {
+	case before == nil && count >= d.limits.verifiers:
+		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(count), "kind", "verifiers")
+	case before != nil && before.GetActor() != d.env.GetCaller():
+		return refused(codeAlreadyExists, reasons.VerifierExists, "verifier", c.GetName(), "identity", before.GetActor())
+	case proto.Equal(before.GetOwnStartTime(), c.GetRound().GetStartTime()): // a repeated call is not a second failure
+		return &storev1.Result{}
+	}
+	d.verifiers.put(d.afterRound(before, c))
+	return &storev1.Result{Changed: true}
+}
+
+func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.Verifier {
+	round := c.GetRound()
+	v := &v1.Verifier{
+		Name: c.GetName(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(), Interval: c.GetInterval(),
+		OwnStartTime: round.GetStartTime(), RoundTime: before.GetRoundTime(), Paths: before.GetPaths(),
+		DeliveryTime: before.GetDeliveryTime(), DeliveryDuration: before.GetDeliveryDuration(),
+	}
+	if round.GetFailure() != "" {
+		v.Failure, v.Failures = round.GetFailure(), before.GetFailures()+1
+		return v
+	}
+	canServe := func(node, service string) bool { return record.Claim(d.nodes.get(node), service) != nil }
+	v.RoundTime = timestamppb.New(d.now().Add(-c.GetAge().AsDuration()))
+	v.Paths = evidence.AddRound(before.GetPaths(), round.GetResults(), v.GetRoundTime(), canServe)
+	if round.GetDeliveryDuration() != nil {
+		v.DeliveryTime, v.DeliveryDuration = d.env.GetTime(), round.GetDeliveryDuration()
+	}
+	return v
+}
+
+func checkVerifierReport(c *storev1.ReportVerifier) error {
+	round, interval := c.GetRound(), c.GetInterval().AsDuration()
+	switch {
+	case !round.GetStartTime().IsValid():
+		return errors.New("round.start_time is missing or not valid")
+	case interval == 0:
+		return errors.New("interval is missing")
+	case len(round.GetResults()) > maxVerifyResults:
+		return fmt.Errorf("the round has %d results; at most %d", len(round.GetResults()), maxVerifyResults)
+	}
+	for i, r := range round.GetResults() {
+		if err := checkVerifyResult(r); err != nil {
+			return fmt.Errorf("result %d: %w", i+1, err)
+		}
+	}
+	return cmp.Or(
+		checkIdentifier("name", c.GetName()),
+		checkText("failure", round.GetFailure(), MaxText),
+		checkVerifyDuration("age", c.GetAge()),
+		checkVerifyDuration("interval", c.GetInterval()),
+		checkVerifyDuration("delivery_duration", round.GetDeliveryDuration()),
+	)
+}
+
+func checkVerifyResult(r *v1.VerifyResult) error {
+	if (r.GetNode() == "") == (r.GetVia() == "") {
+		return errors.New("it needs either node or via")
+	}
+	if r.GetOutcome() < v1.VerifyOutcome_VERIFY_OUTCOME_PASSED || r.GetOutcome() > v1.VerifyOutcome_VERIFY_OUTCOME_NOT_TRIED {
+		return errors.New("its outcome is missing or unknown")
+	}
+	return cmp.Or(
+		checkIdentifier("node or via", r.GetNode()+r.GetVia()),
+		checkIdentifier("service", r.GetService()),
+		checkText("address", r.GetAddress(), MaxText),
+		checkText("answer", r.GetAnswer(), maxVerifyAnswer),
+		checkVerifyDuration("duration", r.GetDuration()),
+	)
+}
+
+func checkVerifyDuration(what string, d *durationpb.Duration) error {
+	inRange := d.IsValid() && d.AsDuration() >= 0 && d.AsDuration() <= maxVerifyInterval
+	if d != nil && !inRange {
+		return fmt.Errorf("%s must be between 0 and 24 hours", what)
+	}
+	return nil
+}
+
+func (d *draft) forgetVerifier(c *storev1.ForgetVerifier) *storev1.Result {
+	if d.verifiers.get(c.GetName()) == nil {
+		return refused(codeNotFound, reasons.NoVerifier, "verifier", clip(c.GetName()))
+	}
+	d.verifiers.drop(c.GetName())
+	d.emit(&v1.Event{Kind: EventVerifierForgotten, Message: reasons.OfEvent(EventVerifierForgotten, "verifier", c.GetName())})
+	return &storev1.Result{Changed: true}
+}

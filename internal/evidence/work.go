@@ -1,0 +1,98 @@
+package evidence
+
+import (
+	"slices"
+	"time"
+
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Known returns what planned work stores at its start, so that an older fault does not hold it. The
+// work may be the repair of that fault.
+func (r Reports) Known() (keys []string) {
+	faults := r.List()
+	for _, v := range r.Verifiers {
+		faults = append(faults, r.failedPaths(v, 1)...)
+		keys = append(keys, r.notAwaited(v)...)
+	}
+	keys = append(keys, slice.Map(faults, func(i item) string { return i.key })...)
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// Work is a canary or a maintenance, with some of the nodes that it has changed. Nothing holds the zero value.
+type Work struct {
+	reports Reports
+	changed []*v1.Node
+	// known is the result of [Reports.Known] at its start.
+	known []string
+	// began is set for a canary, which need not start a node's services again.
+	began  time.Time
+	canary bool
+}
+
+// Canary returns the work of a canary, which may be nil. Nothing holds that of a rollback.
+func (r Reports) Canary(c *v1.Canary, of *v1.TopologyRevision) Work {
+	if c == nil || of.GetRollbackOf() != 0 {
+		return Work{}
+	}
+	return Work{reports: r, changed: r.inUse(c.GetNodes()), known: c.GetKnownEvidence(), began: c.GetStartTime().AsTime(), canary: true}
+}
+
+// Maintenance returns the work of a maintenance on some nodes.
+func (r Reports) Maintenance(m *v1.Maintenance, changed ...string) Work {
+	return Work{reports: r, changed: r.inUse(changed), known: m.GetKnownEvidence()}
+}
+
+// inUse returns those of some nodes that the operator has not given up.
+func (r Reports) inUse(ids []string) []*v1.Node {
+	return slice.Filter(slice.Map(ids, r.node), func(n *v1.Node) bool {
+		return n != nil && !n.GetSettings().GetCordoned() && n.GetSettings().GetDrain() == nil
+	})
+}
+
+func (w Work) knows(key string) bool {
+	_, found := slices.BinarySearch(w.known, key)
+	return found
+}
+
+// NewFault returns why the work must not reach further nodes, or nil.
+func (w Work) NewFault() *v1.Reason {
+	for _, i := range w.reports.List() {
+		if n := w.causeOf(i); n != nil {
+			why := w.reason(reasons.EvidenceHolds, n, "verifier", i.why.GetArgs()["verifier"])
+			return withCause(why, i.why)
+		}
+	}
+	return nil
+}
+
+// causeOf returns the last changed node that may have caused a fault, or nil.
+func (w Work) causeOf(i item) *v1.Node {
+	if w.knows(i.key) {
+		return nil
+	}
+	for _, n := range slices.Backward(w.changed) {
+		if i.node == "" || i.node == n.GetId() {
+			return n
+		}
+	}
+	return nil
+}
+
+// MayRepair reports whether there is evidence against a node. Nothing holds the work on such a node.
+func (r Reports) MayRepair(node string) bool {
+	return slices.ContainsFunc(r.List(), func(i item) bool { return i.node == node })
+}
+
+func (w Work) reason(code string, n *v1.Node, args ...string) *v1.Reason {
+	return reasons.New(code, append(args, "node", n.GetId(), "canary", reasons.Flag(w.canary))...)
+}
+
+// withCause adds a cause to a reason that has its own fix.
+func withCause(why, cause *v1.Reason) *v1.Reason {
+	cause, _ = reasons.CutFix(cause)
+	return reasons.With(why, reasons.Quote(reasons.Text(cause)))
+}
