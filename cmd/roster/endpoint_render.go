@@ -30,6 +30,7 @@ type renderer struct {
 	options            render.Options
 	keeper             render.Keeper
 	reporter           render.Reporter
+	unusable           render.Unusable
 	format             render.Format
 	// latest is the file that a watch rendered last.
 	latest atomic.Pointer[render.File]

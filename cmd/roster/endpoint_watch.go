@@ -27,7 +27,7 @@ func (r *renderer) keepCurrent(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
-	running.Go(func() { r.endSilentSessions(ctx, log.Logger) })
+	running.Go(func() { r.watchServers(ctx, log.Logger) })
 	for ctx.Err() == nil {
 		link, err := r.sh.connect.Open()
 		if err != nil {
@@ -56,13 +56,14 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 		if _, fromMember := status.FromError(err); err == nil || !fromMember && !isUnanswered(err) {
 			call, cancel := r.sh.connect.Call(ctx)
 			defer cancel()
-			log.report(r.reporter.Report(call, link, err))
+			log.report(r.reporter.Report(call, link, err, r.unusable.Servers(file)))
 		}
 	})
 }
 
-// endSilentSessions ends HAProxy's sessions on silent hosts, until ctx ends. It needs no member.
-func (r *renderer) endSilentSessions(ctx context.Context, log *slog.Logger) {
+// watchServers notes which servers HAProxy cannot use, and ends its sessions on silent hosts, until
+// ctx ends. It needs no member.
+func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
 	const failedLooks = 20 // a start or a reload of HAProxy takes less time
 	var silence render.Silence
 	failed := 0
@@ -71,7 +72,12 @@ func (r *renderer) endSilentSessions(ctx context.Context, log *slog.Logger) {
 		if file == nil {
 			continue
 		}
-		ended, err := silence.EndSessions(ctx, *file)
+		servers, err := file.Servers(ctx)
+		if err == nil {
+			r.unusable.Observe(*file, servers, time.Now())
+		}
+		ended, notEnded := silence.EndSessions(ctx, *file, servers)
+		err = errors.Join(err, notEnded)
 		if failed++; err == nil {
 			failed = 0
 		} else if failed == failedLooks {

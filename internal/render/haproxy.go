@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/internal/service"
+	"roster/internal/slice"
 	"roster/internal/statsocket"
 )
 
@@ -16,7 +17,7 @@ import (
 const DefaultSocket = "/var/lib/haproxy/roster.sock"
 
 const (
-	// LookEvery is the pause between two calls of Silence.EndSessions.
+	// LookEvery is the pause between two calls of File.Servers.
 	LookEvery = 250 * time.Millisecond
 	// silentFor is how long a host must be silent before its sessions end.
 	silentFor = 5 * time.Second
@@ -26,6 +27,7 @@ const (
 // backend tells the file from every other one.
 func (f *File) addSocket(c *Config) {
 	f.socket = statsocket.Socket(c.Socket)
+	f.ready = readyServers(c)
 	f.version = fmt.Sprintf("roster:%.6x", sha256.Sum256(f.Text))
 	f.Text = fmt.Appendf(f.Text, "\n# This name tells Roster which file HAProxy runs.\nbackend %s from roster\n", f.version)
 	for _, b := range c.Backends {
@@ -33,6 +35,14 @@ func (f *File) addSocket(c *Config) {
 			f.mayEnd = append(f.mayEnd, b.Name)
 		}
 	}
+}
+
+// Servers asks the HAProxy that runs the file. Without a socket, it returns none.
+func (f File) Servers(ctx context.Context) ([]statsocket.Server, error) {
+	if f.socket == "" {
+		return nil, nil
+	}
+	return f.socket.Servers(ctx)
 }
 
 // Silence ends HAProxy's sessions on hosts that are frozen or off, so that their clients connect
@@ -45,20 +55,16 @@ type Silence struct {
 // route is one server of one backend.
 type route struct{ backend, node string }
 
-// EndSessions asks the HAProxy that runs file, and returns the servers whose sessions it ended.
-func (s *Silence) EndSessions(ctx context.Context, file File) ([]statsocket.Server, error) {
-	if len(file.mayEnd) == 0 {
-		return nil, nil
-	}
-	servers, err := file.socket.Servers(ctx)
-	servers = slices.DeleteFunc(servers, func(server statsocket.Server) bool { return !slices.Contains(file.mayEnd, server.Backend) })
+// EndSessions takes one look at the servers of the HAProxy that runs file, and returns those whose sessions it ended.
+func (s *Silence) EndSessions(ctx context.Context, file File, servers []statsocket.Server) ([]statsocket.Server, error) {
+	servers = slice.Filter(servers, func(server statsocket.Server) bool { return slices.Contains(file.mayEnd, server.Backend) })
 	silent := s.observe(servers, time.Now())
 	for i, server := range silent {
 		if err := file.socket.EndSessions(ctx, server.Backend, server.Name); err != nil {
 			return silent[:i], err
 		}
 	}
-	return silent, err
+	return silent, nil
 }
 
 // observe returns the servers whose sessions must end: the service fails its check, the agent

@@ -54,6 +54,8 @@ type File struct {
 	socket  statsocket.Socket
 	version string
 	mayEnd  []string
+	// ready has the service of each server that HAProxy should be able to use.
+	ready map[route]string
 }
 
 // Note is something that the operator should know about a file.

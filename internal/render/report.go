@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,28 +22,48 @@ const (
 	longestFailure = 512
 )
 
-// Reporter tells the members whether a balancer runs the current file, so that status can name it.
+// Reporter tells the members whether a balancer runs the current file, and which servers it cannot use.
 type Reporter struct {
 	// Name is the balancer's name. Without one, nothing is reported.
 	Name string
 
 	sent   time.Time
 	failed bool
+	// unusable has the services and nodes of the last report. Another error alone is not news.
+	unusable []string
 }
 
 // Report sends the result of one rendering, if it is news or a report is due.
-func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, failure error) error {
-	if r.Name == "" || r.failed == (failure != nil) && time.Since(r.sent) < ReportEvery {
+func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, failure error, unusable []*v1.UnusableServers) error {
+	failed, names := failure != nil, namesOf(unusable)
+	isNews := failed != r.failed || !slices.Equal(names, r.unusable)
+	isDue := isNews || time.Since(r.sent) >= ReportEvery
+	if r.Name == "" || !isDue {
 		return nil
 	}
-	request := &v1.ReportRendererRequest{Name: r.Name}
-	if failure != nil {
-		text := readable.Text(strings.Join(strings.Fields(strings.ReplaceAll(failure.Error(), "\n", "; ")), " "))
-		request.Failure = strings.ToValidUTF8(text[:min(len(text), longestFailure)], "")
+	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable}
+	if failed {
+		request.Failure = oneLine(failure.Error())
 	}
 	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
 	if err == nil {
-		r.sent, r.failed = time.Now(), failure != nil
+		r.sent, r.failed, r.unusable = time.Now(), failed, names
 	}
 	return err
+}
+
+func namesOf(unusable []*v1.UnusableServers) (names []string) {
+	for _, u := range unusable {
+		for _, node := range u.GetNodes() {
+			names = append(names, u.GetService()+"/"+node)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// oneLine returns a text that members store.
+func oneLine(text string) string {
+	text = readable.Text(strings.Join(strings.Fields(strings.ReplaceAll(text, "\n", "; ")), " "))
+	return strings.ToValidUTF8(text[:min(len(text), longestFailure)], "")
 }

@@ -3,11 +3,13 @@
 package statsocket
 
 import (
+	"cmp"
 	"context"
 	"encoding/csv"
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +27,11 @@ type Server struct {
 	Backend, Name string
 	// Up is true if it gets new clients. Failed is true if its last health check failed.
 	Up, Failed bool
+	// Unchecked is true if it is up only because its first check has not ended.
+	Unchecked bool
+	// Fault is HAProxy's own text for why it cannot use the server. It is empty if HAProxy can, and if
+	// an operator has disabled the server.
+	Fault string
 	// AgentWait is how long HAProxy last waited for the agent in vain. It is 0 if the agent
 	// answered or refused the connection.
 	AgentWait time.Duration
@@ -96,8 +103,35 @@ func parseServer(header, row []string) Server {
 		Backend: row[0], Name: text("svname"), Sessions: number("scur"), Up: strings.HasPrefix(text("status"), "UP"),
 		Failed: strings.HasPrefix(check, "L") && !strings.Contains(check, "OK"),
 	}
+	s.Unchecked = s.Up && check == "INI"
+	s.Fault = faultOf(s, text)
 	if strings.HasSuffix(text("agent_status"), "TOUT") {
 		s.AgentWait = time.Duration(max(1, number("agent_duration"))) * time.Millisecond
 	}
 	return s
+}
+
+// faultOf returns the value of Server.Fault. text returns a cell of the server's row.
+func faultOf(s Server, text func(column string) string) string {
+	status := text("status")
+	switch {
+	case status == "MAINT (resolution)":
+		return status
+	case !strings.HasPrefix(status, "DOWN"):
+		return ""
+	case status == "DOWN (agent)" && !s.Failed:
+		return "agent check: " + describeCheck(text("agent_desc"), text("last_agt"))
+	}
+	return describeCheck(text("check_desc"), text("last_chk"))
+}
+
+// checkStep matches the step of a check in its result. It differs between services with the same fault.
+var checkStep = regexp.MustCompile(`\s*\bat (initial connection )?step\b.*`)
+
+func describeCheck(kind, detail string) string {
+	kind = cmp.Or(kind, "DOWN")
+	if detail = checkStep.ReplaceAllString(detail, ""); detail != "" {
+		return kind + ": " + detail
+	}
+	return kind
 }
