@@ -54,8 +54,12 @@ func TestEveryVerbRefusesWrongUsageBeforeAnybodyIsAsked(t *testing.T) {
 			if verb[0] == "completion" && strings.HasPrefix(name, "more") {
 				continue // this command is from cobra
 			}
+			want := exit.Failed
+			if slices.Equal(verb, []string{"verify"}) {
+				want = checkUnknown
+			}
 			err := run(args...)
-			if exit.Code(err) != exit.Failed || exit.Sentence(err) == "" {
+			if exit.Code(err) != want || exit.Sentence(err) == "" {
 				t.Errorf("roster %s with %s: exit code %d, %q", strings.Join(verb, " "), name, exit.Code(err), exit.Sentence(err))
 			}
 		}

@@ -61,7 +61,7 @@ func Of(step Step, line string) Meaning {
 	if m := enhanced.FindStringSubmatch(line); m != nil {
 		subject = m[1]
 	}
-	words := names.ReplaceAllString(strings.ToLower(line), "")
+	words := wordsOf(line)
 	switch {
 	case strings.HasPrefix(line, "2"):
 		return Accepted

@@ -15,7 +15,7 @@ import (
 	"roster/client"
 )
 
-// Exit codes of every command except `status --check`, which uses the codes of
+// Exit codes of every command except `status --check` and `verify`, which use the codes of
 // monitoring plugins.
 const (
 	// OK means success.

@@ -1,0 +1,62 @@
+package verify
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"roster/internal/verify/plan"
+)
+
+// Account is a mailbox for tests.
+type Account struct {
+	// Address and Store are as in plan.Account.
+	Address, Store string
+	// Login is the name for logins. Empty: the address.
+	Login string
+	// Password is called before each round.
+	Password func() (string, error)
+}
+
+func (a Account) planned() plan.Account { return plan.Account{Address: a.Address, Store: a.Store} }
+
+func (a Account) login() string { return cmp.Or(a.Login, a.Address) }
+
+// ReadPassword returns the only line of a file, as any editor saves it. Spaces belong to the password.
+func ReadPassword(path string) (string, error) {
+	const longest = 1024
+	file, err := os.Open(path)
+	if err != nil {
+		return "", fmt.Errorf("reading the password: %w", err)
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(transform.NewReader(file, unicode.BOMOverride(transform.Nop)), longest+1))
+	if err != nil {
+		return "", fmt.Errorf("reading the password: %w", err)
+	}
+	password := strings.Trim(string(text), "\r\n")
+	if password == "" || len(text) > longest || strings.ContainsAny(password, "\r\n\x00") {
+		return "", fmt.Errorf("%s is not a password file; fix: write the password as its only line", path)
+	}
+	return password, nil
+}
+
+// withoutPassword removes each form in which the password is sent, since a server may repeat a command.
+func withoutPassword(answer, login, password string) string {
+	if password == "" {
+		return answer
+	}
+	const hidden = "***"
+	for _, sent := range []string{"\x00" + login + "\x00" + password, login + ":" + password, password} {
+		answer = strings.ReplaceAll(answer, base64.RawStdEncoding.EncodeToString([]byte(sent)), hidden)
+	}
+	quoted := strconv.Quote(password)
+	return strings.NewReplacer(quoted[1:len(quoted)-1], hidden, password, hidden).Replace(answer)
+}

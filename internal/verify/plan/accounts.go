@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"roster/internal/lookup"
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// ErrWhichStore means that no account is known to be on a store of the cluster. A guess would
+// cause failed logins, or make a mailbox on the wrong store.
+var ErrWhichStore = errors.New("the store of the account is not known")
+
+// storeOf returns the name by which accounts refer to the store of a backend.
+func storeOf(b *v1.Backend) string {
+	if b.GetStore() == lookup.Local {
+		return b.GetServers()[0].GetNode()
+	}
+	return b.GetStore()
+}
+
+// storesOf returns the known stores of some services, sorted.
+func storesOf(targets []Target, has func(service string) bool) (stores []string) {
+	for _, t := range targets {
+		if t.store != "" && has(t.Service) {
+			stores = append(stores, t.store)
+		}
+	}
+	slices.Sort(stores)
+	return slices.Compact(stores)
+}
+
+// accountOn returns the account on one of the stores, or the zero value.
+func accountOn(store string, stores []string, accounts []Account) Account {
+	if len(stores) == 1 {
+		store = stores[0] // an agent may not know it
+	}
+	for _, a := range accounts {
+		if a.Store == "" && len(stores) <= 1 {
+			return a
+		}
+		if a.Store != "" && a.Store == store {
+			return a
+		}
+	}
+	return Account{}
+}
+
+// withAccounts gives each target its account.
+func withAccounts(targets []Target, accounts []Account) (all []Target, _ error) {
+	mail := storesOf(targets, Reads)
+	files := storesOf(targets, func(service string) bool { return service == WebDAV })
+	recipients := slice.Filter(accounts, func(a Account) bool {
+		if a.Store == "" {
+			return len(mail) <= 1
+		}
+		return len(mail) == 0 || slices.Contains(mail, a.Store)
+	})
+	if len(recipients) == 0 {
+		return nil, fmt.Errorf("%w; fix: give --user STORE=ADDRESS for each of these: %s", ErrWhichStore, strings.Join(mail, ", "))
+	}
+	relays := make(map[string][]Target)
+	for _, t := range targets {
+		if Sends(t.Service) && t.store == "" && slices.Contains(mail, t.Node) {
+			t.store = t.Node
+		}
+		switch {
+		case Reads(t.Service), slices.Contains(mail, t.store):
+			t.Account = accountOn(t.store, mail, accounts)
+		case Sends(t.Service):
+			relays[t.Service] = append(relays[t.Service], t)
+			continue
+		case len(files) <= 1:
+			t.Account = cmp.Or(accountOn(t.store, files, accounts), recipients[0])
+		default:
+			t.Account = accountOn(t.store, files, accounts)
+		}
+		if t.Account == (Account{}) {
+			t = t.blockedBy(v1.VerifyObstacle_VERIFY_OBSTACLE_NO_ACCOUNT, whyNoAccount(t.store))
+		}
+		all = append(all, t)
+	}
+	return slices.Concat(all, pair(relays[MX], recipients), pair(relays[Submission], recipients)), nil
+}
+
+func whyNoAccount(store string) string {
+	if store == "" {
+		return "its store is not known; fix: write `storage` in the agent's config"
+	}
+	return "no account is on its store; fix: add --user " + store + "=ADDRESS"
+}
+
+// pair is for senders that serve all stores. It uses each sender and each account, but not each pair of them.
+func pair(senders []Target, accounts []Account) (pairs []Target) {
+	if len(senders) == 0 {
+		return nil
+	}
+	for i := range max(len(senders), len(accounts)) {
+		t := senders[i%len(senders)]
+		t.Account = accounts[i%len(accounts)]
+		pairs = append(pairs, t)
+	}
+	return pairs
+}
