@@ -59,3 +59,11 @@ func (p *Proxy) Reloads() int {
 	}
 	return len(slices.Compact(slices.Collect(strings.Lines(string(text))))) - 1
 }
+
+// Order gives HAProxy an operator's command that has no output.
+func (p *Proxy) Order(command string) {
+	p.t.Helper()
+	if answer, err := p.socket.Ask(p.t.Context(), command); err != nil || strings.TrimSpace(answer) != "" {
+		p.t.Fatalf("%s: %q, %v", command, answer, err)
+	}
+}

@@ -86,7 +86,7 @@ func (p *Platform) untilAccepted(args ...string) {
 // Balance starts HAProxy with the rendered config, and waits until it uses all nodes.
 func (p *Platform) Balance() {
 	p.t.Helper()
-	p.Balancer = haproxy.Follow(p.t, p.Background, haproxy.AsRendered, "--bind", netns.Hub)
+	p.Balancer = haproxy.Follow(p.t, p.Background, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
 	for _, service := range Services() {
 		p.Balancer.Await(service, p.Names()...)
 	}
