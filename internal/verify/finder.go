@@ -15,13 +15,15 @@ type finder struct {
 	rest    []*path
 	mailbox session.Mailbox
 	greeted bool
+	// unanswered counts timeouts. If the store hangs, those of all nodes would add up.
+	unanswered int
 	// admitted has the endpoints at which a login has worked.
 	admitted []*path
 }
 
 // do does some work at the first endpoint where it succeeds, and reports whether there was one.
 func (f *finder) do(ctx context.Context, work func(session.Mailbox) error) bool {
-	for len(f.rest) > 0 && ctx.Err() == nil {
+	for len(f.rest) > 0 && f.unanswered < mostUnanswered && ctx.Err() == nil {
 		began, reused := time.Now(), f.mailbox != nil
 		err := f.open(ctx)
 		if err == nil {
@@ -33,6 +35,9 @@ func (f *finder) do(ctx context.Context, work func(session.Mailbox) error) bool 
 		f.close()
 		if reused && session.Explain(err).Cause == session.Closed {
 			continue // a client would connect again too
+		}
+		if session.Explain(err).Cause == session.Silent {
+			f.unanswered++
 		}
 		f.rest[0].end(ctx, began, err)
 		f.rest = f.rest[1:]

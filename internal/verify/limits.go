@@ -19,6 +19,9 @@ const (
 	accountsAtOnce    = 4
 )
 
+// mostUnanswered ends work that goes from host to host, if so many of them do not answer.
+const mostUnanswered = 3
+
 // Stalwart allows an address 5 SMTP connections in a second, for all nodes together.
 const (
 	smtpConnections = 5

@@ -17,8 +17,6 @@ const (
 	firstBackoff, longestBackoff = 15 * time.Minute, 4 * time.Hour
 	// doorBackoff is for one service that has refused the right password twice.
 	doorBackoff = 10 * time.Minute
-	// mostUnanswered is how many hosts may leave a login unanswered before any has accepted it.
-	mostUnanswered = 3
 )
 
 // door is a service on a node or at a public address.

@@ -23,6 +23,7 @@ type trial struct {
 	finder finder
 	// underway has the messages that were accepted, and have not been found.
 	underway map[mark.Mark]letter
+	arrived  []letter
 	// sample is the message that readers must show. inInbox is false if a filter chose its folder.
 	sample  *mark.Mark
 	inInbox bool
@@ -32,26 +33,28 @@ type trial struct {
 
 func (v *Verifier) newTrial(paths []*path) *trial {
 	t := &trial{Verifier: v, paths: pending(paths), underway: make(map[mark.Mark]letter)}
+	hasPassed := func(p *path) bool {
+		_, has := v.passed[p.key()]
+		return has
+	}
+	// The finder prefers what has passed, and another host to a second port of a host that has failed.
 	for _, service := range []string{plan.IMAP, plan.JMAP, plan.POP3} {
-		var doubtful []*path
-		for _, p := range ofService(t.paths, service) {
-			if _, worked := v.passed[p.key()]; worked {
+		all := ofService(t.paths, service)
+		for _, p := range slices.Concat(oneForEachHost(slice.Filter(all, hasPassed)), oneForEachHost(all), all) {
+			if !slices.Contains(t.finder.rest, p) {
 				t.finder.rest = append(t.finder.rest, p)
-			} else {
-				doubtful = append(doubtful, p)
 			}
 		}
-		t.finder.rest = append(t.finder.rest, doubtful...)
 	}
 	return t
 }
 
 func (t *trial) run(ctx context.Context) {
-	defer t.cleanUp(ctx)
 	senders := slice.Filter(t.paths, func(p *path) bool { return plan.Sends(p.Service) })
 	t.config.Progress("logging in")
 	// Old messages go first, so that a mailbox from which nothing can be deleted gets no more.
 	if t.finder.do(ctx, t.deleteMessages) {
+		defer t.cleanUp(ctx)
 		t.deliver(ctx, senders)
 	} else {
 		t.offer(ctx, senders)
