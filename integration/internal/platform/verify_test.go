@@ -16,13 +16,6 @@ import (
 
 const probe = "zoe@" + accounts.Domain
 
-// withPOP3 also sends all mail from outside to the spam folder.
-const withPOP3 = `
-sed -i 's/^protocols = .*/& pop3/' /etc/dovecot/local.conf
-echo '/^From: .*invalid/ PREPEND X-Spam: yes' >/etc/postfix/spam
-echo 'header_checks = regexp:/etc/postfix/spam' >>/etc/postfix/main.cf
-`
-
 type verifyResult struct{ Node, Via, Service, Address, Outcome, Step, Obstacle, Answer string }
 
 type verifyRound struct {
