@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/gate"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
@@ -49,6 +48,7 @@ type worker struct {
 	software daemon.Software
 	services []*service
 	driver   daemon.Driver
+	builtin  bool // the config names the builtin driver
 	server   mailserver.Server
 	prober   *probe.Prober
 	meter    *meter
@@ -92,7 +92,8 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.watch = &daemonWatch{a: a, spec: spec, health: w.health}
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
-	watched := w.driver == nil && d.GetDriver() != DriverBuiltin // the others are parts of the agent's own program
+	w.builtin = d.GetDriver() == DriverBuiltin
+	watched := w.driver == nil && !w.builtin // the others are parts of the agent's own program
 	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.IsPlaced; w.driver == nil {
 		if w.driver, err = config.OpenDriver(d, spec, w.mode); err != nil {
 			return nil, err
@@ -204,7 +205,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 	var look <-chan time.Time
 	var signs hangSigns
 	// A builtin daemon is a part of the agent, so it cannot hang alone.
-	if _, own := w.driver.(*builtin.Driver); !own && slices.ContainsFunc(w.services, (*service).serves) {
+	if !w.builtin && slices.ContainsFunc(w.services, (*service).serves) {
 		look = time.Tick(lookEvery)
 	}
 	for {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/sessionhook"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -37,6 +38,8 @@ type Driver struct {
 
 	// startDelay delays the opening of ports after each start.
 	startDelay time.Duration
+	// hook serves sessions in place of the small servers. It may be nil.
+	hook sessionhook.Hook
 }
 
 var (
@@ -69,7 +72,7 @@ func (d *Driver) SetStartDelay(delay time.Duration) {
 }
 
 // Set opens and closes listeners.
-func (d *Driver) Set(_ context.Context, want daemon.Set) error {
+func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -78,6 +81,7 @@ func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	if err := d.spec.CheckSet(want); err != nil {
 		return err
 	}
+	d.hook = sessionhook.From(ctx)
 	if !want.Runs() {
 		d.stop("")
 		return nil

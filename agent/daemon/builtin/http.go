@@ -10,9 +10,9 @@ import (
 // http answers requests one after the other. While the service drains, it
 // closes the connection after the next answer.
 func (ses *session) http(answer func(*http.Request) *http.Response) {
-	for !ses.draining.Load() {
+	for !ses.draining() {
 		_ = ses.conn.SetReadDeadline(time.Now().Add(idle))
-		if ses.draining.Load() {
+		if ses.draining() {
 			return
 		}
 		req, err := http.ReadRequest(ses.in)
@@ -25,7 +25,7 @@ func (ses *session) http(answer func(*http.Request) *http.Response) {
 		}
 		res := answer(req)
 		res.Proto, res.ProtoMajor, res.ProtoMinor = "HTTP/1.1", 1, 1
-		res.Close = req.Close || ses.draining.Load()
+		res.Close = req.Close || ses.draining()
 		res.Request = req
 		_ = ses.conn.SetWriteDeadline(time.Now().Add(time.Minute))
 		if err := res.Write(ses.conn); err != nil || res.Close {

@@ -2,6 +2,8 @@ package builtin
 
 import (
 	"strings"
+
+	"roster/internal/sessionhook"
 )
 
 // run speaks the service's protocol until one side ends it.
@@ -13,6 +15,9 @@ func (ses *session) run() {
 		delete(s.sessions, ses)
 		s.d.mu.Unlock()
 	}()
+	if ses.hook != nil && ses.hook(sessionhook.Session{Service: ses.service.name, Conn: ses.conn, Open: ses.open}) {
+		return
+	}
 	switch ses.service.name {
 	case "imap":
 		ses.imap()
@@ -87,7 +92,7 @@ func (ses *session) smtp(hello string) {
 			mail, rcpt = false, false
 			ses.reply("250 %s\r\n", hostname)
 		case "MAIL":
-			if ses.draining.Load() {
+			if ses.draining() {
 				ses.reply("421 4.3.2 %s is draining, try again\r\n", hostname)
 				return
 			}

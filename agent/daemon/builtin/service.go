@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -56,7 +57,8 @@ func (s *service) accept(l net.Listener) {
 			_ = conn.Close()
 			return
 		}
-		ses := &session{service: s, conn: conn, in: bufio.NewReaderSize(conn, longestLine)}
+		ses := &session{service: s, conn: conn, in: bufio.NewReaderSize(conn, longestLine), hook: s.d.hook}
+		ses.open, ses.beginDrain = context.WithCancel(context.Background())
 		s.sessions[ses] = struct{}{}
 		s.d.running.Go(ses.run)
 		s.d.mu.Unlock()

@@ -2,14 +2,15 @@ package builtin
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"iter"
 	"net"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	traits "roster/internal/service"
+	"roster/internal/sessionhook"
 )
 
 const (
@@ -23,15 +24,20 @@ const (
 
 // session is one connection of a client.
 type session struct {
-	service  *service
-	conn     net.Conn
-	in       *bufio.Reader
-	draining atomic.Bool
+	service *service
+	conn    net.Conn
+	in      *bufio.Reader
+	// open ends when the service begins to drain.
+	open       context.Context
+	beginDrain context.CancelFunc
+	hook       sessionhook.Hook // it may be nil
 }
+
+func (ses *session) draining() bool { return ses.open.Err() != nil }
 
 // drain tells the session to end as soon as its protocol allows.
 func (ses *session) drain() {
-	ses.draining.Store(true)
+	ses.beginDrain()
 	if traits.Of(ses.service.name).Web {
 		// An HTTP connection can be closed between two requests.
 		_ = ses.conn.SetReadDeadline(time.Now())
