@@ -17,8 +17,10 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/dev"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/mailbox"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,7 +41,8 @@ func newDev(sh *shell) *cobra.Command {
 		Use:   "dev",
 		Short: "Run a test cluster on this host",
 		Long: `Run a test cluster on this host: members and mail nodes in one process. You need no mail
-servers. Small built-in servers answer in their place.
+servers. Small built-in servers answer in their place, on the loopback address. They share one
+inbox in memory, and relay nothing. Its user is ` + mailbox.User + `, with the password "` + mailbox.Password + `".
 
 The terminal shows the state of the cluster until you press Ctrl-C. To use other commands
 with this cluster, paste the printed "export" line into a second shell.
@@ -75,8 +78,13 @@ With -o json, the command prints one JSON object for each change.`,
 	addDNSFlags(cmd, &f.Options.DNS)
 	exclude(cmd, "model", "file")
 	exclude(cmd, "tasks", "file")
-	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
-		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"), newDevLoad(sh))
+	cmd.AddCommand(
+		newDevControl(sh, "kill ID", "Stop a node or a member of `roster dev` suddenly, as in a crash", "node-3", "m1"),
+		newDevControl(sh, "revive ID", "Restart a node or a member that `roster dev kill` stopped", "node-3", "m1"),
+		newDevControl(sh, "break NODE", "Cut a node of `roster dev` off from its mail store, while it still greets", "node-1"),
+		newDevControl(sh, "fix NODE", "Give a node its mail store back after `roster dev break`", "node-1"),
+		newDevLoad(sh),
+	)
 	return cmd
 }
 
@@ -151,12 +159,14 @@ func (f devFlags) topology(sh *shell, nodes []*v1.Node) (source []byte, name str
 	return source, model + ".yaml", err
 }
 
-func newDevControl(sh *shell, verb, short string) *cobra.Command {
+func newDevControl(sh *shell, use, short string, exampleIDs ...string) *cobra.Command {
+	verb, _, _ := strings.Cut(use, " ")
+	examples := slice.Map(exampleIDs, func(id string) string { return "  roster dev " + verb + " " + id })
 	return &cobra.Command{
-		Use:     verb + " ID",
+		Use:     use,
 		Short:   short,
 		Long:    short + ".\n\nIf several test clusters run, the command uses the one that \"roster status\" shows in the same shell.",
-		Example: "  roster dev " + verb + " node-3\n  roster dev " + verb + " m1",
+		Example: strings.Join(examples, "\n"),
 		Args:    arguments(1, 1),
 		RunE: sh.withLink(func(ctx context.Context, _ *connect.Link, args []string) error {
 			ctx, cancel := sh.connect.Long(ctx, time.Minute)

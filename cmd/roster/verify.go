@@ -42,7 +42,7 @@ func newVerifier(sh *shell) (*verifier, *cobra.Command) {
 wait for one in IDLE, and write a file by WebDAV. The command then deletes what it has written.
 
 The password goes only to mail servers whose certificate is verified. With --watch, the command
-repeats, and reports to the members. See docs/operate/verify.md.
+repeats, and reports to the members. See docs/operate/verify.md. With "roster dev", it needs no flags.
 
 The exit codes are those of monitoring plugins:
 
@@ -54,6 +54,7 @@ The exit codes are those of monitoring plugins:
   roster verify --user nfs-1=p1@example.org --user nfs-2=p2@example.org --password-file password
   roster verify --user probe@example.org --password-file probe.password --watch --name office`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			v.useDevAccount(sh.usesDev)
 			if err := v.validate(); err != nil {
 				return err
 			}

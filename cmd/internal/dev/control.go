@@ -15,8 +15,11 @@ import (
 	"roster/server/raftnode"
 )
 
-// A running `roster dev` has its own socket for the commands kill, revive and load.
+// A running `roster dev` has its own socket for commands such as kill and break.
 // They do not belong in the API of a cluster.
+
+// commands has what each verb does with its argument.
+type commands map[string]func(id string) error
 
 // control serves these commands until ctx ends.
 func (c *Cluster) control(ctx context.Context) error {
@@ -24,7 +27,7 @@ func (c *Cluster) control(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := registration{Network: ownNetwork(), ClusterID: first.ClusterID, Members: c.Addresses()}
+	own := registration{Network: ownNetwork(), ClusterID: first.ClusterID, Members: c.Addresses(), Mailbox: true}
 	listener, err := register(socketDir(), own)
 	if err != nil {
 		return err
@@ -32,19 +35,19 @@ func (c *Cluster) control(ctx context.Context) error {
 	// This removes the folder only if it is empty, that is, if no other cluster
 	// runs.
 	defer func() { _ = os.Remove(socketDir()) }()
-	return serveControl(ctx, listener, own, c.Kill, c.Revive, c.setLoad)
+	return serveControl(ctx, listener, own, commands{"kill": c.Kill, "revive": c.Revive, "break": c.Break, "fix": c.Fix, "load": c.setLoad})
 }
 
-func serveControl(ctx context.Context, listener net.Listener, own registration, kill, revive, load func(id string) error) error {
+func serveControl(ctx context.Context, listener net.Listener, own registration, all commands) error {
 	defer unregister(listener.Addr().String())
 	mux := http.NewServeMux()
 	// The command line of the first release chooses a cluster by this answer.
 	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, strings.Join(own.Members, ",")) // the caller may be gone
 	})
-	mux.HandleFunc("POST /kill/{id}", handle(kill))
-	mux.HandleFunc("POST /revive/{id}", handle(revive))
-	mux.HandleFunc("POST /load/{id}", handle(load))
+	for verb, do := range all {
+		mux.HandleFunc("POST /"+verb+"/{id}", handle(do))
+	}
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() }) // this ends Serve
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {

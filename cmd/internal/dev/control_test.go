@@ -35,7 +35,7 @@ func runControl(t *testing.T, own registration) *controlled {
 		t.Fatal(err)
 	}
 	var served sync.WaitGroup
-	served.Go(func() { _ = serveControl(t.Context(), listener, own, c.kill, c.kill, c.kill) })
+	served.Go(func() { _ = serveControl(t.Context(), listener, own, commands{"kill": c.kill}) })
 	t.Cleanup(served.Wait)
 	return c
 }
@@ -104,5 +104,20 @@ func TestAClusterThatHangsOrHasDiedDoesNotDisturbKill(t *testing.T) {
 	running := runControl(t, own)
 	if err := Ask(ctx, "kill", "m1", own.Members, ""); err != nil || len(running.killed) != 1 {
 		t.Errorf("%v, killed %v", err, running.killed)
+	}
+}
+
+func TestOnlyTheMembersOfARunningDevHaveItsMailbox(t *testing.T) {
+	const own, released, other = "127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"
+	t.Setenv("TMPDIR", testloop.Dir(t))
+	runControl(t, registration{Network: ownNetwork(), ClusterID: "a", Members: []string{own}, Mailbox: true})
+	runControl(t, registration{Network: ownNetwork(), ClusterID: "b", Members: []string{released}})
+	if !HasMailbox([]string{own}, "") || HasMailbox([]string{own}, "c") {
+		t.Error("its own member must have the mailbox, unless the cluster id differs")
+	}
+	for _, members := range [][]string{nil, {released}, {other}, {own, other}} {
+		if HasMailbox(members, "") {
+			t.Errorf("%v have the mailbox", members)
+		}
 	}
 }

@@ -1,6 +1,6 @@
 // Package dev implements `roster dev`: a whole cluster in one process. Its
-// members use real ports and disks, and its agents run small servers with a
-// greeting in each protocol. It is for trying Roster and for tests. Code for
+// members use real ports and disks, and its agents run small servers that
+// share one mailbox in memory. It is for trying Roster and for tests. Code for
 // production must not import it, and it uses only the cluster's public API.
 //
 // Begin reading at Session.Run. The methods of a Cluster are safe for
@@ -240,13 +240,13 @@ func (s Session) notes(cluster *Cluster) []string {
 	// Three members are enough to find the others. The line should be short,
 	// because users copy it.
 	some := addresses[:min(3, len(addresses))]
-	try := "kill node-3"
+	try := "`roster verify`"
 	if s.scales {
-		try = "load imap 9000"
+		try = "`roster dev load imap 9000`"
 	}
 	return []string{
 		"Web page: " + s.page,
-		"In a second shell, paste this line, and then try `roster dev " + try + "`:",
+		"In a second shell, paste this line, and then try " + try + ":",
 		"export ROSTER_MEMBERS=" + strings.Join(some, ","),
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"roster/agent"
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
+	"roster/cmd/internal/mailbox"
 	"roster/fsm/topology"
 	"roster/internal/background"
 	"roster/internal/slice"
@@ -29,6 +30,7 @@ type node struct {
 	daemons []*filev1.DaemonConfig
 	// balancer is the agent's port for load balancers on this host.
 	balancer *filev1.BalancerConfig
+	mail     *mailbox.Server
 
 	mu   sync.Mutex
 	stop context.CancelFunc
@@ -40,6 +42,7 @@ type node struct {
 var mailServices = []string{"imap", "jmap", "smtp-inbound", "smtp-outbound", "webdav"}
 
 func (c *Cluster) newNodes() error {
+	store := mailbox.NewStore()
 	for _, like := range c.options.Nodes {
 		claims := cmp.Or(proto.CloneOf(like.GetClaims()), &v1.NodeClaims{})
 		if len(claims.GetServices()) == 0 {
@@ -58,6 +61,7 @@ func (c *Cluster) newNodes() error {
 		c.nodes = append(c.nodes, &node{
 			id: like.GetId(), dir: filepath.Join(c.options.Dir, "agent-"+like.GetId()), claims: claims, daemons: daemons,
 			balancer: &filev1.BalancerConfig{Listen: loopback(port), Allow: []string{"127.0.0.0/8"}},
+			mail:     mailbox.NewServer(store),
 		})
 	}
 	return nil
@@ -94,7 +98,7 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, 
 }
 
 // httpPaths has the path of each service that uses HTTP.
-var httpPaths = map[string]string{"jmap": "/.well-known/jmap", "webdav": "/dav/"}
+var httpPaths = map[string]string{"jmap": "/.well-known/jmap", "webdav": mailbox.FilesPath}
 
 // servicesOf returns the services that the nodes need: the five usual ones, and
 // others that the topology names.
@@ -127,7 +131,7 @@ func (c *Cluster) startNode(n *node) error {
 			return err
 		}
 		servers.SetStartDelay(c.options.StartDelay)
-		drivers[d.GetName()] = servers
+		drivers[d.GetName()] = mailDaemon{Driver: servers, server: n.mail}
 	}
 	a, err := agent.New(agent.Config{
 		Node: n.id, Dir: n.dir, Members: c.Addresses(), Claims: n.claims, Daemons: n.daemons, Version: c.options.Version,

@@ -28,6 +28,8 @@ type registration struct {
 	Network   string   `json:"network"`
 	ClusterID string   `json:"cluster_id"`
 	Members   []string `json:"members"`
+	// Mailbox is false up to 0.3.0, whose servers only greet.
+	Mailbox bool `json:"mailbox"`
 }
 
 // describedIn is the end of the file's name, after the name of the socket.
@@ -109,6 +111,10 @@ func (r registration) has(address string) bool {
 	return ownhost.Address(address) && slices.Contains(r.Members, net.JoinHostPort("127.0.0.1", port))
 }
 
+func (r registration) hasAll(addresses []string) bool {
+	return !slices.ContainsFunc(addresses, func(a string) bool { return !r.has(a) })
+}
+
 var (
 	// ErrNoCluster means that this user has no running `roster dev`.
 	ErrNoCluster = errors.New("no `roster dev` of this user runs here: start one in another shell")
@@ -127,7 +133,7 @@ func choose(running map[string]registration, members []string, clusterID string)
 			continue
 		}
 		some = append(some, socket)
-		if !slices.ContainsFunc(members, func(m string) bool { return !r.has(m) }) {
+		if r.hasAll(members) {
 			all = append(all, socket)
 		}
 	}
