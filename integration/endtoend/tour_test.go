@@ -1,0 +1,162 @@
+package endtoend
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/cluster"
+	"roster/integration/require"
+)
+
+// tourBound is the longest wait for the effect of a command.
+const tourBound = 3 * time.Minute
+
+// commandsOf returns the arguments of each call of ./roster in a page.
+func commandsOf(t *testing.T, page string) (commands []string) {
+	t.Helper()
+	text, err := os.ReadFile("../../" + page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, match := range regexp.MustCompile(`(?m)(?:^|; )\./roster ([^;#\n]+)`).FindAllStringSubmatch(string(text), -1) {
+		commands = append(commands, strings.TrimSpace(match[1]))
+	}
+	return commands
+}
+
+// tourParts returns the commands for the first cluster of the tour, and for the second.
+func tourParts(t *testing.T) (first, second []string) {
+	t.Helper()
+	all := commandsOf(t, "docs/start/tour.md")
+	at := slices.Index(all, "dev --model elastic")
+	if at < 0 {
+		t.Fatalf("the tour has no second cluster: %q", all)
+	}
+	return all[:at], all[at:]
+}
+
+// effects has, by command, what the page says will follow. The test waits for that where a reader sleeps.
+type effects map[string]func(*cluster.Status) error
+
+// followTour types the commands. The first one starts the cluster.
+func followTour(t *testing.T, commands []string, expected effects) {
+	for command := range expected {
+		if !slices.Contains(commands, command) {
+			t.Fatalf("the tour lacks `roster %s`", command)
+		}
+	}
+	c := cluster.Dev(t, strings.Fields(commands[0])[1:]...)
+	for _, command := range commands[1:] {
+		began := time.Now()
+		args := strings.Fields(strings.Replace(command, "-f ", "--yes -f ../../", 1))
+		if command == "verify" {
+			verifyPasses(t, c)
+		} else {
+			c.CLI(args...).OK(t)
+		}
+		if effect := expected[command]; effect != nil {
+			c.Until(tourBound, "the effect of "+command, effect)
+		}
+		t.Logf("roster %s: %v", command, time.Since(began).Round(time.Second/10))
+	}
+}
+
+// verifyPasses demands that `roster verify` passes without flags, on exactly the ready nodes.
+func verifyPasses(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	status, err := c.Status()
+	if err != nil {
+		t.Fatal(err)
+	}
+	round, err := c.Verify()
+	if err != nil {
+		t.Fatal(err)
+	}
+	round.OK(t)
+	for _, service := range []string{"smtp-inbound", "submission", "imap", "pop3", "jmap", "webdav"} {
+		ready := slices.Sorted(slices.Values(status.Services[service].Nodes))
+		if !slices.Equal(round.Passed(service), ready) {
+			t.Errorf("%s is ready on %v, and has passed on %v", service, ready, round.Passed(service))
+		}
+	}
+}
+
+func servedWithout(service string, lost ...string) func(*cluster.Status) error {
+	return func(s *cluster.Status) error {
+		ready := s.Services[service].Nodes
+		hasLost := slices.ContainsFunc(ready, func(node string) bool { return slices.Contains(lost, node) })
+		if hasLost || len(ready) == 0 || s.State == "ok" {
+			return fmt.Errorf("the state is %s, and %s is ready on %v", s.State, service, ready)
+		}
+		return nil
+	}
+}
+
+func settledWith(service string, nodes int) func(*cluster.Status) error {
+	return func(s *cluster.Status) error {
+		if ready := s.Services[service].Ready; ready != nodes || !s.Settled {
+			return fmt.Errorf("%s is ready on %d nodes; settled: %t", service, ready, s.Settled)
+		}
+		return nil
+	}
+}
+
+func TestTheTourBeginsWithTheQuickStart(t *testing.T) {
+	want := []string{"dev", "verify", "dev break node-1", "status", "verify"}
+	tour, _ := tourParts(t)
+	if readme := commandsOf(t, "README.md"); !slices.Equal(readme, want) || !slices.Equal(tour[:len(want)], want) {
+		t.Errorf("README has %q, and the tour %q", readme, tour)
+	}
+}
+
+func TestInTheTourMailGoesThroughAfterANodeBreaks(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	commands, _ := tourParts(t)
+	followTour(t, commands, effects{
+		"dev break node-1":  servedWithout("imap", "node-1"),
+		"dev fix node-1":    settledWith("imap", 2),
+		"dev kill node-6":   servedWithout("webdav", "node-5", "node-6"),
+		"dev revive node-6": settledWith("webdav", 2),
+	})
+}
+
+func TestInTheTourPoolsFollowTheirLoad(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	_, commands := tourParts(t)
+	followTour(t, commands, effects{"dev load imap 9000": settledWith("imap", 5), "dev load imap 1000": settledWith("imap", 2)})
+}
+
+func TestVerifyUsesEachServiceOfDevButGivesItNoOtherPassword(t *testing.T) {
+	require.Real(t)
+	for _, services := range []string{"smtp, submission, imap, pop3, jmap, webdav", "jmap"} {
+		file := filepath.Join(t.TempDir(), "mail.yaml")
+		if err := os.WriteFile(file, []byte("name: mail\npools: [{name: mail, all: true, services: ["+services+"]}]\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c := cluster.Dev(t, "--members", "1", "--nodes", "2", "--daemon", "shared", "-f", file)
+		c.Settled(tourBound, "mail")
+		verifyPasses(t, c)
+		keepsOwnPassword(t, c)
+	}
+}
+
+func keepsOwnPassword(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	round, err := c.Verify("--user", "ann@example.org", "--password-file", c.File("password", "secret"))
+	if err != nil || len(round.Results) == 0 {
+		t.Fatal(err, round)
+	}
+	for _, r := range round.Results {
+		if r.Service != "smtp-inbound" && r.Obstacle != "untrusted" {
+			t.Errorf("with the user's own password: %+v", r)
+		}
+	}
+}
