@@ -37,6 +37,13 @@ func TestOnlyVerifiedServersGetThePassword(t *testing.T) {
 	}
 }
 
+// Stalwart refuses a password with a space after PASS.
+func TestPOP3LogsInBySASLWhereThatIsOffered(t *testing.T) {
+	s := newSite(t)
+	s.add("a", &node{onlySASL: true}, plan.IMAP, plan.POP3)
+	s.expect()
+}
+
 func TestNoURLLeadsToAnotherHost(t *testing.T) {
 	s := newSite(t)
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another host got a request") }))

@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 	"crypto/tls"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -130,8 +131,18 @@ func (n *node) pop3Session(c *textproto.Conn) {
 		switch answer = "+OK"; command {
 		case "CAPA":
 			answer = "-ERR"
+			if n.onlySASL {
+				answer = "+OK\r\nUSER\r\nSASL PLAIN XOAUTH2\r\n."
+			}
+		case "AUTH":
+			_ = c.PrintfLine("+")
+			line, _ = c.ReadLine()
+			plain := strings.Split(string(must(base64.StdEncoding.DecodeString(line))), "\x00")
+			if messages = n.store.messages(inbox); !n.admits(plain[1], plain[2]) {
+				answer = "-ERR"
+			}
 		case "PASS":
-			if messages = n.store.messages(inbox); !n.admits(address, line) {
+			if messages = n.store.messages(inbox); n.onlySASL || !n.admits(address, line) {
 				answer = "-ERR not " + line
 			}
 		case "STAT":

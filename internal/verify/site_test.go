@@ -64,6 +64,8 @@ type node struct {
 	// deliver replaces the delivery to the inbox.
 	deliver        func(message []byte)
 	deaf, readOnly bool
+	// onlySASL makes POP3 offer AUTH PLAIN, and refuse PASS.
+	onlySASL bool
 	// dav replaces the server for plain files.
 	dav             http.Handler
 	elsewhere       string

@@ -2,8 +2,10 @@ package session
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"roster/internal/verify/mark"
@@ -55,21 +57,37 @@ func (c *Client) loginPOP3(ctx context.Context) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = conn.login(func() error {
-		if _, err := conn.pop3("USER " + c.Login); err != nil {
-			return err
-		}
-		answer, err := conn.pop3("PASS " + c.Password)
-		if isPOP3Refusal(err) {
-			return refusedLogin(answer)
-		}
-		return err
-	})
-	if err != nil {
+	if err := conn.login(conn.pop3Login); err != nil {
 		conn.leave()
 		return nil, err
 	}
 	return conn, nil
+}
+
+var offersPlain = regexp.MustCompile(`(?im)^SASL( .*)? PLAIN( |$)`).Match
+
+// pop3Login prefers SASL, because RFC 1939 lets a server refuse spaces after PASS. Stalwart does so.
+func (c *conn) pop3Login() error {
+	offer, err := c.pop3Text("CAPA")
+	if err != nil && !isPOP3Refusal(err) {
+		return err
+	}
+	begin, secret := "USER "+c.client.Login, "PASS "+c.client.Password
+	if offersPlain(offer) {
+		begin = "AUTH PLAIN"
+		secret = base64.StdEncoding.EncodeToString([]byte("\x00" + c.client.Login + "\x00" + c.client.Password))
+	}
+	answer, err := c.ask(begin)
+	if err != nil {
+		return err
+	}
+	if !strings.HasPrefix(answer, "+") {
+		return pop3Refusal(answer)
+	}
+	if answer, err = c.pop3(secret); isPOP3Refusal(err) {
+		return refusedLogin(answer)
+	}
+	return err
 }
 
 func (s *pop3) Close() { s.leave() }
