@@ -70,6 +70,7 @@ type node struct {
 	dav             http.Handler
 	elsewhere       string
 	refusesPassword atomic.Bool
+	hidesFirst      atomic.Bool
 
 	site     *site
 	attempts atomic.Int32

@@ -7,15 +7,15 @@ import (
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
 
+	"roster/internal/slice"
 	"roster/internal/verify/mark"
 )
 
 // folder is what a session has seen of one folder, so that it fetches each header once.
 type folder struct {
 	validity uint32
-	depth    Depth
-	last     imap.UID
-	items    []Item
+	// headers has the line with the mark, if any, of each message that was fetched.
+	headers map[imap.UID][]byte
 }
 
 // List implements Mailbox. It does not use SEARCH, because a server may index mail later or never.
@@ -67,32 +67,49 @@ func (s *IMAP) examine(name string) (*imap.SelectData, error) {
 	return s.client.Select(name, &imap.SelectOptions{ReadOnly: true}).Wait()
 }
 
-func (s *IMAP) scan(name string, depth Depth) ([]Item, error) {
+// scan lists all UIDs each time. If several nodes of Stalwart deliver at once, a lower one may appear later.
+func (s *IMAP) scan(name string, depth Depth) (items []Item, _ error) {
 	state, err := s.examine(name)
 	if err != nil || state.NumMessages == 0 {
 		return nil, err
 	}
 	f := s.folders[name]
-	if f == nil || f.validity != state.UIDValidity || f.depth < depth {
-		f = &folder{validity: state.UIDValidity, depth: depth}
+	if f == nil || f.validity != state.UIDValidity {
+		f = &folder{validity: state.UIDValidity, headers: make(map[imap.UID][]byte)}
 		s.folders[name] = f
 	}
-	known := f.last
-	var unseen imap.NumSet = imap.UIDSet{{Start: known + 1}}
-	if known == 0 {
-		unseen = imap.SeqSet{{Start: state.NumMessages - min(state.NumMessages, uint32(depth)) + 1}}
-	}
-	messages, err := s.fetch(unseen, imap.FetchItemBodySection{Specifier: imap.PartSpecifierHeader, HeaderFields: []string{mark.Header}})
+	newest := imap.SeqSet{{Start: state.NumMessages - min(state.NumMessages, uint32(depth)) + 1}}
+	listed, err := s.client.Fetch(newest, &imap.FetchOptions{UID: true}).Collect()
 	if err != nil {
 		return nil, err
 	}
-	for _, message := range messages {
-		f.last = max(f.last, message.UID)
-		if m, marked := mark.OfHeader(message.BodySection[0].Bytes); marked && message.UID > known {
-			f.items = append(f.items, Item{Mark: m, folder: name, number: uint32(message.UID)})
+	uids := slice.Map(listed, func(m *imapclient.FetchMessageBuffer) imap.UID { return m.UID })
+	if err := s.fetchHeaders(f, uids); err != nil {
+		return nil, err
+	}
+	for _, uid := range uids {
+		if m, marked := mark.OfHeader(f.headers[uid]); marked {
+			items = append(items, Item{Mark: m, folder: name, number: uint32(uid)})
 		}
 	}
-	return f.items, nil
+	return items, nil
+}
+
+// fetchHeaders adds the headers that the folder lacks. It asks for one range, which keeps the command short.
+func (s *IMAP) fetchHeaders(f *folder, uids []imap.UID) error {
+	unseen := slice.Filter(uids, func(uid imap.UID) bool {
+		_, seen := f.headers[uid]
+		return !seen && uid != 0 // a notice of new flags may have no UID
+	})
+	if len(unseen) == 0 {
+		return nil
+	}
+	section := imap.FetchItemBodySection{Specifier: imap.PartSpecifierHeader, HeaderFields: []string{mark.Header}}
+	messages, err := s.fetch(imap.UIDSet{{Start: slices.Min(unseen), Stop: slices.Max(unseen)}}, section)
+	for _, message := range messages {
+		f.headers[message.UID] = message.BodySection[0].Bytes
+	}
+	return err
 }
 
 // fetch returns one section of some messages, and leaves them unread.
