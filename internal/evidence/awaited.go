@@ -89,7 +89,7 @@ func anyPathOf(v *v1.Verifier, service string, matches func(*v1.VerifyPath) bool
 // notAwaited returns the keys of the paths that have ceased to pass. A service that is not assigned
 // should pass again as long as it does on another node.
 func (r Reports) notAwaited(v *v1.Verifier) (keys []string) {
-	passes := func(p *v1.VerifyPath) bool { return p.GetFailures() == 0 && p.GetMisses() < FailuresInARow }
+	passes := func(p *v1.VerifyPath) bool { return p.GetFailures() == 0 && p.GetMisses() < failuresInARow }
 	for _, p := range v.GetPaths() {
 		if !hasPassed(p) || passes(p) {
 			continue

@@ -74,7 +74,7 @@ func (r Reports) List() (all List) {
 		all = append(all, r.unusableServers(balancer)...)
 	}
 	for _, v := range r.Verifiers {
-		all = append(all, r.failedPaths(v, FailuresInARow)...)
+		all = append(all, r.failedPaths(v, failuresInARow)...)
 	}
 	return all
 }

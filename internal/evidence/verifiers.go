@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"time"
 
 	"roster/proto/enum"
@@ -8,8 +9,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// FailuresInARow is how many rounds of a verifier must fail before status is not OK.
-const FailuresInARow = 2
+// failuresInARow is how many rounds of a verifier must fail before status is not OK.
+const failuresInARow = 2
 
 // reportMayTake is the time that a late report gets, as during an election.
 const reportMayTake = 30 * time.Second
@@ -52,16 +53,36 @@ func Broken(v *v1.Verifier, now time.Time) *v1.Reason {
 	switch {
 	case now.Sub(heard) > 2*v.GetInterval().AsDuration()+reportMayTake:
 		return reasons.New(reasons.VerifierSilent, "verifier", v.GetName(), "since", reasons.Time(heard))
-	case v.GetFailures() >= FailuresInARow:
+	case v.GetFailures() >= failuresInARow:
 		return reasons.With(reasons.New(reasons.VerifierFailing, "verifier", v.GetName()), reasons.Quote(v.GetFailure()))
 	}
+	if last := triesNothing(v); last != nil {
+		return reasons.With(reasons.New(reasons.VerifierFailing, "verifier", v.GetName()), reasons.Quote(last.GetAnswer()))
+	}
 	return nil
+}
+
+// triesNothing returns one result of a verifier that has repeatedly tried none of its paths, or nil.
+func triesNothing(v *v1.Verifier) (first *v1.VerifyResult) {
+	for _, p := range v.GetPaths() {
+		switch {
+		case staysUntried(p):
+			first = cmp.Or(first, p.GetLast())
+		case p.GetLast().GetOutcome() != absent:
+			return nil
+		}
+	}
+	return first
+}
+
+func staysUntried(p *v1.VerifyPath) bool {
+	return p.GetLast().GetOutcome() == notTried && p.GetMisses() >= failuresInARow
 }
 
 // Untried names the paths that a verifier has repeatedly not tried.
 func Untried(v *v1.Verifier) (all []*v1.Reason) {
 	for _, p := range v.GetPaths() {
-		if last := p.GetLast(); last.GetOutcome() == notTried && p.GetMisses() >= FailuresInARow {
+		if last := p.GetLast(); staysUntried(p) {
 			all = append(all, reasons.New(reasons.VerifyNotTried, "verifier", v.GetName(), "services", last.GetService(),
 				"nodes", last.GetNode(), "via", last.GetVia(), "why", enum.Word(last.GetObstacle())))
 		}
@@ -77,7 +98,7 @@ func (r Reports) Summary(v *v1.Verifier, now time.Time) *v1.VerifierStatus {
 	}
 	return &v1.VerifierStatus{
 		Name:             v.GetName(),
-		Ok:               Broken(v, now) == nil && len(r.failedPaths(v, FailuresInARow)) == 0,
+		Ok:               Broken(v, now) == nil && len(r.failedPaths(v, failuresInARow)) == 0,
 		ReportTime:       v.GetReportTime(),
 		DeliveryTime:     v.GetDeliveryTime(),
 		DeliveryDuration: v.GetDeliveryDuration(),

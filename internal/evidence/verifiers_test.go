@@ -80,11 +80,11 @@ func (w *watched) round(letters string) {
 	}
 }
 
-func TestTwoFailuresInARowAreNotOK(t *testing.T) {
+func TestTwofailuresInARowAreNotOK(t *testing.T) {
 	for history, want := range map[string]bool{
 		"fp": true, "fp pf": true, "fp pp fp": true, "fp .p fp": true, "fp fp pp": true,
 		"up up": true, "pp gp gp": true, "fp fp drain-a": true, "fp fp change-a": true, "ppf ppf pp": true,
-		"fp fp": false, "lp fp": false, "pp up up": false, "ppp ppu ppu": false, "pp silence": false,
+		"fp fp": false, "lp fp": false, "pp up up": false, "ppp ppu ppu": false, "pp silence": false, "uu uu": false,
 	} {
 		w := play(history)
 		if got := w.Summary(w.Verifiers[0], w.now); got.GetOk() != want {
