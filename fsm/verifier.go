@@ -44,8 +44,6 @@ func (d *draft) reportVerifier(c *storev1.ReportVerifier) *storev1.Result {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(count), "kind", "verifiers")
 	case before != nil && before.GetActor() != d.env.GetCaller():
 		return refused(codeAlreadyExists, reasons.VerifierExists, "verifier", c.GetName(), "identity", before.GetActor())
-	case proto.Equal(before.GetOwnStartTime(), c.GetRound().GetStartTime()): // a repeated call is not a second failure
-		return &storev1.Result{}
 	}
 	d.verifiers.put(d.afterRound(before, c))
 	return &storev1.Result{Changed: true}
@@ -57,6 +55,10 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 		Name: c.GetName(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(), Interval: c.GetInterval(),
 		OwnStartTime: round.GetStartTime(), RoundTime: before.GetRoundTime(), Paths: before.GetPaths(),
 		DeliveryTime: before.GetDeliveryTime(), DeliveryDuration: before.GetDeliveryDuration(),
+	}
+	if proto.Equal(before.GetOwnStartTime(), round.GetStartTime()) { // a repeated report is not a second failure
+		v.Failure, v.Failures = before.GetFailure(), before.GetFailures()
+		return v
 	}
 	if round.GetFailure() != "" {
 		v.Failure, v.Failures = round.GetFailure(), before.GetFailures()+1

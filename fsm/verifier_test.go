@@ -31,8 +31,11 @@ func TestARoundCountsOnceAndOnlyFromItsVerifier(t *testing.T) {
 		}
 	}
 	b.mustDo(failedRound("office", "node-1", 1))
-	b.do(failedRound("office", "node-1", 1))
+	b.mustDo(failedRound("office", "node-1", 1))
 	expect(1)
+	if v := b.m.State().Verifiers()[0]; b.now.Sub(v.GetReportTime().AsTime()) > time.Second {
+		t.Errorf("a repeated report does not show that the verifier runs: %v", v)
+	}
 
 	other := b.envelope(failedRound("office", "node-1", 2))
 	other.Caller = "roster://example/viewer/other"
