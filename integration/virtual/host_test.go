@@ -53,6 +53,8 @@ type host struct {
 	fencedBy []*host
 	// old is the last machine with its id that was given up without a drain.
 	old oldMachine
+	// workedWhileItBreaks is true if its last command began during the fault workBreaks.
+	workedWhileItBreaks bool
 	// changed is closed and replaced after each change of the faults.
 	changed chan struct{}
 

@@ -165,6 +165,7 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 		if began = w.crew.began; ctx.Err() == nil {
 			j.until, w.crew.jobs = time.Now().Add(began.Options.Duration("takes")), append(w.crew.jobs, j)
 			h.giveAway("host-granted")
+			h.workedWhileItBreaks = h.has(workBreaks)
 		}
 	})
 	w.log.say("script", "the command begins on %s", h.ID)

@@ -33,7 +33,7 @@ func (w *world) observe() {
 		Hosts: map[string]judge.Host{}, Faults: w.faults > 0, Epoch: state.Cluster().GetEpoch(),
 		OldSchema: w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 3,
 		Leader:    w.learnt.leader != nil, SafeMode: state.SafeMode() != nil, Canary: state.RolloutOrder().GetCanary() != nil,
-		Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()),
+		Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()), Verified: w.stopVerifier != nil,
 	}
 	w.observeMembers(look)
 	if look.Leader {
@@ -115,6 +115,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Unconfirmed: n == nil || n.GetUnconfirmed(),
 		Busy: slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn), Move: w.moveOf(n.GetQueueMove()),
+		FailsUnseen: h.has(failsUnseen) || h.brokenByWork(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	w.observeOrders(&seen, h)

@@ -2,7 +2,6 @@ package virtual
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"strconv"
@@ -47,8 +46,8 @@ type file struct {
 
 // listed is a server in a file.
 type listed struct {
-	node   string
-	weight int
+	backend, node string
+	weight        int
 	// asksAgent is true if the agent's answer replaces the weight.
 	asksAgent bool
 }
@@ -148,10 +147,7 @@ func (w *world) balancerPorts() map[string]uint16 {
 func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
 	ports := w.balancerPorts()
 	delete(ports, "imap") // one backend has its usual port
-	limit := func(ctx context.Context) (context.Context, context.CancelFunc) {
-		return context.WithTimeout(ctx, 10*time.Second)
-	}
-	r := render.Renderer{Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limit}
+	r := render.Renderer{Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limitCall}
 	r.Watch(w.ctx, api, func(rendered render.File, err error) {
 		w.locked(func() {
 			if err == nil {
@@ -177,7 +173,7 @@ func parseServers(config string) map[uint16][]listed {
 			leadsTo[port] = strings.TrimPrefix(strings.TrimSuffix(words[1], ";"), "http://")
 		case "server":
 			if words[1] != "{" {
-				backends[name] = append(backends[name], parseServer(words))
+				backends[name] = append(backends[name], parseServer(name, words))
 			}
 		}
 	}
@@ -188,8 +184,8 @@ func parseServers(config string) map[uint16][]listed {
 	return servers
 }
 
-func parseServer(words []string) listed {
-	s := listed{node: words[1]}
+func parseServer(backend string, words []string) listed {
+	s := listed{backend: backend, node: words[1]}
 	for i, word := range words {
 		switch word {
 		case "weight":

@@ -62,6 +62,9 @@ func statusOf(s *v1.Status) *judge.Status {
 		Settled: s.GetSettled(), RolloutDone: s.GetRollout().GetState() <= v1.RolloutState_ROLLOUT_STATE_DONE,
 		Text: strings.Join(reasons.Texts(s.GetSentences()), "; "),
 	}
+	said.FailsFromOutside = slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool {
+		return r.GetCode() == reasons.VerifyFails || r.GetCode() == reasons.BalancerCannotUse
+	})
 	if s.GetPlannedWork() {
 		said.Fine = "planned-work"
 	} else if s.GetState() == v1.StatusState_STATUS_STATE_OK {

@@ -39,6 +39,10 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.FailFence:     (*world).failFence,
 	story.ConfirmOff:    eachHost((*world).confirmOff),
 
+	story.FailUnseen:   (*world).failUnseen,
+	story.BanBalancer:  onHosts(bansBalancer),
+	story.StopVerifier: (*world).pauseVerifier,
+
 	story.Drain:        eachHost((*world).drain),
 	story.SwitchOff:    eachHost((*world).switchOff),
 	story.Cordon:       eachHost((*world).cordon),

@@ -61,6 +61,8 @@ type world struct {
 	memberStarted time.Time
 	// busy has the verbs of the exclusive steps that run.
 	busy map[story.Verb]bool
+	// stopVerifier is nil while no verifier runs.
+	stopVerifier context.CancelFunc
 }
 
 // checkInterval is the pause between the checks of a daemon, and between its probes.
@@ -235,6 +237,9 @@ func (w *world) begin() {
 		panic("the first topology is refused: " + w.log.last(1))
 	}
 	w.await(w.ctx, time.Minute, func() bool { return w.said.GetTopology() != nil && w.said.GetSettled() })
+	if w.story.Cluster.Outside {
+		w.watchFromOutside()
+	}
 	pause.For(w.ctx, 3*time.Second) // the checks pass, and the clients find the nodes
 }
 

@@ -18,6 +18,7 @@ const (
 	NoLeader    Excuse = "no-leader"
 	InFlight    Excuse = "in-flight"
 	Figures     Excuse = "figures"
+	Rounds      Excuse = "rounds"
 
 	FewWork    Excuse = "few-work"
 	Doubt      Excuse = "doubt"
@@ -67,6 +68,7 @@ var Excuses = map[Excuse]struct {
 	NoLeader:    {16 * time.Second, "while no majority has a leader; a new one waits for down_after"},
 	InFlight:    {500 * time.Millisecond, "from an order that is still on its way to the agent"},
 	Figures:     {31 * time.Second, "from a change of the load, and while figures are wrong or missing"},
+	Rounds:      {35 * time.Second, "from a fault that no check sees, and while no verifier can report: two rounds"},
 
 	// Roster cannot know better, or cannot do better.
 	FewWork:    {arrives, "while no other node works; for a sick node, fewer than half"},

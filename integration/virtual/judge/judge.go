@@ -218,6 +218,7 @@ func (c *checker) looked(look *Observation) {
 	c.senders()
 	c.users()
 	c.status()
+	c.outside()
 	c.periods = c.nextPeriods
 }
 

@@ -14,6 +14,8 @@ type Observation struct {
 	OldSchema bool
 	// Epoch changes with each restore.
 	Epoch uint64
+	// Verified is true while a verifier runs.
+	Verified bool
 
 	// The fields below are decisions of Roster. The rules judge them.
 
@@ -49,6 +51,9 @@ type Host struct {
 	Reconnects bool
 	// Faulty is true while it has a fault. LosesResults is true if its commands end without a result.
 	Faulty, LosesResults bool
+	// FailsUnseen is true if its users fail, although its checks pass. BrokenByWork is true if the command
+	// of a maintenance has caused that. BansBalancer is true if it refuses a balancer that reports.
+	FailsUnseen, BrokenByWork, BansBalancer bool
 	// Claim names its odd claim, if it has one.
 	Claim string
 	// Work is true while an operator's command runs on it. TakenOver is true if another user has
@@ -238,6 +243,8 @@ type Status struct {
 	Asked time.Time
 	// Fine is "ok" or "planned-work" if status says that nothing has failed. Otherwise it is empty.
 	Fine string
+	// FailsFromOutside is true if it says that a verifier or a balancer cannot use a node.
+	FailsFromOutside bool
 	// Settled and RolloutDone are as in status.
 	Settled, RolloutDone bool
 	// Waiting has the starts and drains that wait for an approval.

@@ -46,6 +46,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Users != "" && s.Cluster.Combined {
 		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
 	}
+	if !s.Cluster.Outside && slices.ContainsFunc(s.Steps, func(step Step) bool { return slices.Contains(outsideVerbs, step.Verb) }) {
+		return fmt.Errorf("the steps %v need a verifier and a balancer; fix: add `outside=yes` to the line `cluster`", outsideVerbs)
+	}
 	for _, file := range s.Topologies {
 		t, err := topology.Parse(file.Name, file.Source)
 		if err == nil && t.GetName() != file.Name {
@@ -136,7 +139,11 @@ func (s *Story) check(o Options, keys ...string) error {
 
 // expected describes the values of an option, or returns "" if value is one of them.
 func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "idle-check": {"yes"}, "users": {"fence", "manual"}}
+	choices := map[string][]string{
+		"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"},
+		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"},
+		"idle-check": {"yes"}, "outside": {"yes"}, "users": {"fence", "manual"},
+	}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":
 		if _, err := time.ParseDuration(value); err != nil {

@@ -28,7 +28,7 @@ func Draw(seed uint64) Story {
 	aim := Aim(seed)
 	d := &drawing{rng: random(seed, 2), on: aim[:]}
 	for range d.rng.IntN(4) {
-		d.on = append(d.on, pick(d, Verbs()))
+		d.on = append(d.on, pick(d, pairedVerbs()))
 	}
 	for range d.rng.IntN(4) { // planned work is much more frequent than faults
 		d.on = append(d.on, pick(d, []Verb{Maintain, Maintain, Drain, Apply, Canary, Join, Load, Claim}))
@@ -41,11 +41,23 @@ func Draw(seed uint64) Story {
 	for range 2 + d.rng.IntN(7) {
 		d.add(pick(d, d.on), d.seconds(1, 75))
 	}
+	d.drawOutside()
 	if d.task {
 		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}
 	slices.SortStableFunc(d.Steps, byTime)
 	return d.Story
+}
+
+// drawOutside lets a verifier and a balancer watch some clusters. They need the newest schema.
+func (d *drawing) drawOutside() {
+	if d.has(MaxSchema) || !d.oneIn(3) {
+		return
+	}
+	d.Cluster.Outside = true
+	for range d.rng.IntN(3) {
+		d.add(pick(d, outsideVerbs), d.seconds(1, 75))
+	}
 }
 
 func pick[T any](d *drawing, from []T) T { return from[d.rng.IntN(len(from))] }

@@ -43,6 +43,8 @@ type Cluster struct {
 	Writes bool
 	// Patient means that the operator ends no backoff after the last step.
 	Patient bool
+	// Outside means that a verifier and a balancer report to the members.
+	Outside bool
 	// Local means that the store of each host is its own disk.
 	Local bool
 	// IdleCheck means that the check of a store also works while its daemon is stopped.

@@ -39,6 +39,15 @@ const (
 	LoseResult    Verb = "lose-result"
 )
 
+// Faults for a cluster that is watched from outside. They are in no pair, since most clusters are not.
+const (
+	FailUnseen   Verb = "fail-unseen"
+	BanBalancer  Verb = "ban-balancer"
+	StopVerifier Verb = "stop-verifier"
+)
+
+var outsideVerbs = []Verb{FailUnseen, BanBalancer, StopVerifier}
+
 // Orders of the operator.
 const (
 	Drain        Verb = "drain"
@@ -129,6 +138,10 @@ var (
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
+		FailUnseen:   {targets: hosts, most: 3, ways: []string{"now", "by-work"}},
+		BanBalancer:  {targets: hosts, most: 3},
+		StopVerifier: {ways: []string{"restart", "forget"}},
+
 		Drain:        {targets: hosts, most: 2, may: []string{"deadline"}},
 		SwitchOff:    {targets: hosts, most: 4},
 		Cordon:       {targets: hosts, most: 2},
@@ -155,6 +168,10 @@ var (
 // Verbs returns all verbs, sorted.
 func Verbs() []Verb { return slices.Sorted(maps.Keys(kinds)) }
 
+func pairedVerbs() []Verb {
+	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(outsideVerbs, v) })
+}
+
 // How returns the option `how` of a step, or its default.
 func (s Step) How() string {
 	if ways := kinds[s.Verb].ways; s.Options["how"] == "" && len(ways) > 0 {
@@ -168,7 +185,7 @@ type Pair [2]Verb
 
 // Pairs returns all pairs of verbs.
 func Pairs() (all []Pair) {
-	verbs := Verbs()
+	verbs := pairedVerbs()
 	for i, a := range verbs {
 		for _, b := range verbs[i+1:] {
 			all = append(all, Pair{a, b})
