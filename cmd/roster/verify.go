@@ -29,6 +29,7 @@ type verifier struct {
 
 func newVerify(sh *shell) *cobra.Command {
 	_, cmd := newVerifier(sh)
+	cmd.AddCommand(newVerifyEnable(sh), newVerifyList(sh), newVerifyForget(sh))
 	return cmd
 }
 

@@ -8,7 +8,7 @@ case "$1" in
   *) exit 0 ;;
 esac
 [ -d /run/systemd/system ] || exit 0
-systemctl disable --now roster-server.service roster-agent.service roster-render.service roster-gate.service
+systemctl disable --now roster-server.service roster-agent.service roster-render.service roster-verify.service roster-gate.service
 set +e # nothing below may prevent the removal
 
 gate=

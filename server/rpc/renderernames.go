@@ -9,6 +9,7 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/evidence"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -16,17 +17,22 @@ import (
 	"roster/server/internal/party"
 )
 
-// A host that reports under another balancer's name hides the failures of that balancer. These checks
+// A host that reports under another host's name hides the failures that this one sees. These checks
 // run before a command is proposed, so they need no schema.
 
 // refuseHostName returns why a viewer's token gets no certificate for a name, or nil. source is the
-// caller's address. The balancer itself may join again.
+// caller's address. The host that reports under it may join again.
 func refuseHostName(state *fsm.State, name, source string, now time.Time) *storev1.Refusal {
 	asked := party.Host(state, name).URI()
 	for _, r := range state.Renderers() {
 		live := !party.RendererSilent(r, now) && !party.RendererRevoked(state, r)
 		if r.GetActor() == asked && live && !joinedFrom(state, name, source) {
 			return nameTaken(reasons.New(reasons.RendererExists, "name", r.GetName(), "identity", asked))
+		}
+	}
+	for _, v := range state.Verifiers() {
+		if v.GetActor() == asked && evidence.Broken(v, now) == nil && !joinedFrom(state, name, source) {
+			return nameTaken(reasons.New(reasons.VerifierExists, "verifier", v.GetName(), "identity", asked))
 		}
 	}
 	return nil

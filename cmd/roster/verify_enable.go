@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"roster/client/identity"
+)
+
+func newVerifyEnable(sh *shell) *cobra.Command {
+	return &cobra.Command{
+		Use:   "enable [TOKEN] -- FLAGS",
+		Short: "Test mail from this host, now and after each boot",
+		Long: `Get a viewer's certificate for this host, test mail once, and start the unit roster-verify.
+To create the token, run "roster token create viewer". If TOKEN is "-", the command reads it from
+standard input. To change the flags later, repeat the command without a token.
+
+FLAGS are those of "roster verify". They are saved in ` + verifyUnit.envFile() + `. The default of
+--name is the host's name.`,
+		Example: "  roster verify enable roster-viewer-… -- --user probe@example.org --password-file probe.password",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			tokens := cmd.ArgsLenAtDash()
+			if tokens != 0 && tokens != 1 {
+				return errors.New("the flags of `roster verify` follow after --\n  fix: roster verify enable TOKEN -- --user ADDRESS --password-file FILE")
+			}
+			flags, err := readVerifierFlags(sh, args[tokens:])
+			if err != nil {
+				return err
+			}
+			if err := verifyUnit.checkHost("roster verify --watch"); err != nil {
+				return err
+			}
+			if err := joinVerifier(cmd.Context(), sh, args[:tokens], flags.name); err != nil {
+				return err
+			}
+			return startVerifier(cmd.Context(), sh, flags)
+		},
+	}
+}
+
+// verifierFlags has the flags of the unit: those that one round takes too, and those of the watch.
+type verifierFlags struct {
+	name         string
+	round, watch []string
+}
+
+func readVerifierFlags(sh *shell, given []string) (verifierFlags, error) {
+	v, cmd := newVerifier(sh)
+	v.name = shortHostName()
+	var round []string
+	err := cmd.Flags().ParseAll(given, func(flag *pflag.Flag, value string) (err error) {
+		switch flag.Name {
+		case "watch", "name", "interval":
+			return cmd.Flags().Set(flag.Name, value)
+		case "password-file", "tls-ca":
+			if value, err = lastingPath(value); err != nil {
+				return fmt.Errorf("--%s: %w", flag.Name, err)
+			}
+		}
+		round = append(round, "--"+flag.Name+"="+value)
+		return cmd.Flags().Set(flag.Name, value)
+	})
+	if rest := cmd.Flags().Args(); err == nil && len(rest) > 0 {
+		err = fmt.Errorf("%q is not a flag", rest[0])
+	}
+	if err != nil {
+		return verifierFlags{}, fmt.Errorf("%w\n  fix: `roster verify --help` lists the flags", err)
+	}
+	if err := verifyUnit.checkFlags(round); err != nil {
+		return verifierFlags{}, fmt.Errorf("%w\n  fix: choose a name without quotes, \\ and $", err)
+	}
+	v.watch = true
+	watch := []string{"--name=" + v.name, "--interval=" + v.interval.String()}
+	return verifierFlags{name: v.name, round: round, watch: watch}, v.validate()
+}
+
+// lastingPath returns a path by which the unit finds a file.
+func lastingPath(path string) (string, error) {
+	file, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	if !file.Mode().IsRegular() {
+		return "", fmt.Errorf("the unit needs a regular file, and %s is not one", path)
+	}
+	return filepath.Abs(path)
+}
+
+// joinVerifier gets the unit's certificate. Without a token, the unit must have one.
+func joinVerifier(ctx context.Context, sh *shell, tokens []string, name string) error {
+	if len(tokens) == 0 {
+		if _, err := identity.In(verifyUnit.userFolder()).Leaf(); err != nil {
+			return fmt.Errorf("the unit has no certificate: %w\n  fix: run `roster token create viewer`, and give the token before --", err)
+		}
+		return nil
+	}
+	token, err := sh.parseToken(tokens[0], identity.Viewer)
+	if err != nil {
+		return err
+	}
+	return verifyUnit.join(ctx, sh, token, name+"-verify") // a renderer on this host has the plain name
+}
+
+// startVerifier makes one round, and then starts the unit. Flags that test nothing do not replace those in force.
+func startVerifier(ctx context.Context, sh *shell, flags verifierFlags) error {
+	err := verifyUnit.runOnce(ctx, sh, append([]string{"verify"}, flags.round...)...)
+	ended, _ := errors.AsType[*exec.ExitError](err)
+	hasResult := ended != nil && ended.Exited() && ended.ExitCode() < checkUnknown
+	if err != nil && !hasResult {
+		return errors.New("mail was not tested, so the unit stays as it was\n  fix: correct the error above, and repeat the command without the token")
+	}
+	if err := verifyUnit.saveFlags(slices.Concat(flags.watch, flags.round)); err != nil {
+		return err
+	}
+	for _, order := range []string{"enable", "restart"} {
+		if err := verifyUnit.systemctl(ctx, order); err != nil {
+			return err
+		}
+	}
+	sh.printLine("The unit roster-verify tests mail, now and after each boot. `roster status` shows its result.")
+	return sh.printData(verifyUnit.files())
+}

@@ -1,0 +1,123 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"roster/client"
+	"roster/client/identity"
+	"roster/cmd/internal/contexts"
+	"roster/internal/render"
+	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// viewerUnit is a packaged unit that runs one command with a viewer's certificate.
+type viewerUnit string
+
+const (
+	renderUnit viewerUnit = "render"
+	verifyUnit viewerUnit = "verify"
+)
+
+func (u viewerUnit) name() string { return "roster-" + string(u) }
+
+// envFile has the unit's flags.
+func (u viewerUnit) envFile() string { return "/etc/roster/" + string(u) + ".env" }
+
+// userFolder has the unit's certificate and context.
+func (u viewerUnit) userFolder() string { return "/etc/roster/" + string(u) + "/roster" }
+
+func (u viewerUnit) files() *filev1.WrittenFiles {
+	return &filev1.WrittenFiles{Files: []string{u.userFolder(), u.envFile()}}
+}
+
+// checkHost returns an error unless this process can start the unit, which runs a command.
+func (u viewerUnit) checkHost(command string) error {
+	if !hasUnit(u.name()) || os.Geteuid() != 0 {
+		return fmt.Errorf("this command needs root, systemd and Roster's package\n  fix: install the package and run it as root, or run `%s` yourself", command)
+	}
+	return nil
+}
+
+// shortHostName returns the name under which a unit reports by default. It may be empty.
+func shortHostName() string {
+	host, _ := os.Hostname() // the check of the flags refuses an empty name
+	host, _, _ = strings.Cut(host, ".")
+	return strings.ToLower(host)
+}
+
+// checkFlags returns an error if saveFlags cannot quote a flag.
+func (u viewerUnit) checkFlags(flags []string) error {
+	if i := slices.IndexFunc(flags, func(flag string) bool { return strings.ContainsAny(flag, "'\"\\$`\r\n") }); i >= 0 {
+		return fmt.Errorf("%q cannot stand in %s", flags[i], u.envFile())
+	}
+	return nil
+}
+
+func (u viewerUnit) saveFlags(flags []string) error {
+	text := fmt.Sprintf("ROSTER_%s_FLAGS=\"'%s'\"\n", strings.ToUpper(string(u)), strings.Join(flags, "' '"))
+	return renameio.WriteFile(u.envFile(), []byte(text), 0o644)
+}
+
+func (u viewerUnit) systemctl(ctx context.Context, args ...string) error {
+	if out, err := exec.CommandContext(ctx, "systemctl", append(args, u.name())...).CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s: %w: %s\n  fix: read `journalctl -u %s`", args[0], err, out, u.name())
+	}
+	return nil
+}
+
+// runOnce runs this program with the unit's certificate, and shows its output.
+func (u viewerUnit) runOnce(ctx context.Context, sh *shell, args ...string) error {
+	once := exec.CommandContext(ctx, "/proc/self/exe", args...)
+	once.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + filepath.Dir(u.userFolder())}
+	once.Stdout, once.Stderr = sh.err, sh.err
+	return once.Run()
+}
+
+// join gets and stores the unit's certificate.
+func (u viewerUnit) join(ctx context.Context, sh *shell, token identity.Token, name string) error {
+	folder := u.userFolder()
+	if err := errors.Join(os.MkdirAll(folder, 0o700), identity.In(folder).CheckReplace()); err != nil {
+		return err
+	}
+	ctx, cancel := sh.connect.Call(ctx)
+	defer cancel()
+	joined, err := client.Join(ctx, sh.joinConfig(""), token, name)
+	nameInUse := client.Reason(err) == reasons.RendererExists || client.Reason(err) == reasons.VerifierExists
+	if nameInUse && hasHostCertificate(identity.In(folder), token.Cluster, name) {
+		sh.printLine("This host keeps its certificate. The token was not used.")
+		return nil
+	}
+	if err == nil {
+		err = joined.Store(folder)
+	}
+	if err != nil {
+		return fmt.Errorf("join: %w", err)
+	}
+	config, own := filepath.Join(folder, "config.yaml"), identity.In("")
+	if err := os.Remove(config); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be for another cluster
+		return err
+	}
+	return contexts.Save(config, &filev1.Context{Name: joined.GetCluster(), Members: joined.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+}
+
+// hasHostCertificate reports whether the files have the certificate that a viewer's token gives to a name.
+func hasHostCertificate(files identity.Files, cluster, name string) bool {
+	leaf, err := files.Leaf()
+	if err != nil || time.Now().After(leaf.NotAfter) {
+		return false
+	}
+	who, err := identity.FromCertificate(leaf)
+	return err == nil && who == identity.Identity{Cluster: cluster, Role: identity.Viewer, Name: render.HostPrefix + name}
+}
