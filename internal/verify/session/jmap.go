@@ -155,7 +155,7 @@ func (s *jmap) set(arguments object) error {
 	for _, refused := range []refusals{result.NotCreated, result.NotDestroyed} {
 		for _, refusal := range refused {
 			if refusal.Type != "notFound" { // another verifier may have deleted it
-				return fmt.Errorf("Email/set: %s %s", refusal.Type, refusal.Description)
+				return fmt.Errorf("the server refuses Email/set: %s %s", refusal.Type, refusal.Description)
 			}
 		}
 	}
