@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"roster/internal/verify/mark"
@@ -29,7 +30,7 @@ func (t *trial) deliver(ctx context.Context, senders []*path) {
 		defer close(accepted)
 		each(senders, connectionsAtOnce, func(p *path) {
 			m := t.author.New(time.Now())
-			began, err := t.paced(ctx, func() error { return p.Send(ctx, m) })
+			began, err := t.paced(ctx, p, func() error { return p.Send(ctx, m) })
 			// The server may have the message although the round ended before its answer.
 			interrupted := ctx.Err() != nil && session.Explain(err).Step == v1.VerifyStep_VERIFY_STEP_SEND
 			if err != nil && !interrupted {
@@ -56,7 +57,7 @@ func (t *trial) deliver(ctx context.Context, senders []*path) {
 // offer tries the senders without a message, since nothing could delete it.
 func (t *trial) offer(ctx context.Context, senders []*path) {
 	each(senders, connectionsAtOnce, func(p *path) {
-		began, err := t.paced(ctx, func() error { return p.Offer(ctx) })
+		began, err := t.paced(ctx, p, func() error { return p.Offer(ctx) })
 		if err == nil {
 			err = errNoReader
 		}
@@ -66,15 +67,36 @@ func (t *trial) offer(ctx context.Context, senders []*path) {
 
 // paced makes an SMTP session when its turn has come. A server may enforce its rate limit by closing
 // connections at once, and other programs on this host count too. So such a session is tried twice more.
-func (t *trial) paced(ctx context.Context, send func() error) (time.Time, error) {
+func (t *trial) paced(ctx context.Context, p *path, send func() error) (time.Time, error) {
 	for tries := 1; ; tries++ {
 		t.pace.wait(ctx)
 		began := time.Now()
 		err := send()
-		why := session.Explain(err)
-		closedAtOnce := why.Cause == session.Closed && why.Step < v1.VerifyStep_VERIFY_STEP_LOGIN
-		if !closedAtOnce || tries == 3 || !pause.For(ctx, t.pace.window) {
+		p.wasClosed = p.wasClosed || closedAtOnce(err)
+		if !closedAtOnce(err) || tries == 3 || !pause.For(ctx, t.pace.window) {
 			return began, err
+		}
+	}
+}
+
+func closedAtOnce(err error) bool {
+	why := session.Explain(err)
+	return why.Cause == session.Closed && why.Step < v1.VerifyStep_VERIFY_STEP_LOGIN
+}
+
+// excuseLimited takes back the failures of SMTP ports that closed each connection in place of a greeting.
+// A node that gets clients greets its agent, so it refuses only this host. But a balancer without nodes
+// does the same. So a public address is excused only if a node has closed a connection too.
+func excuseLimited(paths []*path) {
+	if !slices.ContainsFunc(paths, func(p *path) bool { return p.Node != "" && p.wasClosed }) {
+		return
+	}
+	for _, p := range paths {
+		why := session.Explain(p.err)
+		notGreeted := why.Cause == session.Closed && why.Step == v1.VerifyStep_VERIFY_STEP_GREETING
+		if p.wasClosed && notGreeted {
+			p.err = &session.Error{Step: why.Step, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_CALLER_REFUSED,
+				Answer: "the server closes connections at once; fix: exempt this host from its rate limits and bans"}
 		}
 	}
 }

@@ -26,6 +26,8 @@ type path struct {
 	done bool
 	err  error
 	took time.Duration
+	// wasClosed is true once an SMTP port has closed a connection before the login.
+	wasClosed bool
 }
 
 // pathKey names a path from round to round.

@@ -66,6 +66,8 @@ type node struct {
 	deaf, readOnly bool
 	// onlySASL makes POP3 offer AUTH PLAIN, and refuse PASS.
 	onlySASL bool
+	// closesAtOnce makes its ports close each connection without a greeting.
+	closesAtOnce bool
 	// dav replaces the server for plain files.
 	dav             http.Handler
 	elsewhere       string
@@ -162,6 +164,8 @@ func (n *node) serve(service string) *v1.Endpoint {
 	}
 	switch {
 	case n.silent:
+	case n.closesAtOnce:
+		go closeEach(l)
 	case service == plan.IMAP:
 		go n.serveIMAP(l, config)
 	case service == plan.POP3:

@@ -1,10 +1,12 @@
 package verify
 
 import (
+	"net"
 	"testing"
 
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapserver"
+	"github.com/pires/go-proxyproto"
 
 	"roster/internal/verify/plan"
 )
@@ -30,4 +32,22 @@ func TestAMessageIsFoundThatAppearsAfterAHigherUID(t *testing.T) {
 		t.Error("only a further session has found it")
 	}
 	s.expectEmpty(s.store)
+}
+
+func closeEach(l net.Listener) {
+	for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+		_ = conn.Close()
+	}
+}
+
+// Above its rate limit, Stalwart closes connections without a greeting. So does a balancer without nodes.
+func TestAClosedConnectionFailsOnlyAtThePublicAddress(t *testing.T) {
+	s := newSite(t)
+	s.add("a", &node{}, plan.MX, plan.IMAP)
+	balancer := (&node{site: s, noTLS: true, closesAtOnce: true}).serve(plan.MX)
+	s.config.Plan = plan.Options{Via: []string{"127.0.0.1"}, Ports: map[string]uint16{plan.MX: uint16(balancer.GetPort()), plan.IMAP: 0}}
+	s.expect(" smtp-inbound GREETING")
+
+	s.add("b", &node{closesAtOnce: true, proxy: proxyproto.SKIP}, plan.MX)
+	s.expect("b smtp-inbound GREETING CALLER_REFUSED", " smtp-inbound GREETING CALLER_REFUSED")
 }

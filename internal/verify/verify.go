@@ -147,6 +147,7 @@ func (v *Verifier) try(ctx context.Context, traffic *v1.Traffic) ([]*path, error
 		own := slice.Filter(paths, func(p *path) bool { return p.Account == a })
 		v.newTrial(own).run(ctx)
 	})
+	excuseLimited(paths)
 	for _, a := range accounts {
 		err = cmp.Or(err, gates[a].finish())
 	}

@@ -157,16 +157,24 @@ func (c *Client) NeedsHeader(ctx context.Context) bool {
 		return true
 	}
 	defer conn.leave()
+	reachedGreeting := false
 	err = conn.within(shortWait, func() error {
 		if c.Endpoint.GetTls() == v1.Tls_TLS_IMPLICIT {
-			conn.use(tls.Client(conn.raw, &tls.Config{ServerName: c.ServerName, InsecureSkipVerify: true}))
+			layer := tls.Client(conn.raw, &tls.Config{ServerName: c.ServerName, InsecureSkipVerify: true})
+			conn.use(layer)
+			if err := layer.Handshake(); err != nil {
+				return err
+			}
 		}
 		if service.Of(c.Service).Web {
 			_, err := conn.ask("OPTIONS / HTTP/1.0\r\n")
 			return err
 		}
+		reachedGreeting = true
 		_, err := conn.text.ReadLine()
 		return err
 	})
-	return err != nil
+	// An SMTP server that closes here has not waited for a header. Stalwart does so above its rate limit.
+	limited := reachedGreeting && plan.Sends(c.Service) && Explain(err).Cause == Closed
+	return err != nil && !limited
 }
