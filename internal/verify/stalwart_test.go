@@ -51,3 +51,14 @@ func TestAClosedConnectionFailsOnlyAtThePublicAddress(t *testing.T) {
 	s.add("b", &node{closesAtOnce: true, proxy: proxyproto.SKIP}, plan.MX)
 	s.expect("b smtp-inbound GREETING CALLER_REFUSED", " smtp-inbound GREETING CALLER_REFUSED")
 }
+
+// A busy server that greets late seems to wait for a header.
+func TestAServerThatRefusesTheProxyHeaderIsTriedWithout(t *testing.T) {
+	s := newSite(t)
+	s.add("a", &node{proxy: proxyproto.SKIP})
+	s.expect()
+	for key := range s.passed {
+		s.passed[key] = true
+	}
+	s.expect()
+}

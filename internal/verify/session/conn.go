@@ -109,6 +109,11 @@ func (c *Client) connect(ctx context.Context) (*conn, error) {
 	}
 	if err := conn.open(); err != nil {
 		_ = conn.Close()
+		mayRefuseHeader := c.SendsHeader && Explain(err).Cause != Silent && Explain(err).Obstacle != untrusted
+		if mayRefuseHeader && !c.waitsForHeader(ctx, connectWait) { // it was only slow when NeedsHeader asked
+			c.SendsHeader = false
+			return c.connect(ctx)
+		}
 		if c.SendsHeader && Explain(err).Cause == Closed {
 			return nil, &Error{Step: stepConnect, Obstacle: unreachable,
 				Answer: "the server closed the connection after the PROXY header; fix: run the verifier on a host that it trusts as a proxy"}
@@ -152,13 +157,21 @@ func (c *conn) open() error {
 // NeedsHeader reports whether the endpoint expects a PROXY header from this host. Some servers expect it
 // only from balancers, and ban other hosts that send it. So this tries a connection without one.
 func (c *Client) NeedsHeader(ctx context.Context) bool {
+	if clientBegins := service.Of(c.Service).Web || c.Endpoint.GetTls() == v1.Tls_TLS_IMPLICIT; clientBegins {
+		return c.waitsForHeader(ctx, connectWait) // such a server refuses other bytes at once, so waiting costs nothing
+	}
+	return c.waitsForHeader(ctx, shortWait)
+}
+
+// waitsForHeader reports whether a connection without a header gets no answer in some time.
+func (c *Client) waitsForHeader(ctx context.Context, limit time.Duration) bool {
 	conn, err := c.dial(ctx)
 	if err != nil {
 		return true
 	}
 	defer conn.leave()
 	reachedGreeting := false
-	err = conn.within(shortWait, func() error {
+	err = conn.within(limit, func() error {
 		if c.Endpoint.GetTls() == v1.Tls_TLS_IMPLICIT {
 			layer := tls.Client(conn.raw, &tls.Config{ServerName: c.ServerName, InsecureSkipVerify: true})
 			conn.use(layer)
