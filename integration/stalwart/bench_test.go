@@ -15,11 +15,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// threeReal starts three nodes, and skips the test without the real Stalwart.
-func threeReal(t *testing.T, o scenario) *mailSite {
+func requireReal(t *testing.T) {
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		t.Skip("set ROSTER_TEST_STALWART to the path of Stalwart 0.16")
 	}
+}
+
+// threeReal starts three nodes, and skips the test without the real Stalwart.
+func threeReal(t *testing.T, o scenario) *mailSite {
+	requireReal(t)
 	o.nodes, o.mode, o.model, o.as = 3, v1.ChangeMode_CHANGE_MODE_GATE, "unified", "0.16"
 	s, _ := o.start(t)
 	return s

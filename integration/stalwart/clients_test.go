@@ -31,6 +31,9 @@ const pace = 100 * time.Millisecond
 // frontHost returns the host that clients dial. A test may replace it: each has its own process.
 var frontHost = func(string) string { return netns.Hub }
 
+// webScheme begins the URLs of JMAP and WebDAV. A test may replace it too.
+var webScheme = "http://"
+
 func front(service string) string {
 	return net.JoinHostPort(frontHost(service), strconv.Itoa(ports[service]))
 }

@@ -72,6 +72,10 @@ type scenario struct {
 	drivers []string
 	// preset adds services to each model. With submission, the nodes have that too.
 	preset topology.PresetOptions
+	// pop3 adds POP3 wherever a model has IMAP.
+	pop3 bool
+	// defaultLimits leaves the rate limits and the spam filter of 0.16 on.
+	defaultLimits bool
 	// tasks gives the nodes indexing and housekeeping.
 	tasks bool
 	// purgeEvery makes the fake run housekeeping that often. Do not set it if a stop follows a crash:
@@ -95,6 +99,9 @@ func (o scenario) start(t *testing.T) (*mailSite, *cluster.Status) {
 	}
 	if o.preset.Submission {
 		ports["submission"] = 587 // this process runs no other test
+	}
+	if o.pop3 {
+		ports["pop3"] = 110
 	}
 	if o.program != "" {
 		useProgram(t, o.program)
@@ -130,8 +137,11 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, network: network, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
 		preset: o.preset, hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
 	}
-	s.servers = newMailServers(t, s.Dir, o.as, o.proxied, o.settings)
+	s.servers = newMailServers(t, s.Dir, o)
 	s.servers.purgeEvery = o.purgeEvery
+	if o.pop3 {
+		s.adjust = addPOP3
+	}
 	header := map[bool]v1.ProxyProtocol{true: v1.ProxyProtocol_PROXY_PROTOCOL_V2}[o.proxied]
 	var all []cluster.Node
 	for i, l := range s.like {
@@ -192,12 +202,20 @@ func (s *mailSite) settle(model string) *cluster.Status {
 		render := func(name string, args ...string) *cluster.Process {
 			return s.BackgroundOf(cmp.Or(thisBuild, cluster.Binary(s.t)), name, args...)
 		}
-		s.proxy = haproxy.Follow(s.t, render, s.retries, "--bind", netns.Hub, "--port", "jmap=8080,webdav=8081")
+		s.proxy = haproxy.Follow(s.t, render, s.retries, "--bind", netns.Hub, "--port", backend("jmap")+"=8080,"+backend("webdav")+"=8081")
 	}
 	for service := range ports {
-		s.proxy.Await(service, status.Services[service].Nodes...)
+		s.proxy.Await(backend(service), status.Services[service].Nodes...)
 	}
 	return status
+}
+
+// backend returns HAProxy's name for a service.
+func backend(service string) string {
+	if paths[service] != "" && webScheme == "https://" {
+		return service + "-tls"
+	}
+	return service
 }
 
 // processes returns the process ids of the mail servers, by node.

@@ -30,11 +30,12 @@ type mailServers struct {
 	purgeEvery time.Duration
 }
 
-// newMailServers finds the program and starts its stores. The fake runs as the given
-// version.
-func newMailServers(t *testing.T, dir, version string, proxied bool, more func(program.Settings) error) *mailServers {
+// newMailServers finds the program and starts its stores. The fake runs as the version of
+// the scenario.
+func newMailServers(t *testing.T, dir string, o scenario) *mailServers {
 	t.Helper()
 	s := &mailServers{dir: dir}
+	version := o.as
 	var err error
 	if s.Program, err = program.Find(dir); err == nil && s.Real() {
 		version = s.Version
@@ -44,7 +45,7 @@ func newMailServers(t *testing.T, dir, version string, proxied bool, more func(p
 		}
 	}
 	if s.is016 = strings.HasPrefix(version, "0.16"); s.is016 && err == nil {
-		err = s.prepare(proxied, more)
+		err = s.prepare(o)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -77,15 +78,15 @@ func (s *mailServers) config(node int) *filev1.StalwartConfig {
 }
 
 // prepare changes the settings of a new 0.16 database for these tests.
-func (s *mailServers) prepare(proxied bool, more func(program.Settings) error) error {
+func (s *mailServers) prepare(o scenario) error {
 	return s.Prepare(s.config(0).GetConfig(), password, []string{"FAKE_STORE=" + s.env()["FAKE_STORE"]}, func(now program.Settings) error {
 		redis := program.Object{"@type": "Redis", "url": fmt.Sprintf("redis://%s:%d", s.stores.Host, s.stores.Redis)}
-		// All clients have HAProxy's address, so the limits for each address must be
-		// off. Stalwart creates its default limits if it finds none.
-		_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "none", "enable": false,
-			"rate": program.Object{"count": 5, "period": 1000}})
+		var err error
+		if !o.defaultLimits {
+			err = liftLimits(now)
+		}
 		_, err2 := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
-		if proxied {
+		if o.proxied {
 			domain, err := now.Create("x:Domain", program.Object{"name": "host.test"})
 			// In a cluster with a domain, Roster's own login works only from the host.
 			_, err3 := now.Create("x:Account", program.Object{"@type": "User", "name": "admin", "domainId": domain, "roles": program.Object{"@type": "Admin"},
@@ -94,17 +95,25 @@ func (s *mailServers) prepare(proxied bool, more func(program.Settings) error) e
 				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
 			}))
 		}
-		if more != nil {
-			err2 = errors.Join(err2, more(now))
+		if o.settings != nil {
+			err2 = errors.Join(err2, o.settings(now))
 		}
 		return errors.Join(err, err2,
 			now.Update("x:Coordinator", "singleton", redis),
 			now.Update("x:Imap", "singleton", program.Object{"allowPlainTextAuth": true}),
-			now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}),
 			// Without a name server, Stalwart cannot find Pyzor's host, and then applies no
 			// settings.
 			now.Update("x:SpamPyzor", "singleton", program.Object{"enable": false}))
 	})
+}
+
+// liftLimits turns the rate limits and the spam filter off.
+func liftLimits(now program.Settings) error {
+	// All clients have HAProxy's address, so the limits for each address must be
+	// off. Stalwart creates its default limits if it finds none.
+	_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "none", "enable": false,
+		"rate": program.Object{"count": 5, "period": 1000}})
+	return errors.Join(err, now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}))
 }
 
 // cheapHash returns a hash of the password. Without optimisation, Stalwart's own hash takes a second for each login.
@@ -116,7 +125,7 @@ func cheapHash() string {
 // addUsers creates accounts through any node that serves JMAP.
 func (s *mailServers) addUsers(users ...string) error {
 	if s.is016 {
-		now := program.Settings{Base: "http://" + front("jmap"), Password: password}
+		now := program.Settings{Base: webScheme + front("jmap"), Password: password}
 		domain, err := now.Create("x:Domain", program.Object{"name": "example.test"})
 		for _, user := range users {
 			if err != nil {

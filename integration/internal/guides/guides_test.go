@@ -239,6 +239,9 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 	}
 	for _, page := range pages(t) {
 		for _, b := range BlocksOf(t, page) {
+			if page == stalwart && b.Section == "Test messages" {
+				continue // package stalwart follows it, with the real program
+			}
 			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
 				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.Section, b.Text)
 			}
