@@ -174,6 +174,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		w.start(ctx, &wait)
 	}
 	wait.Go(func() { a.watchFreeze(ctx) })
+	wait.Go(func() { a.boundLogs(ctx) })
 	wait.Go(func() { a.link.Run(ctx, instance, a.awaitFirstProbes) })
 	wait.Wait()
 	return nil

@@ -14,9 +14,6 @@ import (
 	"roster/proto/readable"
 )
 
-// longestLog is the size at which the next start rotates the log.
-const longestLog = 8 << 20
-
 // LogPath returns the path of the log with the output of the daemon and its
 // commands.
 func (r Runner) LogPath() string { return filepath.Join(r.Spec.Dir, "output.log") }
@@ -25,15 +22,6 @@ func (r Runner) LogPath() string { return filepath.Join(r.Spec.Dir, "output.log"
 // lead to any file of the host.
 func (r Runner) OpenLog() (*os.File, error) {
 	return os.OpenFile(r.LogPath(), os.O_CREATE|os.O_RDWR|os.O_APPEND|unix.O_NOFOLLOW, 0o640)
-}
-
-// RotateLog renames a large log to output.log.1, replacing any file of that name.
-func (r Runner) RotateLog() error {
-	info, err := os.Lstat(r.LogPath())
-	if err != nil || info.Size() < longestLog {
-		return nil
-	}
-	return os.Rename(r.LogPath(), r.LogPath()+".1")
 }
 
 // DescribeLog returns a sentence with the path of the log, and with its last line
