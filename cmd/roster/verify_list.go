@@ -17,7 +17,7 @@ func newVerifyList(sh *shell) *cobra.Command {
 		Short: "Show the last results of the verifiers that watch",
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
-		response, err := call(ctx, sh, v1.NewVerifyServiceClient(link).ListVerifiers, request)
+		response, err := list(ctx, sh, v1.NewVerifyServiceClient(link).ListVerifiers, request)
 		return show(sh, response, explainUnsupported(err), view.Verifiers, response.GetVerifiers())
 	})
 }

@@ -80,7 +80,7 @@ func (w *watched) round(letters string) {
 	}
 }
 
-func TestTwofailuresInARowAreNotOK(t *testing.T) {
+func TestTwoFailuresInARowAreNotOK(t *testing.T) {
 	for history, want := range map[string]bool{
 		"fp": true, "fp pf": true, "fp pp fp": true, "fp .p fp": true, "fp fp pp": true,
 		"up up": true, "pp gp gp": true, "fp fp drain-a": true, "fp fp change-a": true, "ppf ppf pp": true,

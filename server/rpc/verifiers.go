@@ -19,7 +19,8 @@ func (s *verifyServer) ListVerifiers(ctx context.Context, r *v1.ListVerifiersReq
 	if err != nil {
 		return nil, err
 	}
-	return &v1.ListVerifiersResponse{Verifiers: state.Verifiers(), Index: state.Index()}, nil
+	verifiers, next, err := pageOf(state.Verifiers(), (*v1.Verifier).GetName, r)
+	return &v1.ListVerifiersResponse{Verifiers: verifiers, Index: state.Index(), NextPageToken: next}, err
 }
 
 // ReportVerifier implements VerifyService.

@@ -118,3 +118,4 @@ mail_certificate_warnings: 0
 offline_user_groups: 0
 findings: []
 spares: []
+verifiers: []

@@ -742,10 +742,15 @@ func (x *VerifierStatus) GetNotTried() uint32 {
 	return 0
 }
 
-// Which member may answer.
+// Requests the verifiers.
 type ListVerifiersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Stale bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	// The maximum number of entries in one answer. 0: as many as fit. See
+	// docs/reference/api.md.
+	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The next_page_token of the previous answer. Empty: the first page.
+	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -787,11 +792,27 @@ func (x *ListVerifiersRequest) GetStale() bool {
 	return false
 }
 
+func (x *ListVerifiersRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListVerifiersRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 // The verifiers at one index, sorted by name.
 type ListVerifiersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Verifiers     []*Verifier            `protobuf:"bytes,1,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Verifiers []*Verifier            `protobuf:"bytes,1,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	Index     uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -838,6 +859,13 @@ func (x *ListVerifiersResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *ListVerifiersResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
 }
 
 // The result of a round, with at most 4,096 results.
@@ -1108,12 +1136,16 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\x11delivery_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x10deliveryDuration\x12\x16\n" +
 	"\x06passed\x18\x06 \x01(\rR\x06passed\x12\x16\n" +
 	"\x06failed\x18\a \x01(\rR\x06failed\x12\x1b\n" +
-	"\tnot_tried\x18\b \x01(\rR\bnotTried\",\n" +
+	"\tnot_tried\x18\b \x01(\rR\bnotTried\"h\n" +
 	"\x14ListVerifiersRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"`\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1b\n" +
+	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x03 \x01(\tR\tpageToken\"\x88\x01\n" +
 	"\x15ListVerifiersResponse\x121\n" +
 	"\tverifiers\x18\x01 \x03(\v2\x13.roster.v1.VerifierR\tverifiers\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"\xbd\x01\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xbd\x01\n" +
 	"\x15ReportVerifierRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05round\x18\x02 \x01(\v2\x16.roster.v1.VerifyRoundR\x05round\x12+\n" +
