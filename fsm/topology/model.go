@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/background"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -14,7 +15,8 @@ const MixedModel = "mixed"
 
 // Model returns the model that a topology's structure follows: one of Models,
 // or MixedModel. Names, sizes, floors, policy and the order of the pools do not
-// matter. A topology with a shared pool is mixed.
+// matter, nor do shared pools for background tasks. Any other shared pool makes
+// a topology mixed.
 //
 // In a geographic topology, each pool belongs to one region. There are at least
 // two regions, and not all of them have the same pools. In the other models,
@@ -22,7 +24,7 @@ const MixedModel = "mixed"
 // Only a unified topology may have more services, such as submission, because
 // every node still runs every service.
 func Model(t *v1.Topology) string {
-	pools := t.GetPools()
+	pools := slices.DeleteFunc(slices.Clone(t.GetPools()), onlyAddsTasks)
 	if len(pools) == 0 || slices.ContainsFunc(pools, (*v1.Pool).GetShared) {
 		return MixedModel
 	}
@@ -43,6 +45,11 @@ func Model(t *v1.Topology) string {
 		}
 	}
 	return MixedModel
+}
+
+func onlyAddsTasks(p *v1.Pool) bool {
+	hasClients := func(service string) bool { return !slices.Contains(background.All(), service) }
+	return p.GetShared() && !slices.ContainsFunc(p.GetServices(), hasClients)
 }
 
 // shapeOf returns the services of each pool, sorted, so that equal structures

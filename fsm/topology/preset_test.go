@@ -295,6 +295,9 @@ func TestAModelIsRecognisedUpToNamesAndSizesAlone(t *testing.T) {
 	}
 	for _, model := range Models() {
 		same := map[string]func(*v1.Topology){
+			"a shared pool for tasks": func(top *v1.Topology) {
+				top.Pools = append(top.Pools, &v1.Pool{Name: "tasks", Services: []string{"push", "indexing"}, Shared: true})
+			},
 			"other names": func(top *v1.Topology) {
 				for i, p := range top.Pools {
 					p.Name = fmt.Sprintf("p%d", i)
