@@ -18,6 +18,7 @@ type choice struct {
 	// given reports, by node and then service, whether an earlier choice gives the service
 	// to the node. It is nil for exclusive pools.
 	given  []bool
+	alone  []bool    // by service: earlier choices give it to exactly one node
 	quotas [][]quota // by pool: members that floors over parts of the nodes need
 	kept   [][]bool  // by pool: see findKept
 	places partition
@@ -25,6 +26,7 @@ type choice struct {
 
 func (c *cluster) newChoice(group []int, openings []opening, keep bool, given []bool) *choice {
 	x := &choice{cluster: c, group: group, openings: openings, keep: keep, given: given}
+	x.alone = x.findAlone()
 	x.quotas = x.nest(x.partFloors())
 	x.places = x.findPlaces(x.quotas)
 	x.kept = make([][]bool, len(c.pools))

@@ -36,6 +36,8 @@ func (d *difference) reason() *v1.Reason {
 			return d.floorReason()
 		case slices.Contains(unevenSpread, r):
 			return d.spreadReason(slices.Index(unevenSpread, r))
+		case r == lastOfKind && d.pools[d.pool].GetShared():
+			return reasons.New(reasons.SharedAvoidsOnlyNode)
 		case r.hasAmount:
 			return reasons.New(r.reason, "more", reasons.Number(n))
 		}

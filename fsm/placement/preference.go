@@ -31,7 +31,7 @@ type preference struct {
 
 // preferences has the rules in order, the most important one first. A new rule needs one
 // entry here, and its text in package reasons. docs/concepts/placement.md lists the rules. If
-// the bits of all rules do not fit, arrange panics: make solver.Cost longer.
+// the bits of all rules do not fit, arrange panics. The length of solver.Cost is released.
 //
 // A rollout must not make another choice cheaper than its own target. So a rule may only
 // depend on facts that moves do not change, or count the work that is left, such as starts.
@@ -51,10 +51,15 @@ var preferences = arrange(slices.Concat([]*preference{
 	{bits: 20, against: undrains, reason: reasons.MoreUndrains, hasAmount: true},
 	{bits: 18, against: movesSlot, reason: reasons.MoreSlotsMove, hasAmount: true},
 	{bits: 19, against: worseGrade, reason: reasons.BetterGradeFirst},
-	{bits: 21, against: hadFewSessions, reason: reasons.EmptiestLeaves},
+	lastOfKind,
 }))
 
 var (
+	// lastOfKind has one rule for pools with `scale` and one for shared pools. No pool is both, so the
+	// two use the same bits.
+	lastOfKind = &preference{bits: 21, reason: reasons.EmptiestLeaves, against: func(x *choice, i, k int) int64 {
+		return hadFewSessions(x, i, k) + servesAlone(x, i)
+	}}
 	// missingForFloors counts the members that floors over parts of the nodes lack.
 	missingForFloors = &preference{bits: 17, reason: reasons.FloorNeedsOthers}
 	// unevenSpread has one rule per spread key. Its cost is the sum of the squared member

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 )
 
 // openShared returns the opening of a shared pool, whose members may have other slots
@@ -64,4 +65,23 @@ func (x *choice) gives(i, s int) bool { return x.given != nil && x.given[i*len(x
 // givesAll reports whether earlier choices give all services of a pool to a node.
 func (x *choice) givesAll(i, k int) bool {
 	return x.given != nil && !slices.ContainsFunc(x.pools[k].services, func(s int) bool { return !x.gives(i, s) })
+}
+
+func (x *choice) findAlone() []bool {
+	nodes := make([]int, len(x.services))
+	for at, given := range x.given {
+		if given {
+			nodes[at%len(x.services)]++
+		}
+	}
+	return slice.Map(nodes, func(count int) bool { return count == 1 })
+}
+
+// servesAlone counts the services for which earlier choices have made a node the only one. The loss
+// of that node would take them away together with those of the shared pool.
+func servesAlone(x *choice, i int) (count int64) {
+	for s, alone := range x.alone {
+		count += oneIf(alone && x.gives(i, s))
+	}
+	return count
 }

@@ -97,3 +97,15 @@ func TestServicesOfALaterSharedPoolDoNotCount(t *testing.T) {
 		t.Errorf("%s became %s", before, got)
 	}
 }
+
+func TestSharedPoolsAvoidTheOnlyNodeOfAServiceButLeaveNoSlotForThat(t *testing.T) {
+	top := topologyOf(count("imap", 1, "imap"), count("mx", 2, "smtp-inbound"), shared(count("a", 1, "webdav")), shared(count("b", 1, "jmap")))
+	nodes := plainNodes(3)
+	if got := slots(place(t, top, nodes)); got != "imap: node-1; mx: node-2 node-3; a: node-2; b: node-3" {
+		t.Error(got)
+	}
+	serves(serves(nodes[0], "imap", "imap"), "a", "webdav")
+	if got := slots(place(t, top, nodes)); got != "imap: node-1; mx: node-2 node-3; a: node-1; b: node-2" {
+		t.Error(got)
+	}
+}

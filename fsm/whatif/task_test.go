@@ -57,7 +57,7 @@ func TestOneNodeStandsInForSubmissionAndSending(t *testing.T) {
 }
 
 func TestAFixForASharedServiceTakesNoWholeNode(t *testing.T) {
-	source := sharedSender + "  - {name: files, services: [webdav], count: 1, shared: true}\n"
+	source := sharedSender + "  - {name: files, services: [webdav], count: 1, shared: true, nodes: [node-1]}\n"
 	fixes := lost(offline(t, source, []byte(`[{id: node-1, region: a}, {id: "node-[2-3]", region: b}]`)).Survive(SurviveOptions{}).GetFatalAtOnce())
 	pools := slices.DeleteFunc(fixes, func(fix string) bool { return !strings.Contains(fix, reasons.FixAddPool) })
 	if len(pools) == 0 || slices.ContainsFunc(pools, func(fix string) bool { return !strings.Contains(fix, "shared=true") }) {

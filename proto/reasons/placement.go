@@ -57,27 +57,28 @@ const (
 
 // Why a node has no slot in a pool. `roster explain` shows these reasons.
 const (
-	MembersStay         = "MEMBERS_STAY"
-	NodeLeavesSlotFirst = "NODE_LEAVES_SLOT_FIRST"
-	NodeNeededElsewhere = "NODE_NEEDED_ELSEWHERE"
-	PoolEmpty           = "POOL_EMPTY"
-	ObserversKeepSlots  = "OBSERVERS_KEEP_SLOTS"
-	BetterGradeFirst    = "BETTER_GRADE_FIRST"
-	HealthyNodesFirst   = "HEALTHY_NODES_FIRST"
-	AbortRestoresSlots  = "ABORT_RESTORES_SLOTS"
-	FloorNeedsOthers    = "FLOOR_NEEDS_OTHERS"
-	SpreadWorse         = "SPREAD_WORSE"
-	MoreStarts          = "MORE_STARTS"
-	MoreRestarts        = "MORE_RESTARTS"
-	MoreUndrains        = "MORE_UNDRAINS"
-	MoreSlotsMove       = "MORE_SLOTS_MOVE"
-	OtherNodeFirst      = "OTHER_NODE_FIRST"
-	NodeIsMember        = "NODE_IS_MEMBER"
-	NodeIsNoMember      = "NODE_IS_NO_MEMBER"
-	NodeInNoPool        = "NODE_IN_NO_POOL"
-	NoPoolHasService    = "NO_POOL_HAS_SERVICE"
-	FloorIsMet          = "FLOOR_IS_MET"
-	ServiceOnNode       = "SERVICE_ON_NODE"
+	MembersStay          = "MEMBERS_STAY"
+	NodeLeavesSlotFirst  = "NODE_LEAVES_SLOT_FIRST"
+	NodeNeededElsewhere  = "NODE_NEEDED_ELSEWHERE"
+	PoolEmpty            = "POOL_EMPTY"
+	ObserversKeepSlots   = "OBSERVERS_KEEP_SLOTS"
+	BetterGradeFirst     = "BETTER_GRADE_FIRST"
+	HealthyNodesFirst    = "HEALTHY_NODES_FIRST"
+	AbortRestoresSlots   = "ABORT_RESTORES_SLOTS"
+	FloorNeedsOthers     = "FLOOR_NEEDS_OTHERS"
+	SpreadWorse          = "SPREAD_WORSE"
+	MoreStarts           = "MORE_STARTS"
+	MoreRestarts         = "MORE_RESTARTS"
+	MoreUndrains         = "MORE_UNDRAINS"
+	MoreSlotsMove        = "MORE_SLOTS_MOVE"
+	SharedAvoidsOnlyNode = "SHARED_AVOIDS_ONLY_NODE"
+	OtherNodeFirst       = "OTHER_NODE_FIRST"
+	NodeIsMember         = "NODE_IS_MEMBER"
+	NodeIsNoMember       = "NODE_IS_NO_MEMBER"
+	NodeInNoPool         = "NODE_IN_NO_POOL"
+	NoPoolHasService     = "NO_POOL_HAS_SERVICE"
+	FloorIsMet           = "FLOOR_IS_MET"
+	ServiceOnNode        = "SERVICE_ON_NODE"
 )
 
 var placementTexts = map[string]string{
@@ -134,22 +135,23 @@ var placementTexts = map[string]string{
 	NodeNeededElsewhere: `{{pools .pools "needs" "need"}} {{.node}} to fill all slots`,
 	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
 		`{{else if .size}}: its count is {{.size}}{{end}}`,
-	ObserversKeepSlots: `nodes that only observe keep their slots`,
-	HealthyNodesFirst:  `nodes that are up and not cordoned come first`,
-	BetterGradeFirst:   `nodes with a better grade of health come first`,
-	AbortRestoresSlots: `the aborted rollout gives slots back to the nodes that had them before`,
-	FloorNeedsOthers:   `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
-	SpreadWorse:        `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
-	MoreStarts:         `choosing it would start {{plural .more "more service"}}`,
-	MoreRestarts:       `choosing it would restart {{plural .more "more service"}}`,
-	MoreUndrains:       `{{plural .more "more drain"}} would be cancelled`,
-	MoreSlotsMove:      `{{plural .more "more slot"}} would move`,
-	OtherNodeFirst:     `{{or .node "another node"}} comes first by {{or .by "capacity and id"}}`,
-	NodeIsMember:       `{{.node}} is in pool {{.pool}}`,
-	NodeIsNoMember:     `{{.node}} is not in pool {{.pool}}`,
-	NodeInNoPool:       `{{.node}} is not in any pool with {{.service}}`,
-	NoPoolHasService:   `no pool has {{.service}}`,
-	FloorIsMet:         `{{.service}} needs no stand-in for its floor`,
+	ObserversKeepSlots:   `nodes that only observe keep their slots`,
+	HealthyNodesFirst:    `nodes that are up and not cordoned come first`,
+	BetterGradeFirst:     `nodes with a better grade of health come first`,
+	AbortRestoresSlots:   `the aborted rollout gives slots back to the nodes that had them before`,
+	FloorNeedsOthers:     `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
+	SpreadWorse:          `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
+	MoreStarts:           `choosing it would start {{plural .more "more service"}}`,
+	MoreRestarts:         `choosing it would restart {{plural .more "more service"}}`,
+	MoreUndrains:         `{{plural .more "more drain"}} would be cancelled`,
+	MoreSlotsMove:        `{{plural .more "more slot"}} would move`,
+	SharedAvoidsOnlyNode: `a shared pool avoids a node that is the only one for a service`,
+	OtherNodeFirst:       `{{or .node "another node"}} comes first by {{or .by "capacity and id"}}`,
+	NodeIsMember:         `{{.node}} is in pool {{.pool}}`,
+	NodeIsNoMember:       `{{.node}} is not in pool {{.pool}}`,
+	NodeInNoPool:         `{{.node}} is not in any pool with {{.service}}`,
+	NoPoolHasService:     `no pool has {{.service}}`,
+	FloorIsMet:           `{{.service}} needs no stand-in for its floor`,
 	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{.wanted}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +
 		`{{if .stand_in}} as a stand-in{{end}}{{else}}should not run{{end}}; {{if .state}}its agent reports {{.state}}{{else}}its state is not known{{end}}`,
 }
