@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"roster/proto/readable"
+	"roster/internal/errtext"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -64,6 +64,6 @@ func namesOf(unusable []*v1.UnusableServers) (names []string) {
 
 // oneLine returns a text that members store.
 func oneLine(text string) string {
-	text = readable.Text(strings.Join(strings.Fields(strings.ReplaceAll(text, "\n", "; ")), " "))
-	return strings.ToValidUTF8(text[:min(len(text), longestFailure)], "")
+	text = strings.Join(strings.Fields(strings.ReplaceAll(text, "\n", "; ")), " ")
+	return errtext.Line(text, longestFailure)
 }

@@ -6,10 +6,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/internal/errtext"
 	"roster/internal/slice"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"
-	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -77,7 +77,7 @@ func (p *path) result() *v1.VerifyResult {
 	result := &v1.VerifyResult{
 		Node: p.Node, Via: p.Via, Service: p.Service, Address: p.Address(), User: p.Account.Address,
 		Step: why.Step, Obstacle: why.Obstacle, Duration: durationpb.New(p.took),
-		Answer: readable.Line(withoutPassword(why.Answer, p.Login, p.Password), longestAnswer),
+		Answer: errtext.Line(withoutPassword(why.Answer, p.Login, p.Password), longestAnswer),
 	}
 	switch {
 	case err == nil:

@@ -15,11 +15,11 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/errtext"
 	"roster/internal/slice"
 	"roster/internal/verify/mark"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"
-	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -97,7 +97,7 @@ func (v *Verifier) Round(ctx context.Context, members grpc.ClientConnInterface) 
 	round := &v1.VerifyRound{StartTime: timestamppb.New(began), Duration: durationpb.New(time.Since(began))}
 	v.remember(paths)
 	if failure != nil {
-		round.Failure = readable.Line(failure.Error(), longestFailure)
+		round.Failure = errtext.Line(failure.Error(), longestFailure)
 		return round, nil
 	}
 	for _, p := range paths {

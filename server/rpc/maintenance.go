@@ -7,9 +7,9 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
+	"roster/internal/errtext"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -124,7 +124,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 // ReportMaintenanceNode implements MaintenanceService.
 func (s *maintenances) ReportMaintenanceNode(ctx context.Context, r *v1.ReportMaintenanceNodeRequest) (*v1.ReportMaintenanceNodeResponse, error) {
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ReportMaintenance{
-		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), NoReboot: r.GetNoReboot(), Detail: readable.Line(r.GetDetail(), fsm.MaxText),
+		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), NoReboot: r.GetNoReboot(), Detail: errtext.Line(r.GetDetail(), fsm.MaxText),
 	})
 	return &v1.ReportMaintenanceNodeResponse{Index: result.GetIndex()}, err
 }

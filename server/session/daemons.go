@@ -8,10 +8,10 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/errtext"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	"roster/internal/zone"
-	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -80,7 +80,7 @@ func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
 		}
 		starting := &v1.DaemonReport{StoreUse: use}
 		if conflict := all.storeUsers().Conflict(node.GetId(), starting); conflict != nil || use.GetAdmitted() {
-			answers = append(answers, &v1.StoreAnswer{Ticket: use.GetTicket(), Refusal: readable.Line(reasons.Text(conflict), fsm.MaxText)})
+			answers = append(answers, &v1.StoreAnswer{Ticket: use.GetTicket(), Refusal: errtext.Line(reasons.Text(conflict), fsm.MaxText)})
 		}
 	}
 	return answers

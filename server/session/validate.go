@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/internal/errtext"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/values"
@@ -26,15 +27,15 @@ func sanitize(m *v1.SessionRequest) error {
 		beat.HostFreeze = readable.Line(beat.GetHostFreeze(), fsm.MaxText)
 		beat.Daemons = fsm.CleanDaemons(beat.GetDaemons())
 		for _, r := range beat.GetReports() {
-			r.Detail = readable.Line(r.GetDetail(), fsm.MaxText)
+			r.Detail = errtext.Line(r.GetDetail(), fsm.MaxText)
 			r.Notices = r.GetNotices()[:min(len(r.GetNotices()), fsm.MaxNotices)]
 			for _, n := range r.GetNotices() {
-				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), readable.Line(n.GetText(), fsm.MaxText)
+				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), errtext.Line(n.GetText(), fsm.MaxText)
 			}
 			r.Signals = r.GetSignals()[:min(len(r.GetSignals()), maxSignals)]
 			for _, s := range r.GetSignals() {
 				s.Name, s.Config = readable.Line(s.GetName(), maxCode), readable.Line(s.GetConfig(), maxCode)
-				s.Detail = readable.Line(s.GetDetail(), maxSignalDetail)
+				s.Detail = errtext.Line(s.GetDetail(), maxSignalDetail)
 			}
 		}
 		if proto.Size(m) > fsm.MaxClaims { // a certificate with many names must not end the session

@@ -99,7 +99,8 @@ func (r Runner) Run(ctx context.Context, argv []string, env ...string) error {
 	err = cmd.Run()
 	var output limitedBuffer
 	if err != nil {
-		_, _ = io.Copy(&output, io.NewSectionReader(log, info.Size(), longestOutput))
+		end, _ := log.Seek(0, io.SeekEnd) // after an error, the output is read from its beginning
+		_, _ = io.Copy(&output, io.NewSectionReader(log, max(info.Size(), end-longestOutput), longestOutput))
 	}
 	return r.outcome(ctx, argv, err, output)
 }

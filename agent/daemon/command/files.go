@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/jsonfile"
+	"roster/internal/errtext"
 	"roster/proto/readable"
 )
 
@@ -56,12 +57,8 @@ func (r Runner) DescribeLog(from int64) string {
 func LastLine(text []byte) string {
 	lines := strings.Split(strings.TrimSpace(readable.Text(string(text))), "\n")
 	last := lines[len(lines)-1]
-	line := []rune(strings.TrimSpace(readable.Line(last, len(last))))
 	const most = 200
-	if len(line) > most {
-		return string(line[:most]) + "…"
-	}
-	return string(line)
+	return errtext.Line(strings.TrimSpace(last), most)
 }
 
 const recordFile = "daemon.json"

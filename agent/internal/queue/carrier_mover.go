@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"roster/internal/errtext"
 	"roster/internal/slice"
-	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -162,7 +162,7 @@ func (c *moverCarrier) each(ctx context.Context, m *move, t turn, entries []entr
 			case errors.Is(err, ErrNoRelay):
 				c.noRelay = err
 			case !errors.Is(err, ErrBusy):
-				m.answer = readable.Line(err.Error(), mostText)
+				m.answer = errtext.Line(err.Error(), mostText)
 			}
 			return nil
 		})
@@ -195,7 +195,7 @@ func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
 			key += " " + s.Detail
 		}
 		if byCause[key] == nil {
-			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: readable.Line(s.Detail, mostText)}
+			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: errtext.Line(s.Detail, mostText)}
 		}
 		count := byCause[key]
 		if count.Messages++; len(count.GetIds()) < mostIDs {

@@ -16,6 +16,7 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/internal/mailflow"
+	"roster/internal/errtext"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -109,7 +110,7 @@ func readListing(r io.Reader) (l listing, err error) {
 		}
 		for _, to := range m.Recipients {
 			domain := Domain(to.Address)
-			e.reasons[domain] = cmp.Or(readable.Line(to.Reason, mostText), e.reasons[domain])
+			e.reasons[domain] = cmp.Or(errtext.Line(to.Reason, mostText), e.reasons[domain])
 		}
 		l.entries = append(l.entries, e)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
-	"roster/proto/readable"
+	"roster/internal/errtext"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -55,25 +55,15 @@ func finishTexts(r *v1.ServiceReport) {
 		r.Notices = slices.DeleteFunc(r.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
 	for _, n := range r.GetNotices() {
-		n.Text = shorten(n.GetText(), maxNotice)
+		n.Text = errtext.Line(n.GetText(), maxNotice)
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {
 			r.Detail = decide.Join(r.GetDetail(), n.GetText()) // a cluster with schema 1 stores no notices
 		}
 	}
 	for _, s := range r.GetSignals() {
-		s.Detail = shorten(s.GetDetail(), maxSignalDetail)
+		s.Detail = errtext.Line(s.GetDetail(), maxSignalDetail)
 	}
-	r.Detail = readable.Line(r.GetDetail(), maxDetail)
-}
-
-// shorten cuts the cause in a text, so that members store the fix whole.
-func shorten(text string, most int) string {
-	cause, fix, has := strings.Cut(text, "; fix: ")
-	if !has {
-		return readable.Line(text, most)
-	}
-	fix = "; fix: " + readable.Line(fix, most*2/3)
-	return readable.Line(cause, most-len(fix)) + fix
+	r.Detail = errtext.Line(r.GetDetail(), maxDetail)
 }
 
 // Fit returns a heartbeat that its signals do not make too large. It leaves out their details first,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"roster/cmd/internal/table"
+	"roster/internal/errtext"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -26,7 +27,7 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
 			text, complete = longer, complete+1
 		} else if look.height(text)+2 <= lines {
-			text += table.Cut("• "+reasons.Text(f.GetCause()), look.forText().Width) + "\n"
+			text += "• " + errtext.Line(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
 		}
 	}
 	if complete < len(all) {

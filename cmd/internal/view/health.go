@@ -8,6 +8,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/internal/errtext"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -72,7 +73,7 @@ func signalText(s *v1.Signal, withTime bool) string {
 }
 
 // spares writes which spares are known to work. Those that one signal impairs share a line, with the
-// message of the first one. Unless whole is true, that line is cut.
+// message of the first one. Unless whole is true, that message is shortened.
 func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 	var sound, impaired namesByText
 	messages := map[string]string{}
@@ -88,12 +89,11 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 		look.text(out, look.Paint.Dim("Spares "+text+": "), ids(sound.names[text]))
 	}
 	for _, signal := range impaired.texts {
-		const lead = "Spares that are impaired: "
-		text := ids(impaired.names[signal]) + "; " + messages[signal]
+		message := messages[signal]
 		if !whole {
-			text = table.Cut(text, look.Width-len(lead))
+			message = errtext.Line(message, look.Width)
 		}
-		look.text(out, look.Paint.Warn(lead), text)
+		look.text(out, look.Paint.Warn("Spares that are impaired: "), ids(impaired.names[signal])+"; "+message)
 	}
 }
 

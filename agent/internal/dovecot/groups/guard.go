@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/memo"
+	"roster/internal/errtext"
 	"roster/internal/slice"
-	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -60,7 +60,7 @@ func (s *Server) Guard(ctx context.Context, peers []string) *v1.UserGuard {
 		if err == nil {
 			return ""
 		}
-		return readable.Line(strings.ReplaceAll(err.Error(), "\n", "; "), 390)
+		return errtext.Line(strings.ReplaceAll(err.Error(), "\n", "; "), 390)
 	}
 	v := s.verify(ctx, peers)
 	return &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, Fault: text(v.fault), Unknown: text(v.unknown), SharesMailboxes: v.shares, Untrusted: v.untrusted}
