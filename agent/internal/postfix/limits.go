@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/agent/internal/balancer"
 	"roster/agent/internal/envelope"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/postfix/postconf"
@@ -132,12 +133,9 @@ func exempts(list []string, from netip.Prefix) (exempt, certain bool) {
 
 var brackets = strings.NewReplacer("[", "", "]", "")
 
+// parseNetwork also reads the brackets that Postfix puts around an IPv6 address.
 func parseNetwork(text string) (netip.Prefix, bool) {
-	text = brackets.Replace(text)
-	if address, err := netip.ParseAddr(text); err == nil {
-		return netip.PrefixFrom(address, address.BitLen()), true
-	}
-	prefix, err := netip.ParsePrefix(text)
+	prefix, err := balancer.Network(brackets.Replace(text))
 	return prefix.Masked(), err == nil
 }
 
