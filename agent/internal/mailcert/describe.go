@@ -27,6 +27,8 @@ const brokenChain = "its chain does not lead to an authority that this host trus
 type verdict struct {
 	pair
 	report *v1.MailCertificate
+	// isDialled is false if clients may never ask for it.
+	isDialled bool
 }
 
 // describe returns the report on a pair, without its port. name is `certificate_name`.
@@ -129,9 +131,9 @@ func urgency(c *v1.MailCertificate) int {
 }
 
 // merge returns one report for each group of ports with the same certificate. A host may have hundreds
-// for other names, so these are listed only if they need an operator. If the operator has said which
-// name clients dial, they have no ports, and so count for no service.
-func merge(verdicts []verdict, name string) (all []*v1.MailCertificate) {
+// for other names, so these are listed only if they need an operator. Those that are not dialled
+// have no ports, and so count for no service.
+func merge(verdicts []verdict) (all []*v1.MailCertificate) {
 	var ports [][]uint32
 	for _, v := range verdicts {
 		isListed := v.isUsual || urgency(v.report) > 0
@@ -144,7 +146,7 @@ func merge(verdicts []verdict, name string) (all []*v1.MailCertificate) {
 		}
 		// A daemon does not start with a file that it cannot load.
 		cannotStart := !v.runs && v.file.fault != ""
-		if v.isUsual || name == "" || cannotStart {
+		if v.isDialled || cannotStart {
 			ports[i] = append(ports[i], v.endpoint.GetPort())
 		}
 	}

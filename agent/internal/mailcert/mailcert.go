@@ -85,7 +85,7 @@ func (w *Watch) update(change func()) []verdict {
 	now := time.Now()
 	maps.DeleteFunc(w.facts.probed, func(_ string, h handshake) bool { return now.Sub(h.at) > w.cfg.ProbedWithin })
 	w.verdicts = slice.Map(w.facts.pairs(), func(p pair) verdict {
-		return verdict{p, p.describe(w.trust.judge(p, now), w.facts.name, now)}
+		return verdict{p, p.describe(w.trust.judge(p, now), w.facts.name, now), w.trust.isDialled(p, w.facts.name, now)}
 	})
 	harmful := harm(w.verdicts)
 	for _, v := range w.verdicts {
@@ -95,7 +95,7 @@ func (w *Watch) update(change func()) []verdict {
 			v.report.ReloadError = text(w.reloadError)
 		}
 	}
-	w.cfg.Report(merge(w.verdicts, w.facts.name))
+	w.cfg.Report(merge(w.verdicts))
 	return w.verdicts
 }
 

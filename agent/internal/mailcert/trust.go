@@ -1,6 +1,7 @@
 package mailcert
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"time"
@@ -8,7 +9,7 @@ import (
 	"roster/agent/internal/jsonfile"
 )
 
-// TrustFile says where a chain has verified.
+// TrustFile says where a chain has verified, and which names had a valid certificate.
 const TrustFile = "chains.json"
 
 // What is known about a place.
@@ -17,6 +18,8 @@ const (
 	verified = "verified"
 	// completed is for a file to which the daemon adds the chain from another source.
 	completed = "completed"
+	// wasValid is for the names of a certificate for SNI, once its dates were valid.
+	wasValid = "was valid"
 )
 
 // trust decides which chains are broken. Clients may trust an authority that this host does not know, so
@@ -24,7 +27,7 @@ const (
 type trust struct {
 	verifier
 	path string
-	// places has verified or completed, by the place of a file or of a handshake.
+	// places has verified or completed, by the place of a file or of a handshake. It has wasValid by names.
 	places  map[string]string
 	unsaved bool
 }
@@ -70,6 +73,22 @@ func (t *trust) judge(p pair, now time.Time) chainFaults {
 		served:     servedKnown && !servedVerifies && t.places[p.served.place] == verified,
 		otherNames: servedVerifies && !isLoaded && !p.served.chain.sharesAName(p.file.chain),
 	}
+}
+
+// isDialled learns from a pair, and reports whether clients are taken to ask for it. name is `certificate_name`.
+// Configs often keep the expired certificate of a former customer, so another name counts only once it was valid.
+func (t *trust) isDialled(p pair, name string, now time.Time) bool {
+	if p.isUsual || name != "" {
+		return p.isUsual
+	}
+	names := fmt.Sprint("names ", p.file.Names)
+	for _, c := range []chain{p.served.chain, p.file.chain} {
+		// A name may inherit the default certificate for its second type of key.
+		if c.hasName(p.file.sampleName()) && validity(c.leaf(), now).Accepted() {
+			t.put(names, wasValid)
+		}
+	}
+	return t.places[names] == wasValid
 }
 
 func (t *trust) put(place, state string) {

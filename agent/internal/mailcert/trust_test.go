@@ -4,7 +4,10 @@ import (
 	"crypto/x509"
 	"slices"
 	"testing"
+	"time"
 
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
 	"roster/internal/testcert"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -67,6 +70,32 @@ func TestARenewalMustKeepANameThatClientsAccept(t *testing.T) {
 		got := reports(t, t.TempDir(), first, first, public.Issue(x509.ECDSA, 60*day, name))
 		if len(got) != 1 || got[0].GetFileIsNewer() != isLoaded {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+// The agent restarts before each step.
+func TestACertificateForAnotherNameCountsOnceItWasValid(t *testing.T) {
+	d := &twoNames{dir: t.TempDir(), loaded: map[string]testcert.Pair{"": testcert.New(30 * day)}}
+	d.loaded[""].Write(d.dir)
+	claim := &v1.ServiceClaim{Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: 993, Tls: v1.Tls_TLS_IMPLICIT}}}
+	for i, step := range []struct {
+		left   time.Duration
+		want   v1.Validity
+		listed int
+	}{{-day, valid, 2}, {30 * day, valid, 1}, {-day, expired, 2}} {
+		d.loaded["other.test"] = testcert.New(step.left, "other.test")
+		d.loaded["other.test"].Write(d.dir + "/other.test")
+		var got []*v1.MailCertificate
+		w := New(Config{
+			Endpoints: claim.GetEndpoints(), Probe: d.probe, ProbedWithin: time.Hour, Report: func(is []*v1.MailCertificate) { got = is },
+			Daemon: Daemon{Source: d, Runner: command.Runner{Spec: daemon.Spec{Dir: d.dir}}},
+		})
+		_ = d.probe(w.Observe(t.Context()), at(993))
+		w.Once(t.Context())
+		w.saveTrust()
+		if OfService(claim, got) != step.want || len(got) != step.listed {
+			t.Errorf("step %d: %v", i, got)
 		}
 	}
 }

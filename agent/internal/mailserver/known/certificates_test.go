@@ -188,7 +188,7 @@ func TestEachCertificateOfARealDaemonIsComparedWithItsOwnFile(t *testing.T) {
 			public.Issue(x509.ECDSA, 2*month).Write(s.dir + "/ecdsa")
 			s.expect("one is renewed", expired, findings{"ecdsa": {ends, newer}, "named": {ends}})
 			s.reload()
-			s.expect("it is loaded", expired, findings{"named": {ends}})
+			s.expect("it is loaded, and the other name was never valid", valid, findings{"named": {ends}})
 			s.config.CertificateName = "mail.test"
 			s.expect("a name that clients do not dial only warns", valid, findings{"named": {ends}})
 
