@@ -79,7 +79,7 @@ func (h *History) allFail(streaks []streak) *v1.MailStall {
 	var all streak
 	domains := 0
 	for _, s := range streaks {
-		if s.last().After(worked) {
+		if s.last().After(worked) && !s.isOnPurpose() {
 			domains++
 			all = append(all, slice.Filter(s, func(f failure) bool { return f.arrival.After(worked) })...)
 		}
@@ -114,7 +114,10 @@ func (h *History) answers(streaks []streak) (domains []string) {
 }
 
 // failingDomains names a domain from its first failure, so that peers have answered when enough have followed.
+// Domains that wait on purpose come last.
 func failingDomains(streaks []streak) (domains []string) {
+	kept := slice.Filter(streaks, streak.isOnPurpose)
+	streaks = append(slices.DeleteFunc(slices.Clone(streaks), streak.isOnPurpose), kept...)
 	for _, s := range streaks[:min(len(streaks), mostFailing)] {
 		domains = append(domains, s.domain())
 	}
@@ -149,6 +152,8 @@ func byArrival(a, b failure) int { return a.arrival.Compare(b.arrival) }
 func (s streak) domain() string   { return s[0].domain }
 func (s streak) first() time.Time { return s[0].arrival }
 func (s streak) last() time.Time  { return s[len(s)-1].arrival }
+
+func (s streak) isOnPurpose() bool { return s[len(s)-1].place == onPurpose }
 
 func (s streak) at(p place) streak {
 	return slice.Filter(s, func(f failure) bool { return f.place == p })

@@ -101,7 +101,8 @@ func TestAFaultOfTheNodeIsReportedUntilItsRepair(t *testing.T) {
 	}{
 		"hung queue manager":   {[]event{waits(Incoming, "", "a")}, untried, 60, end},
 		"hung pickup":          {[]event{waits(Submitted, "", "a"), leaves("a")}, v1.MailStallKind_MAIL_STALL_KIND_NOT_PICKED_UP, 75, end},
-		"deferred transport":   {[]event{waits(Deferred, "deferred transport", "a"), leaves("b")}, untried, 45, end},
+		"lost transport":       {[]event{waits(Deferred, "mail transport unavailable", "a"), leaves("b")}, untried, 45, end},
+		"only it defers":       {[]event{waits(Deferred, "deferred transport", "a"), peerDelivers}, alone, 45, end},
 		"local socket":         {[]event{waits(Deferred, noSocket, "a"), leaves("b")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
 		"nothing leaves":       {[]event{manyFail}, v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, 45, end},
 		"a peer delivers":      {[]event{oneFails, leaves("b"), peerDelivers}, alone, 45, end},
@@ -134,6 +135,7 @@ func TestAWorkingNodeIsNeverReported(t *testing.T) {
 		"one bulk sending":               {during(0, 20, manyFail)},
 		"the destination has come back":  {during(0, 60, oneFails), during(70, end, peerDelivers)},
 		"greylisting":                    {waits(Deferred, greylisted, "a", "b", "c"), peerDelivers},
+		"mail that waits for ETRN":       {waits(Deferred, "deferred transport", "a", "b", "c")},
 		"old mail":                       {oldMail, peerDelivers},
 		"a restart of the local server":  {during(0, 10, waits(Deferred, noSocket, "a"))},
 		"a reload during a delivery":     {during(0, 10, waits(Incoming, "", "a")), during(10, 15, leaves("b"))},
@@ -157,6 +159,13 @@ func TestAPeerAnswersOnlyForADomainThatWorksThere(t *testing.T) {
 		if !slices.Equal(reports[second].GetDeliveredDomains(), want) {
 			t.Errorf("at %d s: %v", second, reports[second])
 		}
+	}
+}
+
+func TestMailThatIsKeptOnPurposeHidesNoFailingDomain(t *testing.T) {
+	report := play(waits(Deferred, "deferred transport", "b", "c", "d"), during(50, end, oneFails))[100]
+	if !slices.Contains(report.GetFailingDomains(), "a") {
+		t.Error(report)
 	}
 }
 

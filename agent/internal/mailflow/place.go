@@ -1,6 +1,9 @@
 package mailflow
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // place says how far a failed delivery came.
 type place int
@@ -14,6 +17,8 @@ const (
 	onHost
 	// inDaemon means that the daemon made no attempt.
 	inDaemon
+	// onPurpose means that its config forbids an attempt, as for mail that a customer fetches with ETRN.
+	onPurpose
 )
 
 // A listing has the format of `postqueue -j`, which gives no status code beside the text.
@@ -34,6 +39,8 @@ func placeOf(text string) place {
 		return onHost
 	case tryLater.MatchString(text):
 		return atReceiver
+	case strings.HasSuffix(text, "deferred transport"):
+		return onPurpose
 	case noTransport.MatchString(text):
 		return inDaemon
 	}

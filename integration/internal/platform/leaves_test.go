@@ -63,7 +63,7 @@ func TestStatusNamesAHostWhoseMailDoesNotLeave(t *testing.T) {
 		fault     Fault
 	}{
 		{"firewall", "peer_delivers", Refused(ReceiverPort)},
-		{"defer_transports", "untried", Commands("postconf defer_transports=smtp; postfix reload", "postconf -X defer_transports")},
+		{"defer_transports", "peer_delivers", Commands("postconf defer_transports=smtp; postfix reload", "postconf -X defer_transports")},
 		{"LMTP socket", "on_host", Missing(Queue + "/private/dovecot-lmtp")},
 		{"queue manager", "untried", Hangs("qmgr")},
 		{"pickup", "not_picked_up", Hangs("pickup")},
