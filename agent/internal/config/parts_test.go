@@ -4,7 +4,12 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/preset"
 	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
@@ -43,11 +48,27 @@ func TestWrongPartsAndRecipientsAreRefused(t *testing.T) {
 	for check, want := range map[*filev1.CheckConfig]int{
 		{Parts: map[string]bool{checkpart.Queue: false}, Recipient: "ann+tag@example.org"}: 0,
 		{Parts: map[string]bool{"envelop": false}}:                                         1,
-		{Recipient: "ann@example.org>\r\nDATA"}:                                            1,
+		{Recipient: "ann@example.org>\r\nDATA"}:        1,
 	} {
 		c := &checker{}
 		if c.checkParts(&filev1.DaemonConfig{Check: check}, strictyaml.Path{}); len(c.Findings) != want {
 			t.Errorf("%v: %v", check, c.Findings)
+		}
+	}
+}
+
+// Released presets filled in `check`, so a Go program may change its interval without making the section.
+func TestAProgramMayChangeTheIntervalOfAPresetsCheck(t *testing.T) {
+	for _, name := range []string{"dovecot", "postfix"} {
+		d := &filev1.DaemonConfig{Preset: name}
+		preset.Apply(d, false, &strictyaml.Schema{})
+		if d.GetCheck() == nil {
+			t.Fatalf("%s has no section", name)
+		}
+		d.Check.Interval = durationpb.New(time.Minute)
+		_, hasOwn := Check(d, daemon.Spec{}, nil)
+		if part := ChooseParts(d, []checkpart.Part{{}})[0]; hasOwn || part.Interval != time.Minute || part.MayNotFit {
+			t.Errorf("%s: its own check: %v; a part: %+v", name, hasOwn, part)
 		}
 	}
 }

@@ -5,6 +5,8 @@
 # to active, and back to deferred, so that one is read first and last. Files without the x
 # bit are not whole yet. Some installations have no folder hold.
 change_mode: gate
+# The agent has the check. Released Go programs may rely on the section.
+check: {}
 systemd:
   unit: postfix@-.service
   queue: [sh, -c, 'd=$(postconf -xh queue_directory) && cd "$d" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
