@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -70,11 +71,17 @@ func (c *checker) checkParts(d *filev1.DaemonConfig, at strictyaml.Path) {
 			c.Add("", at.To("check").To("parts").To(name), fmt.Sprintf("no check has the part %q", name), "write one of "+strings.Join(checkpart.Names(), ", "))
 		}
 	}
-	breaksCommand := func(r rune) bool { return r <= ' ' || r > '~' || r == '<' || r == '>' }
-	if to := d.GetCheck().GetRecipient(); len(to) > maxAddress || strings.ContainsFunc(to, breaksCommand) {
-		c.Add("", at.To("check").To("recipient"), "this is not a mail address", "write a local address in ASCII, such as postmaster@example.org")
+	if to := d.GetCheck().GetRecipient(); to != "" && !isRecipient(to) {
+		c.Add("", at.To("check").To("recipient"), "this is not a mail address", "write one local address in ASCII, such as postmaster@example.org")
 	}
 }
 
 // maxAddress is the longest mail address of RFC 5321.
 const maxAddress = 254
+
+// recipientForm allows a name without a domain, as LMTP does.
+var recipientForm = regexp.MustCompile(`^[\w.!#$%&'*+/=?^{|}~-]+(@[\w-]+(\.[\w-]+)*)?$`)
+
+// isRecipient reports whether a text is one address. A server refuses other forms before any lookup, so
+// the check would always pass.
+func isRecipient(text string) bool { return len(text) <= maxAddress && recipientForm.MatchString(text) }

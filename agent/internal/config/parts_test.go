@@ -48,6 +48,10 @@ func TestWrongPartsAndRecipientsAreRefused(t *testing.T) {
 	for check, want := range map[*filev1.CheckConfig]int{
 		{Parts: map[string]bool{checkpart.Queue: false}, Recipient: "ann+tag@example.org"}: 0,
 		{Parts: map[string]bool{"envelop": false}}:                                         1,
+		{Recipient: "ann"}:                             0,
+		{Recipient: "ann@"}:                            1,
+		{Recipient: "@example.org"}:                    1,
+		{Recipient: "ann@example.org,ben@example.org"}: 1,
 		{Recipient: "ann@example.org>\r\nDATA"}:        1,
 	} {
 		c := &checker{}
