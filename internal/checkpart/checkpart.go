@@ -17,6 +17,8 @@ import (
 const (
 	// Envelope: a port for SMTP or LMTP takes a sender and a recipient.
 	Envelope = "envelope"
+	// Tables: the lookup tables answer that a port uses after a login.
+	Tables = "tables"
 	// Queue: the queue takes a file.
 	Queue = "queue"
 	// UserLookup and PasswordLookup: the databases of users and of passwords answer.
@@ -31,7 +33,7 @@ const (
 
 // Names returns the names of all parts.
 func Names() []string {
-	return []string{Envelope, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, Login}
+	return []string{Envelope, Tables, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, Login}
 }
 
 // RecordFile is the file in a daemon's folder in which its parts may keep what they have found out.

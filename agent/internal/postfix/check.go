@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,8 +25,10 @@ func (s *Server) CheckParts() []checkpart.Part {
 		Name: checkpart.Queue, Does: "the queue takes a file", Try: queue.try,
 		Interval: queueInterval, StallAfter: check.QuickStall, NeedsNoDaemon: true,
 	}}
-	if slices.Contains(s.daemon.Spec.Names(), "submission") {
-		all = append(all, checkpart.WithoutLogin("submission"))
+	for _, service := range s.daemon.Spec.Services {
+		if service.GetName() == "submission" {
+			all = append(all, s.tablesPart(service), checkpart.WithoutLogin(service.GetName()))
+		}
 	}
 	return all
 }

@@ -47,10 +47,15 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 
 // verifiesRecipients reports whether a recipient makes Postfix call the next server.
 func verifiesRecipients(v postconf.Values) bool {
+	return hasRestriction(v, "reject_unverified_recipient")
+}
+
+// hasRestriction reports whether the name of a restriction contains a text.
+func hasRestriction(v postconf.Values, text string) bool {
 	classes := v.List("smtpd_restriction_classes")
 	for name, value := range v {
 		isList := strings.HasSuffix(name, "_restrictions") || slices.Contains(classes, name)
-		if isList && strings.Contains(value, "reject_unverified_recipient") {
+		if isList && strings.Contains(value, text) {
 			return true
 		}
 	}

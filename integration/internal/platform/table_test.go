@@ -80,7 +80,7 @@ var table = []row{
 	{name: "certificate-lacks-its-chain", fault: certificate("leaf.pem"), want: avoided},
 
 	// Settings.
-	{name: "wrong-ldap-port", fault: Commands(ldapPort("398"), ldapPort("389")), want: reported, options: withLDAP, usersRead: true},
+	{name: "wrong-ldap-port", fault: Commands(ldapPort("398"), ldapPort("389")), want: avoided, options: withLDAP, usersRead: true},
 	{name: "connections-are-limited", fault: setting("smtpd_client_connection_rate_limit", "1", exemptBalancer), want: harmless},
 	{name: "filter-discards-all", fault: setting("header_checks", "static:DISCARD", ""), want: unseen},
 }
