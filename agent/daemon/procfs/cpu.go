@@ -24,7 +24,7 @@ func (id ID) CPUTime() time.Duration {
 // FamilyCPUTime is like CPUTime for the whole Family. The time of a child that ends moves to its
 // parent, so the sum includes processes that lived only for a moment.
 func (id ID) FamilyCPUTime() (sum time.Duration) {
-	for _, s := range id.family() {
+	for _, s := range id.followFamily() {
 		sum += s.cpu
 	}
 	return sum

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
@@ -28,11 +29,27 @@ const (
 func listFromDiag(state State, ports ...uint32) (found []Socket, err error) {
 	err = eachFromDiag(nil, state, 0, func(s Socket, _ []byte) {
 		if len(found) == cap(found) {
-			found = slices.Grow(found, 2*len(found)) // append would copy a long list many times
+			found = slices.Grow(found, roomAfter(len(found)))
 		}
 		found = append(found, s)
 	}, ports...)
+	if len(found) > longList {
+		lastLong.Store(int64(len(found)))
+	}
 	return found, err
+}
+
+// longList is the length from which a list is expected to become as long as lastLong.
+const longList = 200
+
+var lastLong atomic.Int64
+
+// roomAfter returns by how many sockets a full list grows. append would copy a long list many times.
+func roomAfter(length int) int {
+	if length < longList {
+		return 2 * length
+	}
+	return max(length, int(lastLong.Load()))
 }
 
 // eachFromDiag calls visit for each socket in a state, with its inet_diag_msg. That is followed

@@ -1,8 +1,8 @@
 // Package sockets finds the TCP sockets of this host that belong to a service's
 // endpoints, and closes established connections. It uses the kernel's
 // sock_diag(7), and its connection tracking for ports that the host forwards. It must
-// not know drivers. Begin reading at At, Complete and Destroy. It holds no
-// state. Linux only.
+// not know drivers. Begin reading at At, Complete and Destroy. It holds only
+// the size of its last list. Linux only.
 package sockets
 
 import (

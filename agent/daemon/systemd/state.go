@@ -46,13 +46,14 @@ func (r *runner) show(ctx context.Context, unit string) (state, error) {
 // also stop instances of its template. Debian 13 has that with postfix.service.
 func (s state) stopsOtherInstances(unit string) bool {
 	template := strings.TrimSuffix(unit, ".service") + "@"
-	return slices.ContainsFunc(s.parts, func(part string) bool { return strings.HasPrefix(part, template) }) && s.process().PID != 0
+	return slices.ContainsFunc(s.parts, func(part string) bool { return strings.HasPrefix(part, template) }) && s.process(procfs.ID{}).PID != 0
 }
 
 // process returns the unit's main process, or zero if it has none now. systemd does not
 // know the main process of units with GuessMainPID=no, such as Postfix. For such a unit,
-// the result is the process whose parent does not belong to the unit.
-func (s state) process() procfs.ID {
+// the result is the process whose parent does not belong to the unit. last is the last
+// result, or zero. It saves a search among all processes.
+func (s state) process(last procfs.ID) procfs.ID {
 	if s.pid != 0 {
 		id, _ := procfs.Find(s.pid)
 		return id
@@ -60,15 +61,24 @@ func (s state) process() procfs.ID {
 	if s.group == "" {
 		return procfs.ID{}
 	}
+	if last.Alive() && s.beginsWith(last) {
+		return last
+	}
 	for _, id := range procfs.All() {
-		if !s.has(id.PID) {
-			continue
-		}
-		if parent, err := id.Parent(); err != nil || !s.has(parent.PID) {
+		if s.beginsWith(id) {
 			return id
 		}
 	}
 	return procfs.ID{}
+}
+
+// beginsWith reports whether a process belongs to the unit, and its parent does not.
+func (s state) beginsWith(id procfs.ID) bool {
+	if !s.has(id.PID) {
+		return false
+	}
+	parent, err := id.Parent()
+	return err != nil || !s.has(parent.PID)
 }
 
 // has reports whether a process is in the unit's control group.

@@ -178,7 +178,7 @@ func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.In
 	if err != nil || s.stopped() {
 		return i, false, err
 	}
-	if i.ID = s.process(); i.PID != 0 {
+	if i.ID = s.process(i.ID); i.PID != 0 {
 		i.Started = i.Began()
 	}
 	return i, true, nil
