@@ -94,9 +94,9 @@ func (c closedAddresses) expiringRules(name string, lasts time.Duration) []byte 
 	return text.Bytes()
 }
 
-// closed reads the closed addresses from the kernel. It returns nil if the table
+// list reads the closed addresses from the kernel. It returns nil if the table
 // is missing, or if another program changed it so that it must be replaced.
-func (t *Table) closed(ctx context.Context) (closedAddresses, error) {
+func (t *Table) list(ctx context.Context) (closedAddresses, error) {
 	text, err := nft(ctx, nil, "-j", "list", "table", "inet", t.name)
 	if err != nil {
 		// nft has no exit code for a missing table, so list the tables.

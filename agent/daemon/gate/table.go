@@ -38,6 +38,8 @@ type Table struct {
 
 	// services are those of all daemons that use the table. A new slice replaces the old one.
 	services atomic.Pointer[[]*v1.ServiceClaim]
+	// last is nil before the table was first read.
+	last atomic.Pointer[reading]
 
 	changing sync.Mutex
 	// unsaved is true while the file lacks the last change.
