@@ -36,6 +36,7 @@ import (
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/link"
 	"roster/agent/internal/monitor"
+	"roster/agent/internal/tick"
 	"roster/internal/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -167,6 +168,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	close(a.started)
 
+	ctx = tick.Start(ctx)
 	var wait sync.WaitGroup
 	wait.Go(func() { answerBalancers(ctx) })
 	wait.Go(func() { a.monitor.Save(ctx, saved) })

@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/config"
 	"roster/agent/internal/measure"
+	"roster/agent/internal/tick"
 	"roster/internal/background"
 	"roster/internal/metric"
 	traits "roster/internal/service"
@@ -61,10 +62,10 @@ func (m *meter) repeat(ctx context.Context, interval time.Duration, services []s
 		serving := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
 			return m.a.stateOf(name) != v1.ServiceState_SERVICE_STATE_SERVING
 		})
-		if wait = time.Second; len(serving) > 0 {
-			began := time.Now()
+		if wait = tick.Until(ctx, time.Second); len(serving) > 0 {
+			next := time.Now().Add(tick.Until(ctx, interval))
 			do(serving)
-			wait = max(time.Second, interval-time.Since(began))
+			wait = max(time.Second, time.Until(next))
 		}
 	}
 }

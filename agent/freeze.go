@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/proto/pause"
+	"roster/agent/internal/tick"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,7 +51,7 @@ func (a *Agent) refreshFreeze() {
 
 // watchFreeze calls refreshFreeze regularly until ctx ends.
 func (a *Agent) watchFreeze(ctx context.Context) {
-	for pause.For(ctx, freezeEvery) {
+	for tick.Wait(ctx, freezeEvery) {
 		a.refreshFreeze()
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
+	"roster/agent/internal/tick"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -206,7 +207,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 	var signs hangSigns
 	// A builtin daemon is a part of the agent, so it cannot hang alone.
 	if !w.builtin && slices.ContainsFunc(w.services, (*service).serves) {
-		look = time.Tick(lookEvery)
+		look = time.After(tick.Until(ctx, lookEvery))
 	}
 	for {
 		select {
@@ -220,6 +221,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 			w.end, w.endTime = nil, time.Now()
 			probeNow(w.services)
 		case <-look:
+			look = time.After(tick.Until(ctx, lookEvery))
 			if w.a.cfg.Probe != nil || !signs.look(w.process.pid, w.services) {
 				continue
 			}

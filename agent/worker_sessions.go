@@ -13,6 +13,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/sessions"
+	"roster/agent/internal/tick"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -146,13 +147,13 @@ func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.O
 func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	var ender *sessions.Ender
 	var ordered time.Time
-	// The jitter keeps the nodes of a store from checking it at the same moment.
-	for wait := pause.Jitter(decide.CountEvery); pause.For(ctx, wait); {
+	// Each agent has its own ticks, so the nodes of a store do not check it at the same moment.
+	for wait := tick.Until(ctx, decide.CountEvery); pause.For(ctx, wait); {
 		goal, _ := w.a.held.GoalOf(w.name)
 		all := w.health.Standings()
 		is := all[slices.Index(w.services, s)]
 		if wait = decide.CountEvery; !decide.EndsSickSessions(goal, is, all, time.Now()) {
-			ender = nil
+			ender, wait = nil, tick.Until(ctx, decide.CountEvery)
 			continue
 		}
 		if ender == nil {

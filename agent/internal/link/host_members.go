@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"roster/agent/internal/tick"
 	"roster/internal/samehost"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,7 +41,7 @@ func (h *hostMembers) watch(ctx context.Context, first chan<- struct{}) {
 	}
 	report(h.find(ctx))
 	close(first)
-	for pause.For(ctx, hostMembersEvery) {
+	for tick.Wait(ctx, hostMembersEvery) {
 		report(h.find(ctx))
 	}
 }

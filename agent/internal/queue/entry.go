@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/proto/pause"
+	"roster/agent/internal/tick"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,7 +34,7 @@ func (k *Keeper) keepEntry(ctx context.Context) {
 		if !proto.Equal(is, was) {
 			k.c.ReportEntry(is)
 		}
-		if was = is; !pause.For(ctx, entryEvery) {
+		if was = is; !tick.Wait(ctx, entryEvery) {
 			return
 		}
 	}

@@ -16,9 +16,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/internal/tick"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -156,7 +156,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	defer wait.Wait()
 	for _, look := range []func(context.Context){k.checkGuard, k.testSilent, (&ownTest{Keeper: k}).run, (&links{Keeper: k}).test, k.fence} {
 		wait.Go(func() {
-			for look(ctx); pause.For(ctx, lookEvery); {
+			for look(ctx); tick.Wait(ctx, lookEvery); {
 				look(ctx)
 			}
 		})
@@ -165,7 +165,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		if err := k.catchUp(ctx); ctx.Err() == nil {
 			k.publish(err)
 		}
-		rest := lookEvery
+		rest := tick.Until(ctx, lookEvery)
 		if k.state.Table != nil && k.state.Open != k.state.Owned {
 			rest = closingEvery
 		}
