@@ -70,6 +70,8 @@ type worker struct {
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32
+	// quickCountsUntil is when the driver must count the messages itself again.
+	quickCountsUntil time.Time
 	// unseen is true while the driver cannot observe the daemon.
 	unseen bool
 	// emptied is decide.Emptied for the last observation of a running daemon.

@@ -7,6 +7,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/queuecount"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -61,10 +63,7 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 // is empty only after two counts of 0 in a row, because one count can miss a message that moves
 // between two folders. A stopped daemon moves no messages.
 func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
-	if open, many := w.meter.clients.Load().Crowd(); many && w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) {
-		ctx = command.WithSessions(ctx, open)
-	}
-	seen, err := w.driver.Observe(ctx)
+	seen, err := w.askDriver(ctx)
 	if err != nil {
 		if !w.unseen && ctx.Err() == nil {
 			w.unseen = true
@@ -88,6 +87,35 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 	w.emptied = decide.Emptied(seen)
 	return seen, nil
 }
+
+// quickCountsFor is the number of probe intervals after which the command `queue` runs again. So a fault of
+// it shows before a drain needs it.
+const quickCountsFor = 6
+
+// askDriver observes the daemon. While no change waits for its sessions and messages, it gives the driver
+// counts that cost less.
+func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
+	if open, many := w.meter.clients.Load().Crowd(); many && w.rests() {
+		ctx = command.WithSessions(ctx, open)
+	}
+	counter, has := mailserver.As[mailserver.QuickCounter](w.server)
+	if !has {
+		return w.driver.Observe(ctx)
+	}
+	if w.rests() && time.Now().Before(w.quickCountsUntil) {
+		if messages, known := counter.QuickCount(ctx); known {
+			return w.driver.Observe(queuecount.With(ctx, messages))
+		}
+	}
+	seen, err := w.driver.Observe(ctx)
+	w.quickCountsUntil = time.Time{}
+	if seen.Queued != nil {
+		w.quickCountsUntil = time.Now().Add(quickCountsFor * w.a.cfg.ProbeInterval)
+	}
+	return seen, err
+}
+
+func (w *worker) rests() bool { return w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) }
 
 func (w *worker) assumeUnchanged(err error) daemon.Observation {
 	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: err.Error(), Services: make(map[string]daemon.Service)}

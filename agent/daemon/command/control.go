@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/queuecount"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -96,6 +97,9 @@ func (c Control) hidden(open sockets.Sessions, s *v1.ServiceClaim, mode daemon.M
 func (c Control) Queued(ctx context.Context, env ...string) (*uint32, error) {
 	if len(c.GetQueue()) == 0 {
 		return nil, nil
+	}
+	if messages, given := queuecount.From(ctx); given {
+		return &messages, nil
 	}
 	return c.number(ctx, "queue", c.GetQueue(), env)
 }

@@ -53,6 +53,12 @@ type QueueKeeper interface {
 	Queue(queue.Config) queue.Config
 }
 
+// QuickCounter can tell what its command `queue` would print, without starting a process.
+type QuickCounter interface {
+	// QuickCount is for one goroutine. If known is false, the command must run.
+	QuickCount(context.Context) (messages uint32, known bool)
+}
+
 // UserKeeper can keep each user on one node.
 type UserKeeper interface {
 	// Users is like QueueKeeper.Queue. The result has no Server if this daemon keeps no users.

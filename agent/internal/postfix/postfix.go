@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"roster/agent/internal/filetrial"
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/memo"
@@ -44,6 +45,8 @@ type Server struct {
 	conf func() *postconf.Reader
 	// tables has the answers of lookup tables.
 	tables *memo.Table[bool]
+	// counts runs the quick counts of the queue.
+	counts filetrial.Runner
 }
 
 // New returns the server of a daemon.

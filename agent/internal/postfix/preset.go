@@ -10,13 +10,11 @@ import (
 // CompletePreset implements mailserver.Completer.
 func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
 	d, folder := s.daemon.Config, s.conf().Folder()
-	if in := []string{"env", "MAIL_CONFIG=" + folder}; folder != mainInstance {
-		if u := d.GetSystemd(); len(u.GetQueue()) > 0 && len(own.GetSystemd().GetQueue()) == 0 {
-			u.Queue = slices.Concat(in, u.GetQueue())
-		}
-		if p := d.GetProcess(); len(p.GetQueue()) > 0 && len(own.GetProcess().GetQueue()) == 0 {
-			p.Queue = slices.Concat(in, p.GetQueue())
-		}
+	if u := d.GetSystemd(); len(u.GetQueue()) > 0 && len(own.GetSystemd().GetQueue()) == 0 {
+		u.Queue = s.inInstance(u.GetQueue()...)
+	}
+	if p := d.GetProcess(); len(p.GetQueue()) > 0 && len(own.GetProcess().GetQueue()) == 0 {
+		p.Queue = s.inInstance(p.GetQueue()...)
 	}
 	if len(own.GetFlushQueue()) == 0 {
 		d.FlushQueue = []string{"postqueue", "-c", folder, "-f"}
@@ -31,4 +29,12 @@ func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
 	if d.KeepRunning == nil && closesPorts && folder == mainInstance {
 		d.KeepRunning = new(true)
 	}
+}
+
+// inInstance returns a command in which Postfix's tools use this instance.
+func (s *Server) inInstance(argv ...string) []string {
+	if folder := s.conf().Folder(); folder != mainInstance {
+		return slices.Concat([]string{"env", "MAIL_CONFIG=" + folder}, argv)
+	}
+	return argv
 }

@@ -1,0 +1,17 @@
+// Package queuecount passes a count of queued messages to a driver, which then need not run its command `queue`.
+package queuecount
+
+import "context"
+
+type key struct{}
+
+// With returns a context that has a count.
+func With(ctx context.Context, messages uint32) context.Context {
+	return context.WithValue(ctx, key{}, messages)
+}
+
+// From returns the count in a context.
+func From(ctx context.Context) (messages uint32, has bool) {
+	messages, has = ctx.Value(key{}).(uint32)
+	return messages, has
+}
