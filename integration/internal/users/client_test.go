@@ -9,14 +9,14 @@ import (
 	"net/textproto"
 	"strings"
 	"time"
+
+	"roster/integration/internal/platform/accounts"
 )
 
 // patience is how long a client waits for an answer.
 const patience = time.Minute
 
 var errGoodbye = errors.New("the server said goodbye")
-
-func userName(i int) string { return fmt.Sprintf("user%d@example.org", i) }
 
 // session is a connection of IMAP.
 type session struct {
@@ -32,7 +32,7 @@ func login(address, user string, limit time.Duration) (*session, error) {
 	_ = conn.SetDeadline(time.Now().Add(limit))
 	s := &session{conn, bufio.NewReader(conn)}
 	if _, err = s.in.ReadString('\n'); err == nil {
-		_, err = s.do("LOGIN " + user + " " + password)
+		_, err = s.do("LOGIN " + user + " " + accounts.Password)
 	}
 	if err != nil {
 		_ = conn.Close()

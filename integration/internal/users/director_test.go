@@ -3,6 +3,7 @@ package users
 import (
 	"testing"
 
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/require"
 	"roster/integration/systemd"
 )
@@ -66,7 +67,7 @@ func TestAClusterBehindADirectorTurnsItOnAndOffWithoutTwoWriters(t *testing.T) {
 	director := s.boot(root, "director")
 	director.write("/etc/dovecot/dovecot.conf", directorConfig)
 	director.sh("systemctl start dovecot")
-	s.awaitUsers(director, []string{userName(0)})
+	s.awaitUsers(director, []string{accounts.User(0)})
 	s.start(director.address)
 
 	s.phase("the guard is added", func() {

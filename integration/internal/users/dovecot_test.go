@@ -1,14 +1,13 @@
 package users
 
 import (
-	"fmt"
 	"strings"
 )
 
 const (
 	included      = "/var/lib/roster/agent/dovecot-users.conf"
 	localConf     = "/etc/dovecot/local.conf"
-	databasesConf = "/etc/dovecot/conf.d/auth-passwdfile.conf.ext"
+	databasesConf = "/etc/dovecot/conf.d/auth-sql.conf.ext"
 )
 
 const commonSettings = `protocols = imap pop3 lmtp
@@ -17,7 +16,7 @@ log_path = /shared/log/NAME.dovecot
 mmap_disable = yes
 mail_fsync = always
 mail_home = ` + mailRoot + `/USER
-mail_max_userip_connections = 100
+auth_cache_size = 10M
 postmaster_address = postmaster@example.org
 service lmtp {
   process_min_avail = 3
@@ -45,28 +44,42 @@ service imap-login {
 }
 `
 
-const databases24 = `passdb passwd-file {
-  passwd_file_path = /etc/dovecot/users
+const (
+	passwordQuery = "SELECT password FROM users WHERE email = 'USER' AND active"
+	userQuery     = "SELECT 65534 AS uid, 65534 AS gid FROM users WHERE email = 'USER'"
+	iterateQuery  = "SELECT email AS user FROM users"
+)
+
+const queries23 = `driver = sqlite
+connect = /shared/users.db
+password_query = ` + passwordQuery + `
+user_query = ` + userQuery + `
+iterate_query = ` + iterateQuery + `
+`
+
+const databases24 = `sql_driver = sqlite
+sqlite_path = /shared/users.db
+sqlite_journal_mode = delete
+passdb sql {
+  query = ` + passwordQuery + `
 }
-userdb passwd-file {
-  passwd_file_path = /etc/dovecot/users
+userdb sql {
+  query = ` + userQuery + `
+  iterate_query = ` + iterateQuery + `
 }
 `
 
-// configure changes Debian's config of Dovecot to virtual users on the shared store. It knows nothing of Roster.
+// configure changes Debian's config of Dovecot to the platform's users on the shared store. It knows nothing of Roster.
 func (s *site) configure(h *host, format string) {
 	s.t.Helper()
-	var users strings.Builder
-	for i := range s.users {
-		fmt.Fprintf(&users, "%s:{PLAIN}%s:65534:65534::::\n", userName(i), password)
-	}
-	h.write("/etc/dovecot/users", users.String())
-	h.write("/etc/dovecot/conf.d/10-auth.conf", "!include auth-passwdfile.conf.ext")
+	h.write("/etc/dovecot/conf.d/10-auth.conf", "!include "+databasesConf)
 	settings, user := settings23, "%u"
 	if strings.HasPrefix(h.sh("dovecot --version"), "2.4") {
 		settings, user = settings24, "%{user}"
-		h.write(databasesConf, databases24)
+		h.write(databasesConf, strings.ReplaceAll(databases24, "USER", user))
 		h.sh("sed -i '/^ *auth_username_format/d; /^mail_inbox_path/d' /etc/dovecot/conf.d/{20-lmtp,10-mail}.conf")
+	} else {
+		h.write("/etc/dovecot/dovecot-sql.conf.ext", strings.ReplaceAll(queries23, "USER", user))
 	}
 	h.write(localConf, strings.NewReplacer("NAME", h.name, "FORMAT", format, "USER", user).Replace(commonSettings+settings))
 }

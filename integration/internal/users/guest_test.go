@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	guestPackages = "user-mode-linux,nfs-kernel-server,e2fsprogs,kmod,iproute2,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd"
+	guestPackages = "user-mode-linux,nfs-kernel-server,e2fsprogs,kmod,iproute2,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-sqlite"
 	// lease is how long the NFS server keeps the locks of a silent client.
 	lease = 15 * time.Second
 )

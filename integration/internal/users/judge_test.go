@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/internal/platform/accounts"
 )
 
 // none fails the test if a list is not empty.
@@ -126,7 +127,7 @@ func (s *site) damage() (lines []string) {
 func (s *site) everyUserWorks(through ...*host) {
 	s.t.Helper()
 	for i := range s.users {
-		_, err := use(through[i%len(through)].address, userName(i), patience)
+		_, err := use(through[i%len(through)].address, accounts.User(i), patience)
 		must(s.t, err)
 	}
 }
@@ -158,8 +159,8 @@ func (s *site) awaitIdlers(hosts ...*host) {
 			open = append(open, s.usersOn(h)...)
 		}
 		for i := range s.idlers {
-			if !slices.Contains(open, userName(i)) {
-				return fmt.Errorf("%s has none", userName(i))
+			if !slices.Contains(open, accounts.User(i)) {
+				return fmt.Errorf("%s has none", accounts.User(i))
 			}
 		}
 		return nil

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"roster/integration/internal/platform/accounts"
 )
 
 // demand says what the clients do.
@@ -59,7 +61,7 @@ func startLoad(ctx context.Context, front string, d demand) *load {
 	for i := range d.idlers {
 		l.running.Go(func() {
 			for pause := time.Duration(i) * d.pause; rest(starting, pause); pause = time.Second {
-				l.idle(starting, userName(i))
+				l.idle(starting, accounts.User(i))
 			}
 		})
 	}
@@ -84,9 +86,9 @@ func (l *load) full() bool {
 
 func (l *load) user(n int) string {
 	if n%2 == 0 {
-		return userName(rand.IntN(l.idlers))
+		return accounts.User(rand.IntN(l.idlers))
 	}
-	return userName(n / 2 % l.users)
+	return accounts.User(n / 2 % l.users)
 }
 
 func (l *load) note(change func(*tally)) {

@@ -28,7 +28,7 @@ func onBothVersions(t *testing.T, d demand, test func(s *site, root string)) {
 	}
 }
 
-const dovecotPackages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,iproute2"
+const dovecotPackages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-sqlite,iproute2"
 
 func (s *site) drain(h *host, others ...*host) {
 	s.t.Helper()

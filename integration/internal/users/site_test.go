@@ -17,6 +17,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/haproxy"
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/netns"
 	"roster/integration/require"
 )
@@ -41,6 +42,7 @@ type site struct {
 func newSite(t *testing.T, d demand) *site {
 	t.Helper()
 	require.HAProxy(t)
+	require.Daemons(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return nil
@@ -55,6 +57,7 @@ func newSite(t *testing.T, d demand) *site {
 	s.run("install", "-D", self, s.shared+"/bin/console")
 	s.run("install", cluster.Binary(t), s.shared+"/bin/roster")
 	s.run("install", "-d", "-m", "777", s.shared+"/mail", s.shared+"/log")
+	must(t, accounts.WriteSQLite(s.shared, "/shared"))
 	// On a disk, each fsync would wait for the writes of other tests.
 	s.run("mount", "-t", "tmpfs", "-o", "mode=777", "none", s.shared+"/mail")
 	t.Cleanup(func() {

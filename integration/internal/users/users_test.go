@@ -19,7 +19,6 @@ const (
 	bound = 5 * time.Minute
 	// mailRoot has the homes of all users, on every host.
 	mailRoot = "/shared/mail"
-	password = "secret"
 )
 
 func TestMain(m *testing.M) {
