@@ -3,7 +3,9 @@ package virtual
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -17,6 +19,7 @@ import (
 
 const (
 	expired fault = "certificate has expired"
+	noChain fault = "certificate lacks its chain"
 	noPTR   fault = "no PTR"
 	noSPF   fault = "not in SPF"
 	dnsDown fault = "DNS fails"
@@ -25,11 +28,15 @@ const (
 // readsWithin is how long an agent takes to notice a new certificate file.
 const readsWithin = 4 * time.Second
 
-// expire lets the certificate of imap end, and later renews it.
+// expire lets the certificate of imap end, or takes its chain away. Later it renews it.
 func (w *world) expire(s story.Step) {
+	f := expired
+	if s.How() == "chain" {
+		f = noChain
+	}
 	w.during(func() { w.lasts(s) }, func(n int) {
 		w.disturb(s.Targets, readsWithin)
-		w.addFault(s.Targets, expired, n)
+		w.addFault(s.Targets, f, n)
 		for _, id := range s.Targets {
 			w.host(id).writeCertificate()
 		}
@@ -41,8 +48,23 @@ func (h *host) writeCertificate() (certificate, key string) {
 	if h.has(expired) {
 		left = -time.Second
 	}
-	return testcert.New(left, "*."+story.Zone).Write(filepath.Join(h.w.dir, h.ID+"-tls"))
+	pair := h.w.issuer().Issue(x509.ECDSA, left, "*."+story.Zone)
+	if h.has(noChain) {
+		pair = pair.Alone()
+	}
+	return pair.Write(filepath.Join(h.w.dir, h.ID+"-tls"))
 }
+
+// newIssuer returns an intermediate authority whose root all hosts trust. Each world has its own process.
+func (w *world) newIssuer() testcert.Pair {
+	root := testcert.Pair{}.Authority("root", 2*testcert.Month)
+	file, _ := root.Write(filepath.Join(w.dir, "root"))
+	_ = os.Setenv("SSL_CERT_FILE", file) // the name is valid
+	return root.Authority("intermediate", 2*testcert.Month)
+}
+
+// hasRefusedCertificate reports whether clients would refuse the certificate of imap.
+func (h *host) hasRefusedCertificate() bool { return h.has(expired) || h.has(noChain) }
 
 // failSender takes a record away. The agents restart, so that they check at once.
 func (w *world) failSender(s story.Step) {

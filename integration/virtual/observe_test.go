@@ -137,7 +137,7 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		Told: d.told || d.checkFailed || flaps, WasTold: time.Since(d.checkFailedAt) <= tick, Flaps: flaps,
 		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || flaps) && !d.lacksStore(),
 		Hangs: d.suffers(hung), StoreHangs: d.store() != "" && d.h.has(storeHung),
-		Expired: d.service == "imap" && d.h.has(expired), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
+		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		GivenUp: d.givenUp, Unguarded: d.greets() && d.unfit(),
 	}
 	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()

@@ -15,6 +15,7 @@ import (
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
 	"roster/internal/memraft"
+	"roster/internal/testcert"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
@@ -41,6 +42,8 @@ type world struct {
 	// goroutine waits for a mutex, so it is a channel.
 	turn chan struct{}
 	log  *journal
+	// issuer returns the authority that signs the certificates of mail servers.
+	issuer func() testcert.Pair
 
 	// mu guards the fields below, and those of hosts, members and paths that change. Nobody waits
 	// while holding it.
@@ -70,6 +73,7 @@ const checkInterval = 2 * time.Second
 
 func newWorld(s story.Story, dir string) *world {
 	w := &world{story: s, dir: dir, net: wire.New(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
+	w.issuer = sync.OnceValue(w.newIssuer)
 	w.raft = (*raftnode.Memory)(memraft.New(func(port *raft.InmemTransport) raft.Transport { return raftPort{port, w} }))
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())

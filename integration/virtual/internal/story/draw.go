@@ -81,7 +81,9 @@ func (d *drawing) add(verb Verb, at time.Duration) {
 	for _, key := range k.needs {
 		step.Options[key] = d.value(key)
 	}
-	if len(k.ways) > 0 && verb != HoldSecondary && verb != ConfirmOff { // beside other faults, a stale zone or a wrong statement does harm
+	// Beside other faults, a stale zone or a wrong statement does harm, and an agent may never see a whole chain.
+	onlyDefaultWay := slices.Contains([]Verb{HoldSecondary, ConfirmOff, Expire}, verb)
+	if len(k.ways) > 0 && !onlyDefaultWay {
 		step.Options["how"] = pick(d, k.ways)
 	}
 	if slices.Contains([]Verb{Crash, Apply, Canary, Rollback, RestartAgent, Restore, MaxSchema, MoveQueue, Maintain, Resume, Abort}, verb) {

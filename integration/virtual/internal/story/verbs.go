@@ -131,7 +131,7 @@ var (
 		Claim:       {targets: hosts, ways: []string{"proxy", "capacity", "figure", "figure-with-store"}},
 
 		HoldSecondary: {ways: []string{"mute", "stale"}},
-		Expire:        {targets: hosts, most: 6},
+		Expire:        {targets: hosts, most: 6, ways: []string{"date", "chain"}},
 		FailSender:    {targets: hosts, most: 5, ways: []string{"ptr", "spf", "ptr-and-dns"}},
 		BreakGuard:    {targets: hosts, most: 2},
 		FailFence:     {targets: hosts, most: 2, ways: []string{"exit", "hang", "late", "killed"}},
