@@ -15,8 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
-	"roster/agent/internal/tick"
 	"roster/internal/slice"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -174,7 +174,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 	defer k.dropMove()
 	defer k.forgetFlow()
-	for k.settle(ctx); tick.Wait(ctx, roundEvery); {
+	for k.settle(ctx); pause.For(ctx, roundEvery); {
 		s := k.stateNow()
 		k.removeLeftover(ctx)
 		moves := k.followOrder(ctx, s, k.heardNow().order)
