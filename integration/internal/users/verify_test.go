@@ -3,6 +3,7 @@ package users
 import (
 	"testing"
 
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/require"
 )
 
@@ -15,7 +16,7 @@ func TestAMoveOfTheVerifiersAccountFailsNoRound(t *testing.T) {
 	}
 	s.addNodes("/", 3)
 	s.turnOn()
-	verify := []string{"verify", "--user", userName(1), "--password-file", s.File("password", password), "--allow-unverified"}
+	verify := []string{"verify", "--user", accounts.User(1), "--password-file", s.File("password", accounts.Password), "--allow-unverified"}
 	s.CLI(verify...).OK(t)
 
 	// Each node is drained once, so the account's group must move.
