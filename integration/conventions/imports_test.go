@@ -65,7 +65,7 @@ var mayImport = []struct {
 	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
 	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "setfile", "versions"))},
-	{"agent/internal/link", append(inAgent("decide", "setfile"), "proto", "client", "internal")},
+	{"agent/internal/link", append(inAgent("decide", "setfile", "tick"), "proto", "client", "internal")},
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
 	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
