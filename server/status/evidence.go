@@ -20,12 +20,7 @@ type outside struct {
 
 func fromOutside(state *fsm.State, now time.Time) outside {
 	reports := evidence.In(state)
-	canary := state.RolloutOrder().GetCanary()
-	work := reports.Canary(canary, state.Topology())
-	o := outside{faults: reports.List().Reasons(), canaryWaits: work.NewFault()}
-	if o.canaryWaits == nil && canary.GetHealthyTime() != nil {
-		o.canaryWaits = work.Awaited(now)
-	}
+	o := outside{faults: reports.List().Reasons(), canaryWaits: canaryWaits(state, now)}
 	for _, v := range reports.Verifiers {
 		o.verifiers = append(o.verifiers, reports.Summary(v, now))
 		if why := evidence.Broken(v, now); why != nil {
@@ -35,6 +30,17 @@ func fromOutside(state *fsm.State, now time.Time) outside {
 		}
 	}
 	return o
+}
+
+// canaryWaits returns why evidence holds a canary, or nil. During the bake, a verifier still has time.
+func canaryWaits(state *fsm.State, now time.Time) *v1.Reason {
+	canary := state.RolloutOrder().GetCanary()
+	work := evidence.In(state).Canary(canary, state.Topology())
+	baked := canary.GetPromoteTime() != nil && !now.Before(canary.GetPromoteTime().AsTime())
+	if why := work.NewFault(); why != nil || !baked {
+		return why
+	}
+	return work.Awaited(now)
 }
 
 func (t *sentenceWriter) addEvidence() {

@@ -1,6 +1,8 @@
 package status
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"roster/client/identity"
 	"roster/fsm"
 	"roster/fsm/placement"
@@ -45,6 +47,11 @@ func rolloutOf(in Input, target *placement.Target, waiting []*v1.Reason) *v1.Rol
 	}
 	r.FromRevision, r.Pause, r.Canary, r.AllowBelowFloor = order.GetFromRevision(), order.GetPause(), order.GetCanary(), order.GetAllowBelowFloor()
 	r.Waiting = waiting
+	if why := canaryWaits(in.State, in.Now); why != nil {
+		r.Waiting = append([]*v1.Reason{why}, waiting...)
+		r.Canary = proto.CloneOf(r.GetCanary())
+		r.Canary.PromoteTime = nil // nobody knows when the other nodes follow
+	}
 	if target != nil {
 		r.Starts, r.Stops = movesLeft(in.effective(), in.State.Nodes(), target)
 	}
@@ -110,7 +117,7 @@ func (t *sentenceWriter) addRolloutWaits() {
 		t.addNew(reasons.RolloutAborting, "revision", revision)
 	}
 	switch c := r.GetCanary(); {
-	case c == nil || r.GetPause() != nil:
+	case c == nil, r.GetPause() != nil, t.f.outside.canaryWaits != nil:
 	case len(c.GetNodes()) == 0:
 		t.addNew(reasons.CanaryBegins, "revision", revision)
 	case c.GetPromoteTime() != nil:

@@ -8,6 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -92,6 +96,25 @@ func TestACanaryIsReportedFromItsFirstMoveToItsEnd(t *testing.T) {
 		settleCanary(log, &storev1.SettleCanary{Passed: true})
 		if s := of(log.Machine.State()); s.GetState() != ok || strings.Contains(fmt.Sprint(reasons.Keys(s.GetSentences())), "CANARY") {
 			t.Errorf("it is over: %v", reasons.Keys(s.GetSentences()))
+		}
+	})
+}
+
+func TestTheRolloutNamesTheVerifierThatHoldsItsCanary(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := rolling(t, wider)
+		passed := &v1.VerifyResult{Node: "n-3", Service: "imap", Outcome: v1.VerifyOutcome_VERIFY_OUTCOME_PASSED}
+		round := &v1.VerifyRound{StartTime: timestamppb.Now(), Results: []*v1.VerifyResult{passed}}
+		log.Must(fsm.Command(&storev1.ReportVerifier{Name: "office", Round: round, Interval: durationpb.New(time.Minute)}))
+		log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
+		log.Obey("n-3")
+		settleCanary(log, &storev1.SettleCanary{HealthyTime: timestamppb.Now()})
+		time.Sleep(time.Hour)
+
+		r := of(log.Machine.State()).GetRollout()
+		why := r.GetWaiting()[0]
+		if why.GetCode() != reasons.VerifyAwaited || why.GetArgs()["stuck"] == "" || r.GetCanary().GetPromoteTime() != nil {
+			t.Errorf("%v", r)
 		}
 	})
 }

@@ -42,6 +42,8 @@ var faults = map[string]time.Duration{
 	reasons.UsersNotBegun:        nextChecks,
 	reasons.UsersMove:            nextChecks,
 	reasons.UsersOffline:         nextChecks,
+	reasons.EvidenceHolds:        nextChecks,
+	reasons.VerifyAwaited:        nextChecks,
 
 	reasons.ServiceCheckFails: wholeWait,
 }
@@ -144,6 +146,8 @@ func needsOperator(ctx context.Context, s *v1.Status, r *v1.Reason) bool {
 		return slices.ContainsFunc(r.GetDetails(), decided)
 	case reasons.QueueLeft:
 		return r.GetArgs()["held"] != "" && !codesAbout(s, r)[reasons.QueueMoving]
+	case reasons.VerifyAwaited:
+		isFault = r.GetArgs()["stuck"] != ""
 	case reasons.FloorBroken:
 		isFault = hasDetail(r, reasons.FloorShort)
 	case reasons.UsersMove, reasons.UsersOffline:

@@ -101,6 +101,9 @@ func canary(c *v1.Canary) (sentences []string) {
 		return []string{"It begins with a few nodes of each pool, and the rest waits for them."}
 	}
 	text := "First go " + ids(c.GetNodes())
+	if c.GetPromoteTime() == nil && c.GetHealthyTime() != nil {
+		return []string{text + ": their checks have passed since " + word.Time(c.GetHealthyTime()) + "."}
+	}
 	if c.GetPromoteTime() == nil {
 		return []string{text + ": the rest follows when they have been well for a while."}
 	}
