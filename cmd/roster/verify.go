@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -8,12 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/internal/verify"
+	v1 "roster/proto/roster/v1"
 )
 
 // verifier has the flags of `verify`.
@@ -111,12 +114,16 @@ func exitAsPlugin(own *cobra.Command) {
 func (v *verifier) once(ctx context.Context, link *connect.Link, _ []string) error {
 	v.config.Progress = v.sh.progressLine()
 	round, err := verify.New(v.config).Round(ctx, link)
+	if client.Reason(err) == client.NoLeader {
+		err = fmt.Errorf("%s\n  fix: add --stale to test the nodes that a member knew last", exit.Sentence(err))
+	}
 	v.config.Progress("")
 	if err != nil {
 		if v.sh.format == output.Table && !terminal.Is(v.sh.out) {
 			fmt.Fprintln(v.sh.out, "UNKNOWN · mail was not tested") // monitoring systems show only the output
 		}
-		return explainUnsupported(err)
+		err = explainUnsupported(err)
+		return cmp.Or(v.sh.printData(&v1.VerifyRound{Failure: exit.Sentence(err)}), err)
 	}
 	if err := v.sh.printPlain(round, func(look view.Look) string { return view.Round(look, round) }); err != nil {
 		return err
