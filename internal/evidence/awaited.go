@@ -25,7 +25,7 @@ func (w Work) Awaited(now time.Time) *v1.Reason {
 		obstacle := cmp.Or(Broken(v, now), obstacleOf(v, p))
 		why := w.reason(reasons.VerifyAwaited, n, "verifier", v.GetName(), "stuck", reasons.Flag(obstacle != nil))
 		if obstacle != nil {
-			return withCause(why, obstacle)
+			return reasons.With(why, withoutFix(obstacle))
 		}
 		return why
 	}

@@ -130,6 +130,21 @@ func TestWorkGoesOnOnlyAfterAMessageHasPassed(t *testing.T) {
 	}
 }
 
+func TestOnlyARepeatedFailureAfterItsStartDisprovesTheWorkOnANode(t *testing.T) {
+	for history, want := range map[string]bool{
+		"pp start change-a lp lp": true,
+		"pp start change-a lp":    false,
+		"pp start change-a pf pf": false,
+		"pp start .l .l change-a": false,
+		"lp start change-a lp lp": false,
+	} {
+		w := play(history)
+		if why := w.Maintenance(w.maintenance, w.changed...).Disproved(); (why != nil) != want {
+			t.Errorf("%s: %v", history, why)
+		}
+	}
+}
+
 func TestNothingHoldsARollback(t *testing.T) {
 	w, canary := play("pp change-a fp fp"), &v1.Canary{Nodes: []string{"a"}}
 	for rollbackOf, want := range []bool{true, false} {

@@ -63,7 +63,21 @@ func (w Work) NewFault() *v1.Reason {
 	for _, i := range w.reports.List() {
 		if n := w.causeOf(i); n != nil {
 			why := w.reason(reasons.EvidenceHolds, n, "verifier", i.why.GetArgs()["verifier"])
-			return withCause(why, i.why)
+			return reasons.With(why, withoutFix(i.why))
+		}
+	}
+	return nil
+}
+
+// Disproved returns a new failure that a verifier has seen since the services of a changed node started, or
+// nil. Users fail there, or lose mail, so waiting would do more harm.
+func (w Work) Disproved() *v1.Reason {
+	for _, v := range w.reports.Verifiers {
+		wasTried := func(a *v1.Assignment) bool { return shouldServe(a) && v.GetRoundTime().AsTime().After(startOf(a)) }
+		for _, i := range w.reports.failedPaths(v, failuresInARow) {
+			if slices.ContainsFunc(w.causeOf(i).GetAssignments(), wasTried) {
+				return withoutFix(i.why)
+			}
 		}
 	}
 	return nil
@@ -91,8 +105,8 @@ func (w Work) reason(code string, n *v1.Node, args ...string) *v1.Reason {
 	return reasons.New(code, append(args, "node", n.GetId(), "canary", reasons.Flag(w.canary))...)
 }
 
-// withCause adds a cause to a reason that has its own fix.
-func withCause(why, cause *v1.Reason) *v1.Reason {
+// withoutFix quotes a cause for a reason that has its own fix.
+func withoutFix(cause *v1.Reason) *v1.Reason {
 	cause, _ = reasons.CutFix(cause)
-	return reasons.With(why, reasons.Quote(reasons.Text(cause)))
+	return reasons.Quote(reasons.Text(cause))
 }

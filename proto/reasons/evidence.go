@@ -20,6 +20,6 @@ var evidenceTexts = map[string]string{
 		"; fix: connect from the balancer's host to the service, and look for what is in the way, such as a firewall or a ban",
 	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because there is a new fault after the change of {{.node}}` +
 		withAnswer + "; fix: repair it, {{if .canary}}go back with `roster rollout abort`, {{end}}" +
-		"or go on without the node: `roster node cordon {{.node}}`" +
-		"{{with .verifier}}. If the verifier is wrong, stop it, and run `roster verify forget {{.}}`{{end}}",
+		"or go on without the node: `roster node {{if .verifier}}drain{{else}}cordon{{end}} {{.node}}`" +
+		"{{if .verifier}}" + ifVerifierIsWrong + "{{end}}",
 }

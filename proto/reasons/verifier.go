@@ -12,15 +12,15 @@ const (
 )
 
 const (
-	withoutVerifier = "go on without the verifier: stop it, and run `roster verify forget {{.verifier}}`"
-	fixVerifier     = "; fix: read `journalctl -u roster-verify` on its host, or " + withoutVerifier
-	verifiedPath    = `{{list .services}}{{with .nodes}} on {{list .}}{{end}}{{with .via}} at {{.}}{{end}}`
-	withAnswer      = `{{with .details}}: {{join . "; "}}{{end}}`
+	ifVerifierIsWrong = ". If only the verifier is at fault, stop it, and run `roster verify forget {{.verifier}}`"
+	fixVerifier       = "; fix: read `journalctl -u roster-verify` on its host. To do without it, stop it, and run `roster verify forget {{.verifier}}`"
+	verifiedPath      = `{{list .services}}{{with .nodes}} on {{list .}}{{end}}{{with .via}} at {{.}}{{end}}`
+	withAnswer        = `{{with .details}}: {{join . "; "}}{{end}}`
 )
 
 var verifierTexts = map[string]string{
 	VerifyFails: `a user's work through ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
-		"; fix: read the mail server's log there; `roster verify list` shows all results",
+		"; fix: read the mail server's log there{{if .nodes}}. `roster node drain` takes a faulty node from its users{{end}}",
 	VerifyNotTried: `the verifier {{.verifier}} has not tried ` + verifiedPath +
 		`{{if eq .why "unreachable"}}, because it cannot connect` +
 		`{{else if eq .why "untrusted"}}, because it does not trust the certificate` +
@@ -28,7 +28,8 @@ var verifierTexts = map[string]string{
 		`{{else if eq .why "no_account"}}, because it has no account there{{end}}` + withAnswer +
 		"; fix: `roster verify list` shows why",
 	VerifyAwaited: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits until a test message of the verifier {{.verifier}} ` +
-		`has passed through {{.node}}` + withAnswer + "{{if .stuck}}; fix: repair that, or " + withoutVerifier + "{{end}}",
+		`has passed through {{.node}}` + withAnswer +
+		"{{if .stuck}}; fix: repair that" + ifVerifierIsWrong + "{{end}}",
 	VerifierFailing: `the verifier {{.verifier}} cannot test mail` + withAnswer + fixVerifier,
 	VerifierSilent:  `the verifier {{.verifier}} has not reported since {{.since}}` + fixVerifier,
 	VerifierExists:  "{{.identity}} reports as the verifier {{.verifier}}; fix: choose another --name, or run `roster verify forget {{.verifier}}`",

@@ -2,9 +2,9 @@ package platform
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,21 +63,7 @@ func rollOutUnseen(t *testing.T, p *Platform, change string) {
 	changed, began := filepath.Join(p.Shared, "changed"), time.Now()
 	work := fmt.Sprintf(`echo "$NAME" >>%s; %s`, changed, change)
 	run := p.Background("maintenance", "maintenance", "run", "--yes", "--bake", "1s", "--", p.SSH(), "{node}", work)
-	status := p.Until(2*Bound, "status names the fault", func(s *cluster.Status) error {
-		if s.State == "ok" || !s.Sentences.Include(reasons.VerifyFails) {
-			return fmt.Errorf("%s: %s", s.State, s.Sentences)
-		}
-		return nil
-	})
-	rounds := p.failedRounds()
-	t.Logf("after %.0f s: %s", time.Since(began).Seconds(), status.Sentences)
-	// The maintenance ends only after five minutes. One further round is time enough to change the next host.
-	await.Within(t, Bound, 2*time.Second, "a further round has failed", func() error {
-		if now := p.failedRounds(); maps.Equal(now, rounds) {
-			return fmt.Errorf("the failed rounds are %v", now)
-		}
-		return nil
-	})
+	await.True(t, 2*Bound, "the maintenance ends", func() bool { return !run.Running() })
 	t.Logf("after %.0f s:\n%s\n%s", time.Since(began).Seconds(), run.Output(), watch.Output())
 
 	text, err := os.ReadFile(changed)
@@ -86,9 +72,15 @@ func rollOutUnseen(t *testing.T, p *Platform, change string) {
 	if len(hosts) != 1 {
 		t.Fatalf("the maintenance has changed %v", hosts)
 	}
-	if len(rounds) != 1 || rounds[hosts[0]] != 2 {
+	status, err := p.Status()
+	p.must(err)
+	if run.ExitCode() == 0 || !status.Sentences.Include(reasons.MaintenanceStopped) {
+		t.Errorf("the exit code is %d, and status says: %s", run.ExitCode(), status.Sentences)
+	}
+	if rounds := p.failedRounds(); len(rounds) != 1 || rounds[hosts[0]] != 2 {
 		t.Errorf("%s was changed, and the failed rounds were %v", hosts[0], rounds)
 	}
+	p.Balancer.Await("smtp-inbound", slices.DeleteFunc(p.Names(), func(name string) bool { return name == hosts[0] })...)
 }
 
 func TestPlannedWorkBesideAVerifierRaisesNoAlarm(t *testing.T) {

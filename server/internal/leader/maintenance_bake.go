@@ -48,6 +48,9 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
+	if failure := v.workOn(n).Disproved(); failure != nil {
+		return failure, true
+	}
 	why = cmp.Or(why, v.unhealthy(n), v.workOn(n).NewFault())
 	for _, notice := range record.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
