@@ -67,7 +67,7 @@ var mayImport = []struct {
 	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "setfile", "versions"))},
 	{"agent/internal/link", append(inAgent("decide", "setfile", "tick"), "proto", "client", "internal")},
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
-	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/slice", "agent/check")},
+	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/errtext", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
 
@@ -87,7 +87,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",
