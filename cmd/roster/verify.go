@@ -46,7 +46,8 @@ func newVerifier(sh *shell) (*verifier, *cobra.Command) {
 wait for one in IDLE, and write a file by WebDAV. The command then deletes what it has written.
 
 The password goes only to mail servers whose certificate is verified. With --watch, the command
-repeats, and reports to the members. See docs/operate/verify.md. With "roster dev", it needs no flags.
+repeats, and reports to the members. See docs/operate/verify.md. With "roster dev", it needs
+no flags.
 
 The exit codes are those of monitoring plugins:
 
