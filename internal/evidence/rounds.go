@@ -80,9 +80,9 @@ func nextPath(old *v1.VerifyPath, r *v1.VerifyResult, began *timestamppb.Timesta
 	if cutOff && hasPassed(old) {
 		p.Last.Outcome = failed
 	}
-	p.Misses = old.GetMisses() + 1
+	p.Misses, p.FailTime = old.GetMisses()+1, old.GetFailTime()
 	if p.GetLast().GetOutcome() == failed {
-		p.Failures = old.GetFailures() + 1
+		p.Failures, p.FailTime = old.GetFailures()+1, began
 	}
 	return p
 }

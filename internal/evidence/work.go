@@ -16,6 +16,9 @@ func (r Reports) Known() (keys []string) {
 	for _, v := range r.Verifiers {
 		faults = append(faults, r.failedPaths(v, 1)...)
 		keys = append(keys, r.notAwaited(v)...)
+		for _, p := range slice.Filter(v.GetPaths(), failedLast) {
+			keys = append(keys, pathKey("failed", v, p))
+		}
 	}
 	keys = append(keys, slice.Map(faults, func(i item) string { return i.key })...)
 	slices.Sort(keys)
@@ -25,7 +28,8 @@ func (r Reports) Known() (keys []string) {
 // Work is a canary or a maintenance, with some of the nodes that it has changed. Nothing holds the zero value.
 type Work struct {
 	reports Reports
-	changed []*v1.Node
+	// givenUp has the changed nodes that are drained or cordoned, and changed has the others.
+	changed, givenUp []*v1.Node
 	// known is the result of [Reports.Known] at its start.
 	known []string
 	// began is set for a canary, which need not start a node's services again.
@@ -38,19 +42,28 @@ func (r Reports) Canary(c *v1.Canary, of *v1.TopologyRevision) Work {
 	if c == nil || of.GetRollbackOf() != 0 {
 		return Work{}
 	}
-	return Work{reports: r, changed: r.inUse(c.GetNodes()), known: c.GetKnownEvidence(), began: c.GetStartTime().AsTime(), canary: true}
+	w := r.workOn(c.GetNodes(), c.GetKnownEvidence())
+	w.began, w.canary = c.GetStartTime().AsTime(), true
+	return w
 }
 
 // Maintenance returns the work of a maintenance on some nodes.
 func (r Reports) Maintenance(m *v1.Maintenance, changed ...string) Work {
-	return Work{reports: r, changed: r.inUse(changed), known: m.GetKnownEvidence()}
+	return r.workOn(changed, m.GetKnownEvidence())
 }
 
-// inUse returns those of some nodes that the operator has not given up.
-func (r Reports) inUse(ids []string) []*v1.Node {
-	return slice.Filter(slice.Map(ids, r.node), func(n *v1.Node) bool {
-		return n != nil && !n.GetSettings().GetCordoned() && n.GetSettings().GetDrain() == nil
-	})
+func (r Reports) workOn(ids, known []string) Work {
+	w := Work{reports: r, known: known}
+	for _, id := range ids {
+		switch n := r.node(id); {
+		case n == nil:
+		case n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil:
+			w.givenUp = append(w.givenUp, n)
+		default:
+			w.changed = append(w.changed, n)
+		}
+	}
+	return w
 }
 
 func (w Work) knows(key string) bool {
@@ -66,15 +79,31 @@ func (w Work) NewFault() *v1.Reason {
 			return reasons.With(why, withoutFix(i.why))
 		}
 	}
+	return w.leftBroken()
+}
+
+// leftBroken is like NewFault, for a node that a verifier saw failing before it was given up. An operator
+// drains such a node to protect its users. That does not mean that the same work may reach the next one.
+func (w Work) leftBroken() *v1.Reason {
+	for _, v := range w.reports.Verifiers {
+		for _, p := range slice.Filter(v.GetPaths(), failedLast) {
+			n := slice.Find(w.givenUp, (*v1.Node).GetId, p.GetLast().GetNode())
+			if n != nil && !w.knows(pathKey("failed", v, p)) {
+				return w.reason(reasons.EvidenceHolds, n, "verifier", v.GetName())
+			}
+		}
+	}
 	return nil
 }
+
+func failedLast(p *v1.VerifyPath) bool { return p.GetFailTime() != nil }
 
 // Disproved returns a new failure that a verifier has seen since the services of a changed node started, or
 // nil. Users fail there, or lose mail, so waiting would do more harm.
 func (w Work) Disproved() *v1.Reason {
 	for _, v := range w.reports.Verifiers {
 		wasTried := func(a *v1.Assignment) bool { return shouldServe(a) && v.GetRoundTime().AsTime().After(startOf(a)) }
-		for _, i := range w.reports.failedPaths(v, failuresInARow) {
+		for _, i := range slices.Backward(w.reports.failedPaths(v, failuresInARow)) { // nodes before public addresses
 			if slices.ContainsFunc(w.causeOf(i).GetAssignments(), wasTried) {
 				return withoutFix(i.why)
 			}

@@ -19,7 +19,8 @@ var evidenceTexts = map[string]string{
 	BalancerCannotUse: `the balancer {{.name}} cannot use {{list .services}} on {{list .nodes}}, although the checks there pass` + withAnswer +
 		"; fix: connect from the balancer's host to the service, and look for what is in the way, such as a firewall or a ban",
 	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because there is a new fault after the change of {{.node}}` +
-		withAnswer + "; fix: repair it, {{if .canary}}go back with `roster rollout abort`, {{end}}" +
-		"or go on without the node: `roster node {{if .verifier}}drain{{else}}cordon{{end}} {{.node}}`" +
-		"{{if .verifier}}" + ifVerifierIsWrong + "{{end}}",
+		withAnswer + "; fix: repair it{{if .canary}}, or go back with `roster rollout abort`{{end}}" +
+		"{{if not .verifier}}, or go on without the node: `roster node cordon {{.node}}`{{else}}" +
+		"{{if not .canary}}, or run `roster maintenance abort`{{end}}. " +
+		"You may drain {{.node}} meanwhile, but a test message must then pass there" + ifVerifierIsWrong + "{{end}}",
 }

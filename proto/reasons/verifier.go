@@ -20,7 +20,8 @@ const (
 
 var verifierTexts = map[string]string{
 	VerifyFails: `a user's work through ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
-		"; fix: read the mail server's log there{{if .nodes}}. `roster node drain` takes a faulty node from its users{{end}}",
+		"; fix: {{if .nodes}}read the mail server's log there. `roster node drain` takes a faulty node from its users" +
+		"{{else}}unless a node fails too, check the balancer, the firewall and DNS{{end}}",
 	VerifyNotTried: `the verifier {{.verifier}} has not tried ` + verifiedPath +
 		`{{if eq .why "unreachable"}}, because it cannot connect` +
 		`{{else if eq .why "untrusted"}}, because it does not trust the certificate` +

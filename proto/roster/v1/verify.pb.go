@@ -444,7 +444,9 @@ type VerifyPath struct {
 	// The rounds in a row in which it did not pass.
 	Misses uint32 `protobuf:"varint,3,opt,name=misses,proto3" json:"misses,omitempty"`
 	// When the last round began in which it passed; the leader's time.
-	PassTime      *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=pass_time,json=passTime,proto3" json:"pass_time,omitempty"`
+	PassTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=pass_time,json=passTime,proto3" json:"pass_time,omitempty"`
+	// The same for its last failure. Null if it has passed since.
+	FailTime      *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=fail_time,json=failTime,proto3" json:"fail_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -503,6 +505,13 @@ func (x *VerifyPath) GetMisses() uint32 {
 func (x *VerifyPath) GetPassTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.PassTime
+	}
+	return nil
+}
+
+func (x *VerifyPath) GetFailTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailTime
 	}
 	return nil
 }
@@ -1105,13 +1114,14 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\x121\n" +
 	"\aresults\x18\x03 \x03(\v2\x17.roster.v1.VerifyResultR\aresults\x12F\n" +
 	"\x11delivery_duration\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x10deliveryDuration\x12\x18\n" +
-	"\afailure\x18\x05 \x01(\tR\afailure\"\xa6\x01\n" +
+	"\afailure\x18\x05 \x01(\tR\afailure\"\xdf\x01\n" +
 	"\n" +
 	"VerifyPath\x12+\n" +
 	"\x04last\x18\x01 \x01(\v2\x17.roster.v1.VerifyResultR\x04last\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\rR\bfailures\x12\x16\n" +
 	"\x06misses\x18\x03 \x01(\rR\x06misses\x127\n" +
-	"\tpass_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bpassTime\"\x91\x04\n" +
+	"\tpass_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bpassTime\x127\n" +
+	"\tfail_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bfailTime\"\x91\x04\n" +
 	"\bVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12;\n" +
@@ -1235,31 +1245,32 @@ var file_roster_v1_verify_proto_depIdxs = []int32{
 	14, // 7: roster.v1.VerifyRound.delivery_duration:type_name -> google.protobuf.Duration
 	3,  // 8: roster.v1.VerifyPath.last:type_name -> roster.v1.VerifyResult
 	15, // 9: roster.v1.VerifyPath.pass_time:type_name -> google.protobuf.Timestamp
-	15, // 10: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
-	14, // 11: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
-	15, // 12: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
-	15, // 13: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
-	15, // 14: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
-	14, // 15: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
-	5,  // 16: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
-	15, // 17: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
-	15, // 18: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
-	14, // 19: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
-	6,  // 20: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
-	4,  // 21: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
-	14, // 22: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
-	14, // 23: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
-	8,  // 24: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
-	10, // 25: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
-	12, // 26: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
-	9,  // 27: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
-	11, // 28: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
-	13, // 29: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
-	27, // [27:30] is the sub-list for method output_type
-	24, // [24:27] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	15, // 10: roster.v1.VerifyPath.fail_time:type_name -> google.protobuf.Timestamp
+	15, // 11: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
+	14, // 12: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
+	15, // 13: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
+	15, // 14: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
+	15, // 15: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
+	14, // 16: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
+	5,  // 17: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
+	15, // 18: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
+	15, // 19: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
+	14, // 20: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
+	6,  // 21: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
+	4,  // 22: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
+	14, // 23: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
+	14, // 24: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
+	8,  // 25: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
+	10, // 26: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
+	12, // 27: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
+	9,  // 28: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
+	11, // 29: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
+	13, // 30: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
+	28, // [28:31] is the sub-list for method output_type
+	25, // [25:28] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_verify_proto_init() }
