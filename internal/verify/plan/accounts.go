@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -85,7 +86,21 @@ func withAccounts(targets []Target, accounts []Account) (all []Target, _ error) 
 		}
 		all = append(all, t)
 	}
-	return slices.Concat(all, pair(relays[MX], recipients), pair(relays[Submission], recipients)), nil
+	all = slices.Concat(all, pair(relays[MX], recipients), pair(relays[Submission], recipients))
+	return append(all, ofUnusedAccounts(all, accounts)...), nil
+}
+
+// ofUnusedAccounts names the stores that have an account and no target, so that they do not look tested.
+func ofUnusedAccounts(targets []Target, accounts []Account) (unused []Target) {
+	for _, a := range accounts {
+		if a.Store == "" || slices.ContainsFunc(targets, func(t Target) bool { return t.Account == a }) {
+			continue
+		}
+		t := Target{Node: url.PathEscape(a.Store), Service: IMAP, Account: a} // members take only visible ASCII
+		why := "no node serves this store; fix: correct its name in --user, or see `roster status`"
+		unused = append(unused, t.blockedBy(v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT, why))
+	}
+	return unused
 }
 
 func whyNoAccount(store string) string {

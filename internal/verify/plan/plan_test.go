@@ -50,6 +50,11 @@ func TestEachStoreHasItsOwnAccount(t *testing.T) {
 	}
 }
 
+func TestAnAccountWhoseStoreHasNoNodeIsNotTried(t *testing.T) {
+	accounts := []Account{{"p@x.test", "nfs-1"}, {"q@x.test", "nfs-2"}}
+	expect(t, []*v1.Backend{backend(IMAP, "nfs-1", "a")}, accounts, Options{}, "a:1 imap p", "nfs-2 imap NODE_LEFT")
+}
+
 func TestOnlyNodesWithClientsAndAnAddressOfTheirOwnAreTried(t *testing.T) {
 	imap, pop3, mx := backend(IMAP, "", "a", "b", "c"), backend(POP3, "", "a"), backend(MX, "", "x", "y")
 	imap.Servers[1].GetsClients, pop3.Servers[0].GetsClients = false, false
