@@ -56,9 +56,10 @@ type gate struct {
 	mu       sync.Mutex
 	history  *loginHistory
 	accepted bool
+	// refusers has the hosts that have refused the password since it was last accepted.
+	refusers map[string]bool
 	// These are about the logins before one was accepted. The keys are hosts.
 	refused    error
-	refusers   map[string]bool
 	unanswered map[string]bool
 	// turns keeps the ports of one door from each adding a failed login.
 	turns map[door]*sync.Mutex
@@ -133,6 +134,8 @@ func (g *gate) objection(d door) error {
 	switch last := g.history.doors[d]; {
 	case !last.time.Before(g.began), last.count > 1 && time.Since(last.time) < doorBackoff:
 		return last.err
+	case g.accepted && len(g.refusers) > 1:
+		return needsEarlierStep(v1.VerifyStep_VERIFY_STEP_LOGIN, "two hosts in a row have refused the password, so it may just have changed")
 	case g.accepted:
 		return nil
 	case g.refusers[d.host], g.unanswered[d.host], len(g.unanswered) >= mostUnanswered:
@@ -149,15 +152,16 @@ func (g *gate) note(d door, err error) (wrong bool) {
 	switch cause := session.Explain(err).Cause; {
 	case err == nil:
 		g.accepted = true
+		clear(g.refusers)
 		delete(g.history.doors, d)
 	case cause == session.Silent, cause == session.Closed:
 		g.unanswered[d.host] = true
 	case cause == session.WrongPassword:
 		g.history.doors[d] = g.history.doors[d].again(err)
+		g.refusers[d.host] = true
 		if g.accepted {
 			return false
 		}
-		g.refusers[d.host] = true
 		g.refused = fmt.Errorf("%s on %s refuses the password of %s: %.200s; fix: correct the password file, or unlock the account",
 			d.service, d.host, g.login, withoutPassword(err.Error(), g.login, g.history.password))
 		return !g.history.worked || len(g.refusers) > 1

@@ -130,6 +130,21 @@ func TestAChangedPasswordIsTriedAgainOnlyAfterAPause(t *testing.T) {
 	s.expect()
 }
 
+func TestAnAcceptedPasswordIsNotTriedAfterTwoHostsRefuseIt(t *testing.T) {
+	s := newSite(t)
+	var nodes []*node
+	for _, id := range []string{"a", "b", "c", "d", "e"} {
+		nodes = append(nodes, s.add(id, &node{}, plan.JMAP))
+	}
+	for _, n := range nodes[1:] {
+		n.refusesPassword.Store(true)
+	}
+	s.expect("b jmap LOGIN", "c jmap LOGIN", "d jmap LOGIN EARLIER_STEP", "e jmap LOGIN EARLIER_STEP")
+	if attempts := attemptsAt(nodes[1:]...); attempts != 2 {
+		t.Errorf("%d attempts", attempts)
+	}
+}
+
 func TestPasswordFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"pä ss": "pä ss", "pass\n": "pass", "pass\r\n\r\n": "pass", " pass \n": " pass ", "p\xe4ss": "p\xe4ss",
