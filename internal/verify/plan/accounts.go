@@ -110,15 +110,22 @@ func whyNoAccount(store string) string {
 	return "no account is on its store; fix: add --user " + store + "=ADDRESS"
 }
 
-// pair is for senders that serve all stores. It uses each sender and each account, but not each pair of them.
+// accountsOfASender limits the messages for one sender. With local stores, each node has an account, and
+// the number of all pairs would grow with the square.
+const accountsOfASender = 4
+
+// pair is for senders that serve all stores. It uses each sender and each account.
 func pair(senders []Target, accounts []Account) (pairs []Target) {
 	if len(senders) == 0 {
 		return nil
 	}
-	for i := range max(len(senders), len(accounts)) {
-		t := senders[i%len(senders)]
-		t.Account = accounts[i%len(accounts)]
-		pairs = append(pairs, t)
+	toUseAll := (len(accounts) + len(senders) - 1) / len(senders)
+	each := max(min(len(accounts), accountsOfASender), toUseAll)
+	for _, t := range senders {
+		for range each {
+			t.Account = accounts[len(pairs)%len(accounts)]
+			pairs = append(pairs, t)
+		}
 	}
 	return pairs
 }

@@ -55,6 +55,15 @@ func TestAnAccountWhoseStoreHasNoNodeIsNotTried(t *testing.T) {
 	expect(t, []*v1.Backend{backend(IMAP, "nfs-1", "a")}, accounts, Options{}, "a:1 imap p", "nfs-2 imap NODE_LEFT")
 }
 
+func TestASenderGetsAMessageForEachOfAFewStores(t *testing.T) {
+	backends := []*v1.Backend{backend(IMAP, "nfs-1", "a"), backend(IMAP, "nfs-2", "b"), backend(MX, "", "x", "y")}
+	expect(t, backends, []Account{{"p@x.test", "nfs-1"}, {"q@x.test", "nfs-2"}}, Options{},
+		"a:1 imap p", "b:1 imap q", "x:1 smtp-inbound p", "x:1 smtp-inbound q", "y:1 smtp-inbound p", "y:1 smtp-inbound q")
+	if pairs := pair(make([]Target, 100), make([]Account, 100)); len(pairs) != 100*accountsOfASender {
+		t.Errorf("100 senders and stores get %d messages", len(pairs))
+	}
+}
+
 func TestOnlyNodesWithClientsAndAnAddressOfTheirOwnAreTried(t *testing.T) {
 	imap, pop3, mx := backend(IMAP, "", "a", "b", "c"), backend(POP3, "", "a"), backend(MX, "", "x", "y")
 	imap.Servers[1].GetsClients, pop3.Servers[0].GetsClients = false, false
