@@ -105,7 +105,7 @@ func (r row) breaks(p *Platform, first *Host) []*Host {
 // clientOf runs the client of a host that Roster may close on that host. So it fails by the fault, not by the gate.
 func (tr trial) clientOf(h *Host) Client {
 	c := tr.p.ClientOf(h.Net.Address)
-	if slices.Contains(tr.broken, h) && tr.want != unseen {
+	if slices.Contains(tr.broken, h) && tr.want != unseen && !tr.onlyRemote {
 		return c.From(h)
 	}
 	return c

@@ -33,6 +33,8 @@ type row struct {
 	options Options
 	// usersRead means that users must still be able to open their inboxes.
 	usersRead bool
+	// onlyRemote means that a client on the host itself still works.
+	onlyRemote bool
 }
 
 var (
@@ -68,7 +70,7 @@ var table = []row{
 	{name: "quota-socket-is-missing", fault: missingSocket("quota-status"), want: avoided},
 	{name: "lmtp-socket-is-missing", fault: missingSocket("dovecot-lmtp"), want: reported},
 	{name: "cleanup-socket-is-missing", fault: Missing(Queue + "/public/cleanup"), want: reported},
-	{name: "firewall-refuses-clients", fault: firewall, want: unseen},
+	{name: "firewall-refuses-clients", fault: firewall, want: reported, onlyRemote: true},
 
 	// Folders and files.
 	{name: "queue-is-full", fault: Full(Queue), want: avoided},
