@@ -33,8 +33,9 @@ type config struct {
 	blocked []netip.Prefix
 	trusted []netip.Prefix // proxies that send a PROXY header
 
-	ipLimit     bool // 5 SMTP connections a second from one address
-	senderLimit bool // 25 messages an hour from one domain to one recipient
+	ipLimit     bool   // 5 SMTP connections a second from one address
+	blobFolder  string // of a separate blob store
+	senderLimit bool   // 25 messages an hour from one domain to one recipient
 
 	endpoints []rule // which HTTP requests are refused
 

@@ -18,6 +18,10 @@ const (
 	DatabaseSilent Fault = "silent"
 	// RedisLost means that the in-memory store refuses connections.
 	RedisLost Fault = "no-redis"
+	// DatabaseReadOnly means that the database refuses writes.
+	DatabaseReadOnly Fault = "read-only"
+	// RedisFull means that the in-memory store refuses writes.
+	RedisFull Fault = "redis-full"
 )
 
 // SetFault begins or ends a fault for the process with this node-id (0.15) or hostname
@@ -51,6 +55,12 @@ func (p *Process) away() bool {
 	p.waitOut(DatabaseSilent)
 	return p.has(DatabaseRefuses) || p.has(DatabaseSilent)
 }
+
+// takesNoWrites reports whether a write to the database fails.
+func (p *Process) takesNoWrites() bool { return p.away() || p.has(DatabaseReadOnly) }
+
+// writesToRedis reports whether a write to the in-memory store succeeds.
+func (p *Process) writesToRedis() bool { return !p.lacksRedis() && !p.has(RedisFull) }
 
 // waitOut returns when a fault or the process has ended.
 func (p *Process) waitOut(f Fault) {

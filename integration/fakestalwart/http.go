@@ -92,6 +92,8 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		problem(w, http.StatusBadRequest)
+	case r.URL.Path == "/auth/device":
+		s.p.beginDeviceLogin(w)
 	case r.URL.Path == "/api/account" && s.p.v16:
 		if _, ok := s.httpLogin(w, r); ok {
 			writeJSON(w, object{"edition": "oss"})
@@ -107,6 +109,15 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 	default:
 		problem(w, http.StatusNotFound)
 	}
+}
+
+// beginDeviceLogin stands for writing an OAuth code to the in-memory store.
+func (p *Process) beginDeviceLogin(w http.ResponseWriter) {
+	if !p.writesToRedis() {
+		problem(w, http.StatusInternalServerError)
+		return
+	}
+	writeJSON(w, object{"expires_in": 1800})
 }
 
 // problem writes the JSON form that Stalwart has for errors, and also for "OK".
@@ -129,7 +140,7 @@ func (s *session) httpLogin(w http.ResponseWriter, r *http.Request) (user accoun
 		found, err := s.p.login(s, name, secret)
 		// Rate limits need Redis. In 0.16 they do not apply to this host and to allowed addresses.
 		exempt := s.p.v16 && (s.remote.IsLoopback() || contains(s.p.config().allowed, s.remote))
-		if err == nil && (exempt || !s.p.lacksRedis()) {
+		if err == nil && (exempt || s.p.writesToRedis()) {
 			return found, true
 		}
 		if errors.Is(err, errNoRights) {

@@ -32,6 +32,17 @@ func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+	switch {
+	case strings.HasPrefix(r.URL.Path, "/jmap/upload/"):
+		s.p.upload(w, r)
+	case strings.HasPrefix(r.URL.Path, "/jmap/download/"):
+		s.p.download(w, r)
+	default:
+		s.jmapCalls(w, r, user)
+	}
+}
+
+func (s *session) jmapCalls(w http.ResponseWriter, r *http.Request, user account) {
 	var request struct {
 		MethodCalls [][3]json.RawMessage `json:"methodCalls"`
 	}
@@ -114,6 +125,8 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	switch {
 	case kind == "x:Action" && verb == "set":
 		return p.act(a.Create)
+	case verb == "set" && p.takesNoWrites():
+		return nil, errUnavailable
 	case verb == "set":
 		return p.setObjects(kind, a)
 	}

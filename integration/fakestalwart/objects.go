@@ -142,6 +142,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 		requireAuth:  true,
 		imapSessions: 16,
 		idleTimeout:  30 * time.Minute,
+		blobFolder:   o["x:BlobStore"]["singleton"].text("path"),
 		tracers:      o.list("x:Tracer"),
 	}
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {

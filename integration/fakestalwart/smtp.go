@@ -232,7 +232,7 @@ func (s *session) receive(m *message, sender account) error {
 		}
 		m.Data = append(m.Data, strings.TrimPrefix(line, ".")...)
 	}
-	if s.p.away() {
+	if s.p.takesNoWrites() {
 		s.say("451 4.3.5 Unable to accept message at this time.")
 		return nil
 	}

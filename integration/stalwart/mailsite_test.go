@@ -76,6 +76,8 @@ type scenario struct {
 	pop3 bool
 	// defaultLimits leaves the rate limits and the spam filter of 0.16 on.
 	defaultLimits bool
+	// memoryInRedis makes Redis the in-memory store of 0.16, and not only its coordinator.
+	memoryInRedis bool
 	// tasks gives the nodes indexing and housekeeping.
 	tasks bool
 	// purgeEvery makes the fake run housekeeping that often. Do not set it if a stop follows a crash:

@@ -95,6 +95,9 @@ func (s *mailServers) prepare(o scenario) error {
 				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
 			}))
 		}
+		if o.memoryInRedis {
+			err2 = errors.Join(err2, now.Update("x:InMemoryStore", "singleton", redis))
+		}
 		if o.settings != nil {
 			err2 = errors.Join(err2, o.settings(now))
 		}

@@ -130,7 +130,6 @@ func (s *verifiedSite) reachesLimit(what string, from *netns.Host) {
 	s.t.Fatalf("%s: Stalwart has no limit", what)
 }
 
-
 // exemptOffice runs the manual's recipe, and waits until all nodes follow it.
 func (s *verifiedSite) exemptOffice() {
 	s.t.Helper()

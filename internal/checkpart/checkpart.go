@@ -27,13 +27,18 @@ const (
 	// StoreRead and StoreWrite: the place of users' mail can be read, and takes a file.
 	StoreRead  = "store-read"
 	StoreWrite = "store-write"
+	// MemoryWrite and BlobWrite: a separate store for short-lived keys, or for contents, takes a write.
+	MemoryWrite = "memory-write"
+	BlobWrite   = "blob-write"
+	// Hearing: the daemon learns of a change that another node makes.
+	Hearing = "hearing"
 	// Login: a password is accepted. No default check can try that.
 	Login = "login"
 )
 
 // Names returns the names of all parts.
 func Names() []string {
-	return []string{Envelope, Tables, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, Login}
+	return []string{Envelope, Tables, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, MemoryWrite, BlobWrite, Hearing, Login}
 }
 
 // RecordFile is the file in a daemon's folder in which its parts may keep what they have found out.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"sync"
@@ -131,12 +132,27 @@ func (a api) raw(ctx context.Context, method, path string, body any) ([]byte, er
 	case status == http.StatusUnauthorized:
 		a.refuse(password)
 		return nil, ErrRefused
-	case status >= http.StatusInternalServerError:
-		return nil, fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, statusError(status))
-	case status != http.StatusOK:
-		return nil, fmt.Errorf("Stalwart answers %s %s with %w", method, path, statusError(status))
 	}
-	return text, nil
+	return text, errorOfStatus(method, path, status)
+}
+
+// errorOfStatus returns an error unless a request has succeeded.
+func errorOfStatus(method, path string, status int) error {
+	switch {
+	case status >= http.StatusInternalServerError:
+		return fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, statusError(status))
+	case status != http.StatusOK:
+		return fmt.Errorf("Stalwart answers %s %s with %w", method, path, statusError(status))
+	}
+	return nil
+}
+
+// postForm sends a form without a login.
+func (a api) postForm(ctx context.Context, path string, form url.Values) (status int, err error) {
+	status, _, err = a.do(ctx, http.MethodPost, path, []byte(form.Encode()), func(r *http.Request) {
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	})
+	return status, err
 }
 
 // do sends a request with the headers that prepare adds, and reads the answer.

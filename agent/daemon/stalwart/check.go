@@ -115,9 +115,7 @@ func (a api) checkDirectory(ctx context.Context) error {
 // answers 400, and counts no failed login.
 func (a api) checkMemory(ctx context.Context) error {
 	form := url.Values{"grant_type": {"authorization_code"}, "code": {"roster-check"}, "client_id": {"roster"}, "redirect_uri": {"roster:check"}}
-	status, _, err := a.do(ctx, http.MethodPost, "/auth/token", []byte(form.Encode()), func(r *http.Request) {
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	})
+	status, err := a.postForm(ctx, "/auth/token", form)
 	switch {
 	case err != nil:
 		return fmt.Errorf("test of the in-memory store (Redis): %w", err)

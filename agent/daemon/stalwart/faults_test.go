@@ -84,16 +84,19 @@ func (k *link) set(refuses, silent bool) {
 	}
 }
 
-// lose begins a fault of a store, for this node alone.
+// lose begins a fault of a store. One that takes no writes affects all tests with the real program.
 func (n *node) lose(f fakestalwart.Fault) (end func()) {
 	set := func(on bool) {
-		if !server.Real() {
-			if err := n.fakeStore().SetFault(f, "", on); err != nil {
-				n.Fatal(err)
-			}
-		} else if f == fakestalwart.RedisLost {
+		switch {
+		case !server.Real():
+			n.must(n.fakeStore().SetFault(f, "", on))
+		case f == fakestalwart.DatabaseReadOnly:
+			n.must(n.stores.SetReadOnly(on))
+		case f == fakestalwart.RedisFull:
+			n.must(n.stores.SetRedisFull(on))
+		case f == fakestalwart.RedisLost:
 			n.redis.set(on, false)
-		} else {
+		default:
 			n.database.set(on && f == fakestalwart.DatabaseRefuses, on && f == fakestalwart.DatabaseSilent)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -23,6 +24,7 @@ var ErrBlocked = errors.New("Stalwart takes no mail any more: restart it")
 // container. Foreign adds the check and the counts to that driver, and waits for deliveries
 // before a stop. It changes none of Stalwart's settings, so outbound SMTP is always on.
 type Foreign struct {
+	*partOffer
 	inner daemon.Driver
 	d     *Driver // has no process of its own
 }
@@ -39,7 +41,8 @@ func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sha
 	if err := checkConfig(spec, c, Facts{}); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	return &Foreign{inner, &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}}, nil
+	d := &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}
+	return &Foreign{checkpart.NewOffer(d.checkParts()), inner, d}, nil
 }
 
 // Set passes the set to the inner driver. Before a stop, it waits for deliveries.

@@ -46,6 +46,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
+	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -60,6 +61,7 @@ const runner = "stalwart"
 
 // Driver runs one Stalwart.
 type Driver struct {
+	*partOffer
 	config *filev1.StalwartConfig
 	// overlap is true if a new process can take over from the old one without an interruption.
 	overlap bool
@@ -111,6 +113,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
 	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
+	d.partOffer = checkpart.NewOffer(d.checkParts())
 	facts, err := ReadFacts(c.GetConfig())
 	d.facts, d.version = facts, v015{d}
 	d.overlap = facts.SharedStore && !restart

@@ -44,7 +44,9 @@ func (s settings) account(domain, name, role, secret string) {
 		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": secret}}})
 }
 
-func (n *node) works(d interface{ Check(context.Context) error }) {
+type checker interface{ Check(context.Context) error }
+
+func (n *node) works(d checker) {
 	n.Helper()
 	n.eventually("the check passes", func() error { return d.Check(n.Context()) })
 }

@@ -19,6 +19,7 @@ import (
 	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/discover"
 	"roster/agent/internal/mailserver"
+	"roster/internal/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,10 +28,13 @@ import (
 var Home = mailserver.Home{
 	Name: "stalwart", HeaderOptional: true,
 	Describes: func(d *filev1.DaemonConfig) bool { return d.GetStalwart() != nil },
-	New:       func(mailserver.Daemon) any { return server{} },
+	New:       func(d mailserver.Daemon) any { return server{checkpart.OfferedBy(d.Driver)} },
 }
 
-type server struct{}
+type server struct{ parts []checkpart.Part }
+
+// CheckParts returns the parts of the driver.
+func (s server) CheckParts() []checkpart.Part { return s.parts }
 
 func (server) Runs(program string, _ []string) bool {
 	return filepath.Base(program) == "stalwart" || filepath.Base(program) == "stalwart-mail"

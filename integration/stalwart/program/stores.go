@@ -100,6 +100,24 @@ func (s Stores) SetLeaseTimes(to time.Time) error {
 	return s.sql(fmt.Sprintf("UPDATE g SET v = int8send(%d) || substring(v from 9) WHERE length(k) = 6 AND substring(k for 4) = '\\xffffffff'", to.Unix()))
 }
 
+// SetReadOnly makes PostgreSQL refuse all writes, as a standby does, or accept them again.
+func (s Stores) SetReadOnly(on bool) error {
+	return errors.Join(s.sql(fmt.Sprint("ALTER SYSTEM SET default_transaction_read_only = ", on)), s.sql("SELECT pg_reload_conf()"))
+}
+
+// SetRedisFull makes Redis refuse all writes for lack of memory, or accept them again.
+func (s Stores) SetRedisFull(on bool) error {
+	limit := "0" // none
+	if on {
+		limit = "1"
+	}
+	return s.redis("config", "set", "maxmemory", limit).Run()
+}
+
+func (s Stores) redis(arguments ...string) *exec.Cmd {
+	return exec.Command("redis-cli", append([]string{"-h", s.Host, "-p", strconv.Itoa(s.Redis)}, arguments...)...)
+}
+
 func (s Stores) sql(statement string) error {
 	_, err := s.Query(statement)
 	return err

@@ -1,0 +1,110 @@
+package stalwart
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"roster/agent/check"
+)
+
+// entryKind is an entry of a lookup list. A change of one needs no reload, and empties no cache.
+const entryKind = "x:MemoryLookupKeyValue"
+
+// ownEntry is the one entry that a node has in the lookup list markerName.
+type ownEntry struct{ node, id string }
+
+// write gives the entry a new value, since Stalwart skips a write that changes nothing.
+func (e *ownEntry) write(ctx context.Context, a api) error {
+	err := e.set(ctx, a, rand.Text())
+	if errors.Is(err, errDeclined) { // it was deleted, or `roster agent check` wrote it in the same moment
+		e.id = ""
+		err = e.set(ctx, a, rand.Text())
+	}
+	return failedWrite("database", err)
+}
+
+func (e *ownEntry) set(ctx context.Context, a api, value string) (err error) {
+	key := cmp.Or(e.node, "agent")
+	if e.id == "" {
+		entries, err := a.all(ctx, entryKind, "namespace", "key")
+		if err != nil {
+			return err
+		}
+		for _, o := range entries {
+			if o.text("namespace") == markerName && o.text("key") == key {
+				e.id = o.text("id")
+			}
+		}
+	}
+	if e.id != "" {
+		return a.change(ctx, entryKind, e.id, object{"value": value})
+	}
+	e.id, err = a.create(ctx, entryKind, object{"namespace": markerName, "key": key, "value": value})
+	return err
+}
+
+// needSeparate returns an error unless a store, such as x:BlobStore, is outside the database.
+func (a api) needSeparate(ctx context.Context, kind string) error {
+	store, err := a.singleton(ctx, kind)
+	if err == nil && cmp.Or(store.text("@type"), "Default") == "Default" {
+		return errors.New("this store is the database, which store-write tries")
+	}
+	return err
+}
+
+// writeMemory begins the OAuth login of a device, and never finishes it. Stalwart stores two keys that
+// expire. The requests of users write to this store for their rate limits, but this host has none.
+func writeMemory(ctx context.Context, a api) error {
+	if err := a.needSeparate(ctx, "x:InMemoryStore"); err != nil {
+		return err
+	}
+	status, err := a.postForm(ctx, "/auth/device", url.Values{"client_id": {markerName}})
+	if err == nil {
+		err = errorOfStatus(http.MethodPost, "/auth/device", status)
+	}
+	return failedWrite("in-memory store (Redis)", err)
+}
+
+// writeBlob uploads a few bytes to the account of Roster's login, and downloads them. They must be new,
+// since Stalwart does not write a blob that it knows. Its purge deletes uploads that nothing uses.
+func writeBlob(ctx context.Context, a api) error {
+	if err := a.needSeparate(ctx, "x:BlobStore"); err != nil {
+		return err
+	}
+	account, err := a.accountID(ctx)
+	if err != nil {
+		return err
+	}
+	content := markerName + " " + rand.Text()
+	var uploaded struct{ BlobID string }
+	if err := a.call(ctx, http.MethodPost, "/jmap/upload/"+account+"/", content, &uploaded); err != nil {
+		return failedWrite("blob store", err)
+	}
+	got, err := a.raw(ctx, http.MethodGet, "/jmap/download/"+account+"/"+uploaded.BlobID+"/"+markerName, nil)
+	differs := err == nil && !bytes.Contains(got, []byte(content))
+	lost := errors.Is(err, statusError(http.StatusNotFound)) || errors.Is(err, ErrStore) || isTimeout(err)
+	if differs || lost {
+		return fmt.Errorf("%w: Stalwart cannot read what it wrote to its blob store", check.ErrUnhealthy)
+	}
+	return err
+}
+
+// accountID returns the id of the account that Roster logs in to.
+func (a api) accountID(ctx context.Context) (string, error) {
+	var session struct{ Accounts map[string]object }
+	if err := a.call(ctx, http.MethodGet, "/jmap/session", nil, &session); err != nil {
+		return "", err
+	}
+	for id, account := range session.Accounts {
+		if account.has("isPersonal") {
+			return id, nil
+		}
+	}
+	return "", errors.New("the login of `stalwart.admin` has no account")
+}
