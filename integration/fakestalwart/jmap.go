@@ -238,7 +238,9 @@ func (p *Process) act(actions map[string]object) (any, error) {
 				continue
 			}
 			p.queue.notify(p.alive, queueEvent{})
-			p.Store.publish("reload " + p.node)
+			if p.Env("STALWART_RECOVERY_MODE") != "1" { // that mode tells no other process
+				p.Store.publish("reload " + p.node)
+			}
 		case "ReloadLookupStores": // the fake has no expressions that read them
 		case "InvalidateCaches":
 			p.logins.Clear()

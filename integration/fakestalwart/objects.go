@@ -112,17 +112,29 @@ func (o *objects) addDefaults() {
 	}
 }
 
+// unknownHosts returns the settings that name a host which DNS does not know. A milter counts even if it is off.
+func (o objects) unknownHosts() problems {
+	const unknown = "failed to lookup address information: Name or service not known"
+	found := problems{}
+	if pyzor := o["x:SpamPyzor"]["singleton"]; pyzor["enable"] == true && strings.HasSuffix(pyzor.text("host"), ".invalid") {
+		found["SpamPyzor"] = "Invalid address: " + unknown
+	}
+	for _, milter := range o.list("x:MtaMilter") {
+		if strings.HasSuffix(milter.text("hostname"), ".invalid") {
+			found["MtaMilter"] = unknown
+		}
+	}
+	return found
+}
+
 // config makes the config of a process with this role.
 func (o objects) config(role string, env func(string) string) (*config, problems) {
-	errors := problems{}
+	errors := o.unknownHosts()
 	addresses := func(kind string) (all []string) {
 		for _, entry := range o.list(kind) {
 			all = append(all, entry.text("address"))
 		}
 		return all
-	}
-	if pyzor := o["x:SpamPyzor"]["singleton"]; pyzor["enable"] == true && strings.HasSuffix(pyzor.text("host"), ".invalid") {
-		errors["SpamPyzor"] = "Invalid address: failed to lookup address information: Name or service not known"
 	}
 	http, system := o["x:Http"]["singleton"], o["x:SystemSettings"]["singleton"]
 	systemName, _ := os.Hostname()

@@ -37,6 +37,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))
+	d.observeReload(within, p, &o)
 	d.observeSenders(ctx, &o)
 	return o, nil
 }

@@ -30,6 +30,7 @@ func (d *Driver) checkParts() []checkpart.Part {
 // writing returns Part.Try for a write.
 func (d *Driver) writing(write func(context.Context, api) error) func(context.Context, checkpart.Attempt) error {
 	return func(ctx context.Context, attempt checkpart.Attempt) error {
+		d.attempt.Store(&attempt)
 		if attempt.Observes {
 			return checkpart.NotTried("the agent only observes, so it writes nothing")
 		}

@@ -81,6 +81,9 @@ type Driver struct {
 	// started is true if the last Set started a new process. That process
 	// already has the wanted settings.
 	started atomic.Bool
+	// attempt has the circumstances in which a part of the check was last tried, or is nil.
+	attempt atomic.Pointer[checkpart.Attempt]
+	reload  reloadTest
 
 	mu   sync.Mutex
 	want daemon.Set
@@ -183,6 +186,7 @@ func (d *Driver) findUser() error {
 
 // Set changes the services of Stalwart.
 func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
+	d.reload.interrupt()
 	manages := serves(d.spec.Services, outbound)
 	d.sends.Store(!manages || d.facts.AlwaysSends || want[outbound] == daemon.Open)
 	d.mu.Lock()
@@ -258,6 +262,7 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 // Replace starts a new process that replaces the running one. Use it to load a new
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
+	d.reload.interrupt()
 	d.started.Store(false)
 	if err := d.takeOver(ctx); err != nil {
 		return err
@@ -272,4 +277,7 @@ func (d *Driver) Replace(ctx context.Context) error {
 func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }
 
 // Close releases the driver's resources. Stalwart keeps running.
-func (d *Driver) Close() error { return errors.Join(d.push.close(), d.process.Close()) }
+func (d *Driver) Close() error {
+	d.reload.interrupt()
+	return errors.Join(d.push.close(), d.process.Close())
+}

@@ -74,7 +74,7 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 // errAgain, and a process with this host name would get a node id of its own.
 func (v v016) prepare(ctx context.Context, host string, do func(api) error) (err error) {
 	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
-		err = v.inRecovery(ctx, host, func(a api) error {
+		err = v.inRecovery(ctx, v.config.GetProgram(), host, func(a api) error {
 			if err := do(a); err != nil {
 				return err
 			}
@@ -145,7 +145,7 @@ func (v v016) writeDefaults(ctx context.Context, a api, host string, i process.I
 		return err
 	}
 	// The helper in recovery mode still runs, so this one needs another name for its node id.
-	err = v.withHelper(ctx, v.port(i.Name), []string{hostVariable + "=first-start." + host, roleVariable + "=" + firstStartRole}, func(a api) error {
+	err = v.withHelper(ctx, v.config.GetProgram(), v.port(i.Name), []string{hostVariable + "=first-start." + host, roleVariable + "=" + firstStartRole}, func(a api) error {
 		_, err := v.ensureLogin(ctx, a, true)
 		return err
 	})
@@ -157,7 +157,7 @@ func (v v016) writeDefaults(ctx context.Context, a api, host string, i process.I
 
 // inRecovery runs Stalwart in its recovery mode until do returns. That mode opens one port
 // at all addresses, so the firewall refuses other hosts there.
-func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) error {
+func (v v016) inRecovery(ctx context.Context, program, host string, do func(api) error) error {
 	port, err := freeport.Check("127.0.0.1:0")
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) e
 			defer lift()
 		}
 	}
-	return v.withHelper(ctx, port, []string{hostVariable + "=" + host, noWebPages, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
+	return v.withHelper(ctx, program, port, []string{hostVariable + "=" + host, noWebPages, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
 }
 
 // helperScript runs a program, and ends it when file descriptor 3 is closed, also by the death
@@ -177,7 +177,7 @@ const helperScript = `(read -r word <&3; kill 0) >/dev/null 2>&1 &
 exec "$@" 3<&-`
 
 // withHelper runs Stalwart with a random administrator, and calls do when it answers at port.
-func (v v016) withHelper(ctx context.Context, port int, env []string, do func(api) error) error {
+func (v v016) withHelper(ctx context.Context, program string, port int, env []string, do func(api) error) error {
 	ctx, cancel := context.WithTimeout(ctx, helperWithin)
 	defer cancel()
 	a := api{"http://127.0.0.1:" + strconv.Itoa(port), &login{user: "roster-" + strings.ToLower(rand.Text()), secret: rand.Text()}}
@@ -186,7 +186,7 @@ func (v v016) withHelper(ctx context.Context, port int, env []string, do func(ap
 		return err
 	}
 	defer func() { _ = watched.Close(); _ = alive.Close() }()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.config.GetProgram(), "--config", v.config.GetConfig())
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", program, "--config", v.config.GetConfig())
 	cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = v.spec.Dir, []*os.File{watched}, &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = slices.Concat(v.environment(), env, []string{"PATH=" + os.Getenv("PATH"), recoveryAdmin(a.user, a.secret)})
 	if !v.facts.SharedStore { // SIGTERM takes a second, which only a store in files needs

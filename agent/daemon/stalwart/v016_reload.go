@@ -1,0 +1,127 @@
+package stalwart
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"roster/agent/daemon"
+)
+
+// A task moves by a reload, which one wrong setting makes fail. A reload of a serving process would
+// publish all saved settings on all nodes. One in recovery mode judges them too, and tells nobody.
+const (
+	// warnReloadFails is the code of the warning that a reload would fail.
+	warnReloadFails = "STALWART_RELOAD_FAILS"
+	// reloadTestEvery is the pause after a test that has passed, and reloadRetestAfter after any other.
+	reloadTestEvery   = 10 * time.Minute
+	reloadRetestAfter = time.Minute
+)
+
+// watchedSettings name other hosts, so a reload often fails for them. A change only starts a test early.
+var watchedSettings = []struct {
+	kind string
+	ids  []string
+}{{"x:MtaMilter", nil}, {"x:Directory", nil}, {"x:SpamPyzor", []string{"singleton"}}}
+
+// reloadTest runs in the background, since it takes longer than an observation may.
+type reloadTest struct {
+	running sync.WaitGroup
+
+	mu sync.Mutex
+	// cancel is nil unless a test runs.
+	cancel context.CancelFunc
+	due    time.Time
+	// watched is the last text of watchedSettings.
+	watched string
+	fault   error
+}
+
+// observeReload adds the result of the last test, and starts the next one if that is due.
+func (d *Driver) observeReload(ctx context.Context, p serverProcess, o *daemon.Observation) {
+	last := d.attempt.Load()
+	if last == nil || last.Observes || !d.switchesTasks(p) { // the helper writes a lease
+		return
+	}
+	if watched, err := d.api(p).watchedSettings(ctx); err == nil { // the check reports a lost store
+		d.reload.startIfDue(ctx, watched, func(ctx context.Context) error { return v016{d}.tryReload(ctx, p) })
+	}
+	d.reload.mu.Lock()
+	defer d.reload.mu.Unlock()
+	o.AddAdvice(warnReloadFails, d.reload.fault)
+}
+
+func (a api) watchedSettings(ctx context.Context) (string, error) {
+	var calls [][]any
+	for _, s := range watchedSettings {
+		calls = append(calls, []any{s.kind + "/get", object{"ids": s.ids}, s.kind})
+	}
+	var got struct{ MethodResponses [][3]any }
+	if err := a.call(ctx, http.MethodPost, "/jmap/", jmapRequest(calls...), &got); err != nil {
+		return "", err
+	}
+	for _, response := range got.MethodResponses {
+		if response[0] == "error" {
+			return "", fmt.Errorf("Stalwart answers %v with %v", response[2], response[1])
+		}
+	}
+	return fmt.Sprint(got.MethodResponses), nil
+}
+
+func (r *reloadTest) startIfDue(ctx context.Context, watched string, try func(context.Context) error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.due.IsZero() { // the first test waits until a starting node is calm
+		r.watched, r.due = watched, time.Now().Add(reloadRetestAfter)
+	}
+	isDue := watched != r.watched || time.Now().After(r.due)
+	if r.cancel != nil || !isDue {
+		return
+	}
+	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	r.running.Go(func() {
+		fault := try(ctx)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if ctx.Err() == nil {
+			pause := reloadTestEvery
+			if fault != nil {
+				pause = reloadRetestAfter
+			}
+			r.fault, r.watched, r.due = fault, watched, time.Now().Add(pause)
+		}
+		r.cancel()
+		r.cancel = nil
+	})
+}
+
+// interrupt ends a running test, which stays due. No helper may outlive a stop, or run beside that of a start.
+func (r *reloadTest) interrupt() {
+	r.mu.Lock()
+	if r.cancel != nil {
+		r.cancel()
+	}
+	r.mu.Unlock()
+	r.running.Wait()
+}
+
+// tryReload returns why a reload of a process would fail, or why that is unknown. The helper runs the
+// program of that process: a newer one on disk might convert the database.
+func (v v016) tryReload(ctx context.Context, p serverProcess) error {
+	host, err := v.hostname()
+	if err = cmp.Or(err, v.configFault()); err == nil {
+		program := fmt.Sprintf("/proc/%d/exe", p.PID)
+		err = v.inRecovery(ctx, program, "reload-test."+host, func(a api) error { return a.applySettings(ctx) })
+	}
+	switch {
+	case errors.Is(err, errDeclined):
+		return fmt.Errorf("Stalwart would refuse a reload, so no task can move to this node: %w; fix: correct or delete that setting", err)
+	case err != nil:
+		return fmt.Errorf("it is unknown whether Stalwart could reload its settings, which a move of a task needs: %w", err)
+	}
+	return nil
+}
