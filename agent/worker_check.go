@@ -54,7 +54,7 @@ func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 			w.health.AddCheck(monitor.CheckConfig{Part: p})
 			continue
 		}
-		cfg := config.PartCheck(p, spec.Dir, w.a.attempt)
+		cfg := config.PartCheck(p, spec.Dir, w.attempt)
 		c, err := w.newCheck(cfg, spec)
 		if err != nil {
 			return err
@@ -63,6 +63,16 @@ func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 		w.health.AddCheck(c)
 	}
 	return nil
+}
+
+// attempt adds what depends on the daemon to the circumstances of a part.
+func (w *worker) attempt() checkpart.Attempt {
+	is := w.a.attempt()
+	is.MayReplace = func() bool {
+		goal, _ := w.a.held.GoalOf(w.name)
+		return goal.AllowsReplacement(w.a.cfg.NeverStop)
+	}
+	return is
 }
 
 func (w *worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {

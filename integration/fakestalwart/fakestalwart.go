@@ -80,6 +80,9 @@ type Process struct {
 	mail    broadcast    // a mailbox may have new messages
 	listen  []net.Listener
 
+	descriptions sync.Map // of accounts, by id
+	deaf         bool     // only handleNotice uses it
+
 	mu       sync.Mutex
 	file     settings // of 0.15
 	sessions map[*session]bool
@@ -203,7 +206,14 @@ func (p *Process) Kill() {
 
 // handleNotice handles a notice from any process of the cluster.
 func (p *Process) handleNotice(notice string) {
+	if p.deaf {
+		return
+	}
 	switch kind, sender, _ := strings.Cut(notice, " "); kind {
+	case "subscriptions-lost":
+		p.deaf = true
+	case "described":
+		p.descriptions.Clear()
 	case "mail":
 		p.mail.send()
 		p.pushChange(sender)

@@ -113,6 +113,9 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 		uids, err := p.Store.uids(user.ID)
 		return a.found(user, uids), err
 	}
+	if method == "Principal/get" {
+		return p.principals(a.IDs)
+	}
 	if method == "PushSubscription/set" {
 		return p.setSubscriptions(user, a)
 	}
@@ -152,6 +155,9 @@ func (p *Process) readObjects(user account, kind, verb string, a jmapArguments) 
 	case "query":
 		var ids []string
 		for _, entry := range list {
+			if name := a.Filter.text("name"); name != "" && name != entry.text("name") {
+				continue
+			}
 			if kind != "x:Task" || taskFits(entry, a.Filter) {
 				ids = append(ids, entry.text("id"))
 			}
@@ -221,8 +227,7 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 	})
 	p.count("store_data_write")
 	if kind == "x:Account" {
-		p.logins.Clear()
-		p.Store.publish("invalidate")
+		p.accountsChanged(a)
 	}
 	return map[string]any{"created": created, "notCreated": notCreated, "updated": updated, "notUpdated": notUpdated, "destroyed": a.Destroy}, err
 }

@@ -231,6 +231,9 @@ func (o objects) directory() (d directory) {
 	}
 	d.Default = domains[o["x:SystemSettings"]["singleton"].text("defaultDomainId")]
 	for _, a := range o.list("x:Account") {
+		if a.text("@type") == "Group" {
+			continue
+		}
 		email := a.text("name") + "@" + domains[a.text("domainId")]
 		secret := a.inner("credentials").inner("0").text("secret")
 		d.Accounts = append(d.Accounts, account{ID: a.text("id"), Name: email, Secret: secret, Emails: []string{email},

@@ -86,6 +86,9 @@ type Attempt struct {
 	Observes bool
 	// Owns reports whether this node owns the group of a user. It is nil unless the pool has `users`.
 	Owns func(user string) bool
+	// MayReplace reports whether a driver may now replace the daemon's process to repair it. It is nil
+	// outside a running agent.
+	MayReplace func() bool
 }
 
 // maxNames is enough to find a name in any one of 256 groups.

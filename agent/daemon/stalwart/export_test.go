@@ -18,3 +18,9 @@ func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
 
 // ShortenStop makes a stop wait only briefly for deliveries and tasks.
 func ShortenStop(d *Driver) { d.longestStop = time.Second }
+
+// ErrDeaf is the result of the part hearing for a deaf process.
+var ErrDeaf = errDeaf
+
+// ShortenHearing lets the part hearing go on without a wait.
+func ShortenHearing(d *Driver) { d.hearingTimes = hearingTimes{markerStays: 200 * time.Millisecond} }

@@ -23,6 +23,8 @@ type link struct {
 	mu              sync.Mutex
 	refuses, silent bool
 	open            []net.Conn
+	// lost has the local addresses of connections to the store whose answers are dropped.
+	lost []string
 }
 
 // newLink puts a link before the port, and replaces the port with the link's.
@@ -59,7 +61,7 @@ func newLink(t *testing.T, port *int) *link {
 func (k *link) forward(to, from net.Conn) {
 	_, _ = io.Copy(writerFunc(func(p []byte) (int, error) {
 		k.mu.Lock()
-		silent := k.silent
+		silent := k.silent || slices.Contains(k.lost, from.LocalAddr().String())
 		k.mu.Unlock()
 		if silent {
 			return len(p), nil
@@ -102,6 +104,21 @@ func (n *node) lose(f fakestalwart.Fault) (end func()) {
 	}
 	set(true)
 	return func() { set(false) }
+}
+
+// loseSubscriptions makes the running processes deaf.
+func (n *node) loseSubscriptions() {
+	if !server.Real() {
+		n.fakeStore().LoseSubscriptions()
+		return
+	}
+	subscribers, err := n.stores.Subscribers()
+	n.must(err)
+	n.redis.mu.Lock()
+	defer n.redis.mu.Unlock()
+	for _, address := range subscribers {
+		n.redis.lost = append(n.redis.lost, address.String())
+	}
 }
 
 func (n *node) fakeStore() *fakestalwart.Store {

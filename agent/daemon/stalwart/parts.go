@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,13 +20,17 @@ const markerName = "roster-check"
 // checkParts returns the parts that run beside HealthCheck, which only reads. A write that leaves
 // something behind until it expires has a longer interval.
 func (d *Driver) checkParts() []checkpart.Part {
-	entry := &ownEntry{node: d.spec.Node}
+	entry, hears := &ownEntry{node: d.nodeName()}, &hearingPart{d: d}
 	return []checkpart.Part{
 		{Name: checkpart.StoreWrite, Does: "changes an entry in the database", Try: d.writing(entry.write), Interval: 5 * time.Second},
 		{Name: checkpart.MemoryWrite, Does: "writes to the in-memory store", Try: d.writing(writeMemory), Interval: 10 * time.Second},
 		{Name: checkpart.BlobWrite, Does: "writes and reads a blob", Try: d.writing(writeBlob), Interval: 30 * time.Second},
+		{Name: checkpart.Hearing, Does: "hears of a change by another node", Try: hears.try, Interval: 5 * time.Second, MayNotFit: true},
 	}
 }
+
+// nodeName names this node in what it stores in Stalwart.
+func (d *Driver) nodeName() string { return cmp.Or(d.spec.Node, "agent") }
 
 // writing returns Part.Try for a write.
 func (d *Driver) writing(write func(context.Context, api) error) func(context.Context, checkpart.Attempt) error {

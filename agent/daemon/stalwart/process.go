@@ -26,6 +26,9 @@ type serverProcess struct{ procfs.ID }
 // ours reports whether this driver, or an earlier one, started the process.
 func (r serverProcess) ours() bool { return r.Environment(portVariable) != "" }
 
+// executable returns a path of the program that the process runs, also if that file was replaced.
+func (r serverProcess) executable() string { return fmt.Sprintf("/proc/%d/exe", r.PID) }
+
 // hostname returns the name under which a process of 0.16 leases its node id and applies rules.
 func (r serverProcess) hostname() string {
 	system, _ := os.Hostname()

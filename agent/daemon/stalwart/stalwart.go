@@ -82,8 +82,10 @@ type Driver struct {
 	// already has the wanted settings.
 	started atomic.Bool
 	// attempt has the circumstances in which a part of the check was last tried, or is nil.
-	attempt atomic.Pointer[checkpart.Attempt]
-	reload  reloadTest
+	attempt      atomic.Pointer[checkpart.Attempt]
+	reload       reloadTest
+	repair       deafRepair
+	hearingTimes hearingTimes
 
 	mu   sync.Mutex
 	want daemon.Set
@@ -114,7 +116,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
+	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid(), hearingTimes: usualHearingTimes}
 	d.sends.Store(true)
 	d.partOffer = checkpart.NewOffer(d.checkParts())
 	facts, err := ReadFacts(c.GetConfig())
@@ -214,6 +216,9 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 			return fmt.Errorf("daemon %s: %w", d.spec.Name, ErrBlocked)
 		}
 		return d.Replace(ctx)
+	}
+	if p := d.currentProcess(ctx); d.repairIsDue(p) {
+		d.replaceDeaf(ctx, p)
 	}
 	return d.adjust(ctx)
 }

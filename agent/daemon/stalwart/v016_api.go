@@ -34,7 +34,11 @@ func (o object) fault() string {
 }
 
 func jmapRequest(calls ...[]any) object {
-	return object{"using": []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"}, "methodCalls": calls}
+	using := []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"}
+	if calls[0][0] == "Principal/get" {
+		using = append(using, "urn:ietf:params:jmap:principals")
+	}
+	return object{"using": using, "methodCalls": calls}
 }
 
 // objects calls one JMAP method and decodes its answer.

@@ -1,7 +1,6 @@
 package stalwart
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha512"
@@ -51,7 +50,7 @@ func (v v016) ensureLogin(ctx context.Context, a api, isNew bool) (env []string,
 	if err != nil || domain == nil {
 		return recovery, err
 	}
-	perNode := "roster-" + strings.ToLower(cmp.Or(v.spec.Node, "agent"))
+	perNode := "roster-" + strings.ToLower(v.nodeName())
 	env = []string{loginVariable + "=" + perNode + "@" + domain.text("name")}
 	if works(perNode + "@" + domain.text("name")) {
 		return env, nil

@@ -224,8 +224,7 @@ func (v v016) leavePush(ctx context.Context, a api) (env []string, err error) {
 
 // prepareShards sets the number of shards. It needs no reload, because only new processes follow it.
 func (a api) prepareShards(ctx context.Context) error {
-	coordinator, err := a.singleton(ctx, "x:Coordinator")
-	if kind := coordinator.text("@type"); err != nil || kind == "" || kind == "Disabled" {
+	if has, err := a.hasCoordinator(ctx); !has {
 		return cmp.Or(err, errNoCoordinator)
 	}
 	total, err := a.shardTotal(ctx)

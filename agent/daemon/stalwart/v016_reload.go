@@ -114,8 +114,7 @@ func (r *reloadTest) interrupt() {
 func (v v016) tryReload(ctx context.Context, p serverProcess) error {
 	host, err := v.hostname()
 	if err = cmp.Or(err, v.configFault()); err == nil {
-		program := fmt.Sprintf("/proc/%d/exe", p.PID)
-		err = v.inRecovery(ctx, program, "reload-test."+host, func(a api) error { return a.applySettings(ctx) })
+		err = v.inRecovery(ctx, p.executable(), "reload-test."+host, func(a api) error { return a.applySettings(ctx) })
 	}
 	switch {
 	case errors.Is(err, errDeclined):

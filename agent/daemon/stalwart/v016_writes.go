@@ -30,14 +30,13 @@ func (e *ownEntry) write(ctx context.Context, a api) error {
 }
 
 func (e *ownEntry) set(ctx context.Context, a api, value string) (err error) {
-	key := cmp.Or(e.node, "agent")
 	if e.id == "" {
 		entries, err := a.all(ctx, entryKind, "namespace", "key")
 		if err != nil {
 			return err
 		}
 		for _, o := range entries {
-			if o.text("namespace") == markerName && o.text("key") == key {
+			if o.text("namespace") == markerName && o.text("key") == e.node {
 				e.id = o.text("id")
 			}
 		}
@@ -45,7 +44,7 @@ func (e *ownEntry) set(ctx context.Context, a api, value string) (err error) {
 	if e.id != "" {
 		return a.change(ctx, entryKind, e.id, object{"value": value})
 	}
-	e.id, err = a.create(ctx, entryKind, object{"namespace": markerName, "key": key, "value": value})
+	e.id, err = a.create(ctx, entryKind, object{"namespace": markerName, "key": e.node, "value": value})
 	return err
 }
 

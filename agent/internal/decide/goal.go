@@ -104,3 +104,13 @@ func (g Goal) Starts() bool {
 func (g Goal) TakesOver() bool {
 	return g.asks(func(r Request) bool { return r.Wanted != v1.Wanted_WANTED_UNSPECIFIED && !r.Blocked.Forbids(r.Wanted) })
 }
+
+// AllowsReplacement reports whether a repair may replace the running process, which ends its sessions.
+func (g Goal) AllowsReplacement(neverStop []string) bool {
+	for name, r := range g.Services {
+		if r.Blocked != (Restraint{}) || r.Wanted == v1.Wanted_WANTED_DRAINING || slices.Contains(neverStop, name) {
+			return false
+		}
+	}
+	return g.Known && !g.StopsDaemon
+}

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -112,6 +114,17 @@ func (s Stores) SetRedisFull(on bool) error {
 		limit = "1"
 	}
 	return s.redis("config", "set", "maxmemory", limit).Run()
+}
+
+// Subscribers returns the addresses from which Redis has subscriptions.
+func (s Stores) Subscribers() (all []netip.AddrPort, err error) {
+	out, err := s.redis("client", "list", "type", "pubsub").Output()
+	for field := range strings.FieldsSeq(string(out)) {
+		if address, is := strings.CutPrefix(field, "addr="); is {
+			all = append(all, netip.MustParseAddrPort(address))
+		}
+	}
+	return all, err
 }
 
 func (s Stores) redis(arguments ...string) *exec.Cmd {

@@ -1,0 +1,36 @@
+package stalwart
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyMissedChangesOfOtherNodesMakeAProcessDeaf(t *testing.T) {
+	// A look is the stored marker and the cached one. The marker 0 is by this node. Looks are 40 s apart.
+	for name, c := range map[string]struct {
+		looks                 string
+		heard, deaf, replaced bool
+	}{
+		"nobody writes":             {"11 11 11 11 11", false, false, false},
+		"its own change":            {"11 00", false, false, false},
+		"each change arrives late":  {"11 21 32 43 54 65", true, false, false},
+		"one change is lost":        {"11 22 32 32 32 32 32", true, false, false},
+		"it stops hearing":          {"11 22 32 42 52 62", true, true, true},
+		"its own change is no cure": {"11 22 32 42 52 62 00", true, true, true},
+		"it recovers":               {"11 22 32 42 52 62 77", true, false, false},
+		"it has never heard":        {"11 21 31 41 51 61", false, true, false},
+	} {
+		marker := func(digit byte) string { return markerPrefix("mail-" + string(digit)) }
+		var h hearing
+		for i, look := range strings.Fields(c.looks) {
+			h = h.after(markerView{marker(look[0]), marker(look[1])}, "mail-0", time.Unix(int64(40*i), 0))
+		}
+		if h.Heard != c.heard || h.isDeaf() != c.deaf || h.needsNewProcess(usualHearingTimes) != c.replaced {
+			t.Errorf("%s: %+v", name, h)
+		}
+		if h.needsNewProcess(hearingTimes{resubscribes: time.Hour}) {
+			t.Errorf("%s: the process gets no time to recover", name)
+		}
+	}
+}

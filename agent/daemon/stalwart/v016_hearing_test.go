@@ -1,0 +1,102 @@
+package stalwart_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/stalwart"
+	"roster/integration/loopback"
+	"roster/integration/require"
+	"roster/integration/stalwart/program"
+	"roster/internal/checkpart"
+)
+
+// startPeer runs a second process on the node's stores. The test changes the marker through it.
+func (n *node) startPeer() settings {
+	port := loopback.Ports(n.T, 1)[0]
+	listener := n.manage().create("x:NetworkListener", program.Object{"name": "peer", "protocol": "http", "useTls": true,
+		"tlsImplicit": false, "bind": program.Object{loopback.Address(port): true}})
+	role := n.manage().create("x:ClusterRole", program.Object{"name": "peer", "tasks": program.Object{"@type": "EnableAll"},
+		"listeners": program.Object{"@type": "EnableSome", "listenerIds": program.Object{listener: true}}})
+	n.byHand("STALWART_HOSTNAME=peer.example.test", "STALWART_ROLE=peer", "STALWART_RECOVERY_ADMIN=admin:"+password)
+	peer := settings{program.Settings{Base: "http://" + loopback.Address(port), Password: password}, n.T, ""}
+	n.eventually("the peer answers", func() error { return peer.Destroy("x:ClusterRole", role) })
+	n.must(peer.Destroy("x:NetworkListener", listener)) // or the node's next process would open it too
+	return peer
+}
+
+func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	n, _ := imapNode(t, func(s settings) {
+		s.users("boss")
+		s.update("x:Coordinator", program.Object{"@type": "Redis", "url": s.redis})
+	})
+	d := n.driver()
+	stalwart.ShortenHearing(d)
+	n.set(d, imapOpen)
+	peer, first := n.startPeer(), n.observe(d).PID
+
+	err := n.try(d, checkpart.Hearing, checkpart.Attempt{Observes: true})
+	if id, _ := peer.Find("x:Account", "roster-hearing"); id != "" || !errors.Is(err, checkpart.ErrNotTried) {
+		t.Fatalf("an observing agent gets %v, and the marker is %q", err, id)
+	}
+	changes, frozen := 0, false
+	attempt := checkpart.Attempt{MayReplace: func() bool { return !frozen }}
+	await := func(want error) {
+		n.eventually(fmt.Sprint("hearing gives ", want), func() error {
+			id, _ := peer.Find("x:Account", "roster-hearing")
+			changes++
+			written := peer.Update("x:Account", id, program.Object{"description": fmt.Sprint("Roster's check, changed by peer ", changes)})
+			if err := n.try(d, checkpart.Hearing, attempt); !errors.Is(err, want) {
+				return errors.Join(errors.New("another result"), err, written)
+			}
+			return nil
+		})
+	}
+	stays := func(when string) {
+		if n.set(d, imapOpen); n.observe(d).PID != first || n.observe(d).Unfinished {
+			t.Fatalf("%s, the process is replaced", when)
+		}
+	}
+	await(nil)
+	stays("while it hears")
+
+	none := program.Object{"@type": "DisableAll"}
+	turn := peer.create("x:ClusterRole", program.Object{"name": "roster-replacing", "description": "peer", "tasks": none, "listeners": none})
+	n.loseSubscriptions()
+	for range 20 { // an earlier change may still arrive
+		await(stalwart.ErrDeaf)
+	}
+	stays("in another node's turn")
+	if err := n.try(n.open(), checkpart.Hearing, checkpart.Attempt{}); !errors.Is(err, stalwart.ErrDeaf) {
+		t.Errorf("a new agent gets %v", err)
+	}
+	n.must(peer.Destroy("x:ClusterRole", turn))
+	awaitTurn := func() {
+		n.eventually("the driver asks for a Set", func() error {
+			if await(stalwart.ErrDeaf); !n.observe(d).Unfinished {
+				return errors.New("it does not")
+			}
+			return nil
+		})
+	}
+	awaitTurn()
+	frozen = true
+	stays("under a freeze")
+
+	frozen = false
+	n.set(d, imapOpen)
+	if n.modes(d, daemon.Set{"imap": daemon.Open}).PID == first {
+		t.Fatal("the deaf process stays")
+	}
+	n.eventually("the turn ends", func() error {
+		await(nil)
+		if id, _ := peer.Find("x:ClusterRole", "roster-replacing"); id != "" {
+			return errors.New("its role exists")
+		}
+		return nil
+	})
+}
