@@ -34,6 +34,7 @@ type config struct {
 	trusted []netip.Prefix // proxies that send a PROXY header
 
 	ipLimit     bool   // 5 SMTP connections a second from one address
+	ipLimitIf   string // the condition of that limit
 	blobFolder  string // of a separate blob store
 	senderLimit bool   // 25 messages an hour from one domain to one recipient
 
@@ -115,13 +116,17 @@ func endpointStatus(rules []rule, variables map[string]string) string {
 }
 
 // holds evaluates the conditions that Roster writes: terms joined by &&, each of the
-// form starts_with(VARIABLE, 'text') or VARIABLE == 'text'. An empty condition is true.
+// form starts_with(VARIABLE, 'text'), or a comparison of both by == or !=. An empty condition is true.
 func holds(condition string, variables map[string]string) bool {
 	for term := range strings.SplitSeq(condition, "&&") {
 		term = strings.TrimSpace(term)
 		if inner, ok := strings.CutPrefix(term, "starts_with("); ok {
 			name, text, _ := strings.Cut(strings.TrimSuffix(inner, ")"), ",")
 			if !strings.HasPrefix(variables[strings.TrimSpace(name)], unquote(text)) {
+				return false
+			}
+		} else if name, text, ok := strings.Cut(term, "!="); ok {
+			if variables[strings.TrimSpace(name)] == unquote(text) {
 				return false
 			}
 		} else if name, text, ok := strings.Cut(term, "=="); ok {

@@ -89,9 +89,12 @@ func (o objects) list(kind string) (list []object) {
 // addDefaults creates the limits, the tracer and the listeners of a new database if there are none.
 func (o *objects) addDefaults() {
 	if len((*o)["x:MtaInboundThrottle"]) == 0 {
-		for _, key := range []string{"remoteIp", "senderDomain"} {
-			o.create("x:MtaInboundThrottle", object{"enable": true, "key": map[string]any{key: true}})
+		add := func(key string, count int, period time.Duration) {
+			o.create("x:MtaInboundThrottle", object{"enable": true, "key": map[string]any{key: true},
+				"match": map[string]any{"else": "true"}, "rate": map[string]any{"count": count, "period": period.Milliseconds()}})
 		}
+		add("remoteIp", 5, time.Second)
+		add("senderDomain", 25, time.Hour)
 	}
 	if len((*o)["x:Tracer"]) == 0 {
 		o.create("x:Tracer", object{"@type": "Log", "enable": true, "path": "/var/log/stalwart", "prefix": "stalwart.log"})
@@ -172,7 +175,9 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	c.admin.Name, c.admin.Secret, c.admin.Admin = strings.Cut(env("STALWART_RECOVERY_ADMIN"), ":")
 	for _, limit := range o.list("x:MtaInboundThrottle") {
 		if limit["enable"] == true {
-			c.ipLimit = c.ipLimit || limit.inner("key")["remoteIp"] == true
+			if limit.inner("key")["remoteIp"] == true {
+				c.ipLimit, c.ipLimitIf = true, limit.inner("match").text("else")
+			}
 			c.senderLimit = c.senderLimit || limit.inner("key")["senderDomain"] == true
 		}
 	}

@@ -16,7 +16,8 @@ const tarpit = 5 * time.Second
 // smtp receives mail, and puts accepted messages into the shared queue.
 func (s *session) smtp() {
 	c := s.p.config()
-	if c.ipLimit && !s.p.Store.within("connect "+s.remote.String(), 5, time.Second) {
+	limited := c.ipLimit && holds(c.ipLimitIf, map[string]string{"remote_ip": s.remote.String()})
+	if limited && !s.p.Store.within("connect "+s.remote.String(), 5, time.Second) {
 		return
 	}
 	s.endWith("421 4.3.0 " + c.hostname + " Server shutting down.")

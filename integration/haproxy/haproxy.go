@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -211,4 +212,21 @@ func (p *Proxy) up(service string) ([]string, error) {
 		}
 	}
 	return slices.Sorted(slices.Values(up)), err
+}
+
+// TimesDown returns how often servers of some services have gone down since the last reload.
+func (p *Proxy) TimesDown(services ...string) (sum int) {
+	p.t.Helper()
+	text, err := p.socket.Ask(p.t.Context(), "show stat -1 4 -1") // only servers
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	const timesDown = 22 // a column
+	for line := range strings.Lines(text) {
+		if row := strings.Split(line, ","); slices.Contains(services, row[0]) {
+			n, _ := strconv.Atoi(row[timesDown]) // it is empty without a check
+			sum += n
+		}
+	}
+	return sum
 }

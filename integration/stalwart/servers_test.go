@@ -110,11 +110,11 @@ func (s *mailServers) prepare(o scenario) error {
 	})
 }
 
-// liftLimits turns the rate limits and the spam filter off.
+// liftLimits turns the limit of messages and the spam filter off. The limit of connections stays, and
+// exempts HAProxy as in the guide. Stalwart creates its default limits only if it finds none.
 func liftLimits(now program.Settings) error {
-	// All clients have HAProxy's address, so the limits for each address must be
-	// off. Stalwart creates its default limits if it finds none.
-	_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "none", "enable": false,
+	_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "Sender IP throttle", "enable": true,
+		"key": program.Object{"remoteIp": true}, "match": program.Object{"else": "remote_ip != '" + netns.Hub + "'"},
 		"rate": program.Object{"count": 5, "period": 1000}})
 	return errors.Join(err, now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}))
 }

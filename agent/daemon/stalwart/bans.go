@@ -59,7 +59,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 	return found, nil
 }
 
-// Inspect adds the ban status to the result of `roster agent check`.
+// Inspect adds the ban status and advice about limits to the result of `roster agent check`.
 func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
 	bans, err := d.Bans(ctx)
 	if err != nil {
@@ -67,6 +67,9 @@ func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
 	}
 	c.Banned, c.Bannable = slice.Map(bans.Banned, netip.Addr.String), slice.Map(bans.Exposed, netip.Addr.String)
 	c.Exempt = bans.Fix
+	if advice := d.balancerLimit(ctx); advice != nil {
+		c.Notices = append(c.Notices, advice)
+	}
 }
 
 // command returns a request as a shell command. curl asks for the password.

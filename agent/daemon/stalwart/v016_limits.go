@@ -1,0 +1,53 @@
+package stalwart
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// warnBalancerLimited is the code of the warning that a rate limit refuses a balancer's checks.
+	warnBalancerLimited = "STALWART_BALANCER_LIMITED"
+	// balancerCheckEvery is the interval of the checks in the rendered config of HAProxy.
+	balancerCheckEvery = 2 * time.Second
+)
+
+// balancerLimit returns advice if the checks of all SMTP ports reach a limit, which all nodes count
+// together. It assumes that each node has the ports of this one. Without an answer, it finds nothing.
+func (d *Driver) balancerLimit(ctx context.Context) *v1.Notice {
+	a := d.api(d.currentProcess(ctx))
+	if d.need016(ctx, a) != nil {
+		return nil
+	}
+	limits, _ := a.list(ctx, "x:MtaInboundThrottle")
+	entries, _ := a.all(ctx, entryKind, "namespace")
+	ports := 0
+	for _, entry := range entries {
+		if entry.text("namespace") == markerName { // one for each node
+			ports += len(d.spec.Endpoints([]string{"smtp-inbound", "submission"}))
+		}
+	}
+	for _, limit := range limits {
+		if refusesChecks(limit, ports) {
+			return &v1.Notice{Code: warnBalancerLimited, Advice: true, Text: fmt.Sprintf(
+				"HAProxy's checks of %d SMTP ports would reach Stalwart's limit %q, and take servers down; "+
+					"fix: exempt the balancer, as docs/mail-servers/stalwart.md says under Test messages", ports, limit.text("description"))}
+		}
+	}
+	return nil
+}
+
+// refusesChecks reports whether the checks of some ports reach a limit for each address. One with a
+// condition may exempt the balancer.
+func refusesChecks(limit object, ports int) bool {
+	key, condition := limit.inner("key"), limit.inner("match")
+	perAddress := len(key) == 1 && key.has("remoteIp")
+	forAll := condition.text("else") == "true" && len(condition.inner("match")) == 0
+	most, _ := limit.inner("rate")["count"].(float64)
+	milliseconds, _ := limit.inner("rate")["period"].(float64)
+	checks := float64(ports) * milliseconds / float64(balancerCheckEvery.Milliseconds())
+	return limit.has("enable") && perAddress && forAll && checks >= most
+}
