@@ -48,6 +48,9 @@ type hearing struct {
 	storedSince         time.Time
 	counted             string
 	firstMiss, lastMiss time.Time
+	// hung counts the changes of the marker hungAt that did not end in time.
+	hung   int
+	hungAt string
 }
 
 // after returns the state after a look at the marker. A change has until the next look to arrive.
@@ -77,7 +80,25 @@ func (h hearing) isDeaf() bool { return h.Missed >= deafAfter }
 // mustWrite reports whether it is a node's turn to change the marker. So the number of writes does not
 // grow with the number of nodes.
 func (h hearing) mustWrite(node string, times hearingTimes, now time.Time) bool {
-	return !strings.HasPrefix(h.last.stored, markerPrefix(node)) && now.Sub(h.storedSince) > times.markerStays
+	stays := times.markerStays
+	if h.last.stored == h.hungAt {
+		// A dead node may hold the marker's lock for hours. Each write that waits for it takes one of
+		// Stalwart's ten connections to the database, so each pause is eight times the last.
+		stays <<= 3 * min(h.hung, 4)
+	}
+	return !strings.HasPrefix(h.last.stored, markerPrefix(node)) && now.Sub(h.storedSince) > stays
+}
+
+// afterWrite returns the state after this node's own change. That empties the cache, which proves nothing.
+func (h hearing) afterWrite(hung bool) hearing {
+	if h.last.stored != h.hungAt {
+		h.hung, h.hungAt = 0, h.last.stored
+	}
+	if hung {
+		h.hung++
+	}
+	h.last = markerView{}
+	return h
 }
 
 // needsNewProcess reports whether only a new process will hear again. It is false for a process that has

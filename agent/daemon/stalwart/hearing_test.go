@@ -34,3 +34,17 @@ func TestOnlyMissedChangesOfOtherNodesMakeAProcessDeaf(t *testing.T) {
 		}
 	}
 }
+
+func TestALockedMarkerTakesFewConnections(t *testing.T) {
+	var h hearing
+	writes := 0
+	for second := int64(0); second < 3*3600; second += 5 {
+		now := time.Unix(second, 0)
+		if h = h.after(markerView{"locked", "locked"}, "mail-0", now); h.mustWrite("mail-0", usualHearingTimes, now) {
+			h, writes = h.afterWrite(true), writes+1
+		}
+	}
+	if writes != 4 {
+		t.Errorf("%d writes in three hours", writes)
+	}
+}

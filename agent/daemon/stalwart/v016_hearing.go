@@ -87,8 +87,8 @@ func (h *hearingPart) look(ctx context.Context, a api, attempt checkpart.Attempt
 	if attempt.Observes || !h.state.mustWrite(node, h.d.hearingTimes, time.Now()) {
 		return nil
 	}
-	_ = a.changeMarker(ctx, h.markerID, node) // another node may be quicker, and store-write reports the rest
-	h.state.last = markerView{}               // an own change empties the cache, which proves nothing
+	err = a.changeMarker(ctx, h.markerID, node) // another node may be quicker, and store-write reports the rest
+	h.state = h.state.afterWrite(isTimeout(err))
 	return h.read(ctx, a)
 }
 
