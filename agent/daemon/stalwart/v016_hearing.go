@@ -16,6 +16,8 @@ import (
 // together. As sick nodes they would break the floors, which holds the maintenance that cures them.
 var errDeaf = errors.New("Stalwart does not hear the other nodes, so IDLE and push miss new mail, and old passwords may still work")
 
+var errRepairRuns = errors.New("the agent replaces a Stalwart that did not hear the other nodes, and waits until the new one does")
+
 // hearingPart runs the part checkpart.Hearing. Only that part uses it, so it needs no lock.
 type hearingPart struct {
 	d        *Driver
@@ -52,14 +54,17 @@ func (h *hearingPart) try(ctx context.Context, attempt checkpart.Attempt) error 
 	if err != nil { // the wait for a recovery begins when the stores are back
 		h.state.firstMiss, h.state.lastMiss = time.Time{}, time.Time{}
 	}
-	if err != nil || attempt.Observes {
-		h.d.repair.due.Store(nil)
-	} else {
+	repairs := attempt.MayReplace != nil && !attempt.Observes // `roster agent check` must not end the agent's turn
+	if repairs && err == nil {
 		h.planRepair(ctx, a, p)
+	} else {
+		h.d.repair.due.Store(nil)
 	}
 	switch {
 	case h.state.isDeaf():
 		return fmt.Errorf("%w; %s", errDeaf, h.remedy(p))
+	case repairs && h.turn.own != "":
+		return errRepairRuns
 	case err != nil:
 		return checkpart.NotTried("%v", err)
 	case !h.state.Heard:

@@ -92,6 +92,9 @@ func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
 	if n.modes(d, daemon.Set{"imap": daemon.Open}).PID == first {
 		t.Fatal("the deaf process stays")
 	}
+	if err := n.try(d, checkpart.Hearing, attempt); err == nil || checkpart.Skipped(err) {
+		t.Errorf("before the new process has heard: %v", err)
+	}
 	n.eventually("the turn ends", func() error {
 		await(nil)
 		if id, _ := peer.Find("x:ClusterRole", "roster-replacing"); id != "" {

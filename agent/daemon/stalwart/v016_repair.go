@@ -90,9 +90,9 @@ func (d *Driver) repairIsDue(p serverProcess) bool {
 	return due != nil && *due == p.ID && d.whyNotReplace(p) == ""
 }
 
-// replaceDeaf replaces the process, and stops the senders of push, which had the same outage. A failure
+// replaceDeaf replaces the process and the senders of push, which had the same outage. A failure
 // must not fail the services, since the old process goes on serving.
-func (d *Driver) replaceDeaf(ctx context.Context, p serverProcess) {
+func (d *Driver) replaceDeaf(ctx context.Context, p serverProcess) error {
 	d.repair.runs.Store(true)
 	defer d.repair.runs.Store(false)
 	err := errors.Join(d.push.set(ctx, daemon.Absent), d.process.Replace(ctx))
@@ -102,6 +102,7 @@ func (d *Driver) replaceDeaf(ctx context.Context, p serverProcess) {
 	if err != nil {
 		d.started.Store(false)
 	}
+	return d.adjust(ctx)
 }
 
 // replacementTurn is one node's view of turnRole.
