@@ -218,7 +218,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 		return d.Replace(ctx)
 	}
 	if p := d.currentProcess(ctx); d.repairIsDue(p) {
-		return d.replaceDeaf(ctx, p)
+		return d.replaceDeaf(ctx, p, want)
 	}
 	return d.adjust(ctx)
 }

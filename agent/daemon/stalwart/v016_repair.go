@@ -92,10 +92,11 @@ func (d *Driver) repairIsDue(p serverProcess) bool {
 
 // replaceDeaf replaces the process and the senders of push, which had the same outage. A failure
 // must not fail the services, since the old process goes on serving.
-func (d *Driver) replaceDeaf(ctx context.Context, p serverProcess) error {
+func (d *Driver) replaceDeaf(ctx context.Context, p serverProcess, want daemon.Set) error {
 	d.repair.runs.Store(true)
 	defer d.repair.runs.Store(false)
-	err := errors.Join(d.push.set(ctx, daemon.Absent), d.process.Replace(ctx))
+	// The senders come first, since the old process may take minutes to finish its tasks.
+	err := errors.Join(d.push.set(ctx, daemon.Absent), d.startSenders(ctx, want), d.process.Replace(ctx))
 	if err != nil && ctx.Err() == nil {
 		d.repair.failed.Store(&failedRepair{p.ID, err})
 	}
