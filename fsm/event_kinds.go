@@ -85,7 +85,7 @@ const (
 	EventTokenCreated        = "token.created"
 	EventTokenRevoked        = "token.revoked"
 	EventRendererForgotten   = "renderer.forgotten"
-	EventVerifierForgotten   = "verifier.forgotten"
+	eventVerifierForgotten   = "verifier.forgotten"
 	EventTokenUsed           = "token.used"
 	EventTokenRefused        = "token.refused"
 	EventCertificateExpiring = "certificate.expiring"
@@ -149,7 +149,7 @@ var operatorEvents = map[string]bool{
 	EventPlanApproved: true, EventPlanRejected: true, EventCertificateRevoked: true, EventSnapshotSaved: true, EventUserCreated: true,
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
-	EventRendererForgotten: true, EventVerifierForgotten: true,
+	EventRendererForgotten: true, eventVerifierForgotten: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true, EventFenceConfirmed: true,
 	EventTokenRepeated: true, EventMaintenanceStarted: true, EventMaintenanceResumed: true, EventMaintenanceAborted: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }

@@ -12,6 +12,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/evidence"
+	"roster/internal/fsmread"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -24,8 +25,14 @@ const (
 	maxVerifyInterval = 24 * time.Hour
 )
 
-// Verifiers returns what each verifier has reported, sorted by name.
-func (s *State) Verifiers() []*v1.Verifier { return tableVerifiers.all(s.db.Txn(false)) }
+func init() {
+	fsmread.Verifiers = func(state any) []*v1.Verifier {
+		s, _ := state.(*State) // another type is a broken invariant, and panics below
+		return s.verifiers()
+	}
+}
+
+func (s *State) verifiers() []*v1.Verifier { return tableVerifiers.all(s.db.Txn(false)) }
 
 // knownEvidence returns the evidence from outside that is older than planned work that begins now.
 func (d *draft) knownEvidence() []string {
@@ -126,6 +133,6 @@ func (d *draft) forgetVerifier(c *storev1.ForgetVerifier) *storev1.Result {
 		return refused(codeNotFound, reasons.NoVerifier, "verifier", clip(c.GetName()))
 	}
 	d.verifiers.drop(c.GetName())
-	d.emit(&v1.Event{Kind: EventVerifierForgotten, Message: reasons.OfEvent(EventVerifierForgotten, "verifier", c.GetName())})
+	d.emit(&v1.Event{Kind: eventVerifierForgotten, Message: reasons.OfEvent(eventVerifierForgotten, "verifier", c.GetName())})
 	return &storev1.Result{Changed: true}
 }

@@ -58,7 +58,7 @@ var mayImport = []struct {
 	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible")},
 	{"fsm/internal/users", append(shared, "fsm/internal/fence", "fsm/internal/traffic")},
 	{"fsm/placement", shared},
-	{"fsm/rollout", append(shared, "internal/evidence", "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
+	{"fsm/rollout", append(shared, "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
 	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background")},
 	{"fsm/planner", []string{"proto", "fsm"}},
@@ -75,7 +75,7 @@ var mayImport = []struct {
 	{"proto", []string{"proto"}},
 	{"client", []string{"proto", "client"}},
 	{"internal", []string{"proto", "client", "internal"}},
-	{"fsm", append(shared, "internal/evidence", "internal/maintenance", "fsm/internal/fence", "fsm/canonical")}, // what Apply may use
+	{"fsm", append(shared, "internal/evidence", "internal/fsmread", "internal/maintenance", "fsm/internal/fence", "fsm/canonical")}, // what Apply may use
 	{"server", []string{"proto", "client", "internal", "fsm", "server"}},
 	{"agent", []string{"proto", "client", "internal", "agent"}},
 	{"cmd", []string{"proto", "client", "internal", "fsm", "server", "agent", "cmd"}},

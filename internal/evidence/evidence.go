@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/fsmread"
 	"roster/internal/health"
 	"roster/internal/lookup"
 	"roster/internal/slice"
@@ -28,16 +29,15 @@ type Reports struct {
 	Verifiers []*v1.Verifier
 }
 
-// State is the state of a cluster.
+// State is an *fsm.State.
 type State interface {
 	Nodes() []*v1.Node
 	Renderers() []*v1.Renderer
-	Verifiers() []*v1.Verifier
 }
 
 // In returns the reports in a state.
 func In(s State) Reports {
-	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
+	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: fsmread.Verifiers(s)}
 }
 
 func (r Reports) node(id string) *v1.Node {

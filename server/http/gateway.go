@@ -21,6 +21,7 @@ import (
 	"roster/client"
 	v1 "roster/proto/roster/v1"
 	gateway "roster/server/http/gateway"
+	internalgateway "roster/server/http/internal/gateway"
 )
 
 // gatewayTo returns the handler for the JSON form of every public call: POST
@@ -42,7 +43,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterAssignmentServiceHandlerClient(ctx, mux, v1.NewAssignmentServiceClient(api)),
 		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
 		gateway.RegisterBackendServiceHandlerClient(ctx, mux, v1.NewBackendServiceClient(api)),
-		gateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
+		internalgateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
 		gateway.RegisterUserGroupServiceHandlerClient(ctx, mux, v1.NewUserGroupServiceClient(api)),
 		gateway.RegisterClusterServiceHandlerClient(ctx, mux, v1.NewClusterServiceClient(api)),
 		gateway.RegisterEventServiceHandlerClient(ctx, mux, v1.NewEventServiceClient(api)),
