@@ -150,7 +150,7 @@ func TestEventKindsListsEveryKind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		declared = append(declared, regexp.MustCompile(`(?m)^(?:\t|const )Event\w+ += "([a-z_.]+)"$`).FindAllStringSubmatch(string(source), -1)...)
+		declared = append(declared, regexp.MustCompile(`(?m)^(?:\t|const )[Ee]vent\w+ += "([a-z_.]+)"$`).FindAllStringSubmatch(string(source), -1)...)
 	}
 	if len(declared) == 0 || len(declared) != len(EventKinds()) {
 		t.Errorf("%d kinds are declared, %d listed", len(declared), len(EventKinds()))
