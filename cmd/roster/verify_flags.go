@@ -91,7 +91,7 @@ func (v *verifier) readAccounts() error {
 	return errors.Join(faults...)
 }
 
-// passwordIn reads a file anew for each round. A pipe has its content only once.
+// passwordIn reads a file again for each round, but a pipe only once.
 func passwordIn(path string) func() (string, error) {
 	read := func() (string, error) { return verify.ReadPassword(path) }
 	if file, err := os.Stat(path); err == nil && !file.Mode().IsRegular() {

@@ -105,7 +105,7 @@ func (w *Watch) makeRound(ctx context.Context, members grpc.ClientConnInterface)
 		w.hurry()
 		return
 	}
-	if hasMore(doubts(round), doubts(w.last)) {
+	if hasMore(resultsToConfirm(round), resultsToConfirm(w.last)) {
 		w.hurry()
 	}
 	w.logRound(round)
@@ -130,21 +130,21 @@ func (w *Watch) awaitRound(ctx context.Context, members grpc.ClientConnInterface
 	}
 }
 
-// doubt is a result that the next round should confirm soon.
-type doubt struct {
+// resultToConfirm is a result that the next round should confirm soon.
+type resultToConfirm struct {
 	path pathKey
 	node string
 	left bool
 }
 
-func doubts(round *v1.VerifyRound) map[doubt]bool {
-	all := make(map[doubt]bool)
+func resultsToConfirm(round *v1.VerifyRound) map[resultToConfirm]bool {
+	all := make(map[resultToConfirm]bool)
 	if round.GetFailure() != "" {
-		all[doubt{}] = true
+		all[resultToConfirm{}] = true
 	}
 	for _, r := range round.GetResults() {
 		if left := r.GetObstacle() == v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT; left || mayBeFault(r) {
-			all[doubt{pathKey{r.GetService(), r.GetAddress()}, r.GetNode(), left}] = true
+			all[resultToConfirm{pathKey{r.GetService(), r.GetAddress()}, r.GetNode(), left}] = true
 		}
 	}
 	return all

@@ -13,7 +13,7 @@ import (
 )
 
 // A task moves by a reload, which one wrong setting makes fail. A reload of a serving process would
-// publish all saved settings on all nodes. One in recovery mode judges them too, and tells nobody.
+// publish all saved settings on all nodes. One in recovery mode checks them too, and publishes nothing.
 const (
 	// warnReloadFails is the code of the warning that a reload would fail.
 	warnReloadFails = "STALWART_RELOAD_FAILS"

@@ -19,7 +19,7 @@ const (
 
 const inbox = "INBOX"
 
-// Message is one message of the inbox. Nobody changes its text.
+// Message is one message of the inbox. Its text never changes.
 type Message struct {
 	UID  imap.UID
 	Text []byte

@@ -88,7 +88,7 @@ var (
 	ofServer   = regexp.MustCompile(`(?i)\[(SERVERBUG|CONTACTADMIN|SYS/\w+)\]|unavailable|temporar|internal`)
 )
 
-// refusedLogin returns the meaning of an IMAP or POP3 server's refusal. In doubt it is a wrong
+// refusedLogin returns the meaning of an IMAP or POP3 server's refusal. An unclear one means a wrong
 // password, because more attempts could lock the account.
 func refusedLogin(answer string) error {
 	switch {
