@@ -85,3 +85,14 @@ func (p Peers) FailedChecks(n *v1.Node) (count uint32, last *timestamppb.Timesta
 	}
 	return count, last
 }
+
+// SharedFaults returns the services of a node whose peers fail their checks together, as in an outage of
+// their store.
+func (p Peers) SharedFaults(n *v1.Node) (services []string) {
+	for _, a := range n.GetAssignments() {
+		if t := p.of(n, a.GetService()); t.failedChecks > 1 && !t.halfReady() {
+			services = append(services, a.GetService())
+		}
+	}
+	return services
+}

@@ -846,8 +846,17 @@ type HeartbeatAck struct {
 	Drained bool `protobuf:"varint,81,opt,name=drained,proto3" json:"drained,omitempty"`
 	// The agent answers with MailFlow.delivered_domains.
 	FailingDomains []*FailingDomain `protobuf:"bytes,82,rep,name=failing_domains,json=failingDomains,proto3" json:"failing_domains,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The agent may replace a running process to repair it, unless its set forbids
+	// that. This lasts until the next acknowledgement, and for at most 10 s.
+	AllowsRepairs bool `protobuf:"varint,83,opt,name=allows_repairs,json=allowsRepairs,proto3" json:"allows_repairs,omitempty"`
+	// Why it may not, for people.
+	RepairHold string `protobuf:"bytes,84,opt,name=repair_hold,json=repairHold,proto3" json:"repair_hold,omitempty"`
+	// The node's services for which checks fail on several nodes of its store, so
+	// that fewer than half are ready. Nodes recover from that at different times,
+	// so the agent ends none of their sessions for the next minute.
+	SharedFaults  []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HeartbeatAck) Reset() {
@@ -1027,6 +1036,27 @@ func (x *HeartbeatAck) GetFailingDomains() []*FailingDomain {
 	return nil
 }
 
+func (x *HeartbeatAck) GetAllowsRepairs() bool {
+	if x != nil {
+		return x.AllowsRepairs
+	}
+	return false
+}
+
+func (x *HeartbeatAck) GetRepairHold() string {
+	if x != nil {
+		return x.RepairHold
+	}
+	return ""
+}
+
+func (x *HeartbeatAck) GetSharedFaults() []string {
+	if x != nil {
+		return x.SharedFaults
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1164,7 +1194,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x83\b\n" +
+	"expireTime\"\xf0\b\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1190,7 +1220,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x12=\n" +
 	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x12\x18\n" +
 	"\adrained\x18Q \x01(\bR\adrained\x12A\n" +
-	"\x0ffailing_domains\x18R \x03(\v2\x18.roster.v1.FailingDomainR\x0efailingDomains\x1a:\n" +
+	"\x0ffailing_domains\x18R \x03(\v2\x18.roster.v1.FailingDomainR\x0efailingDomains\x12%\n" +
+	"\x0eallows_repairs\x18S \x01(\bR\rallowsRepairs\x12\x1f\n" +
+	"\vrepair_hold\x18T \x01(\tR\n" +
+	"repairHold\x12#\n" +
+	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
