@@ -122,7 +122,7 @@ func (a *Agent) linkConfig() link.Config {
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
 		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log,
 		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
-		Reports: a.monitor, Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
+		Reports: a.monitor, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
 	}
 	if a.cfg.Host != nil {
 		c.HostMembers = a.cfg.Host.Members

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
+	"roster/internal/linkstate"
 )
 
 func newAgent(sh *shell) *cobra.Command {
@@ -35,7 +36,8 @@ the error and keeps the old config.`,
 		if err != nil {
 			return err
 		}
-		return runWithReload(cmd.Context(), logger, func() (*agent.Agent, error) {
+		ctx := linkstate.With(cmd.Context(), unitStatus(os.Getenv("NOTIFY_SOCKET")))
+		return runWithReload(ctx, logger, func() (*agent.Agent, error) {
 			config, err := agent.LoadConfig(path)
 			if err != nil {
 				return nil, err
@@ -51,8 +53,11 @@ the error and keeps the old config.`,
 	return cmd
 }
 
+// defaultAgentConfig is the config file that the agent's unit reads.
+const defaultAgentConfig = "/etc/roster/agent.yaml"
+
 func addAgentConfigFlag(cmd *cobra.Command, path *string) {
-	cmd.Flags().StringVar(path, "config", "/etc/roster/agent.yaml", "the agent's config `file`")
+	cmd.Flags().StringVar(path, "config", defaultAgentConfig, "the agent's config `file`")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -45,34 +46,69 @@ mode, it still changes nothing until you run "roster node activate". No mail dae
 	}
 	cmd.Flags().BoolVar(&act, "act", false, "give the agent the rights to start and stop daemons, and enable the gate's unit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if !hasUnit("roster-agent") || os.Geteuid() != 0 {
-			return errors.New("this command needs root, systemd and Roster's package\n  fix: install the package and run it as root, or run `roster agent` yourself")
+		if err := agentUnit.checkHost(cmd.Context(), "run `roster agent` yourself"); err != nil {
+			return err
 		}
-		config, err := agent.LoadConfig("/etc/roster/agent.yaml")
+		config, err := agent.LoadConfig(defaultAgentConfig)
 		if err != nil {
 			return err
 		}
-		steps, written := [][]string{{"enable", "--now", "roster-agent"}}, &filev1.WrittenFiles{}
+		verb := "start"
 		if act {
-			if target, _ := os.Readlink(observeOverride); target != os.DevNull {
-				if err := errors.Join(os.MkdirAll(filepath.Dir(observeOverride), 0o755), os.Symlink(os.DevNull, observeOverride)); err != nil {
-					return fmt.Errorf("%w\n  fix: move %s away if it exists", err, observeOverride)
-				}
-				written.Files = []string{observeOverride}
-			}
-			if err := writeGateOrder(config); err != nil {
-				return err
-			}
-			written.Files = append(written.Files, gateOrder)
-			steps = [][]string{{"daemon-reload"}, {"enable", "--now", "roster-gate"}, {"enable", "roster-agent"}, {"restart", "roster-agent"}}
+			verb = "restart" // a running agent keeps its old rights
 		}
-		for _, args := range steps {
-			if out, err := exec.CommandContext(cmd.Context(), "systemctl", args...).CombinedOutput(); err != nil {
-				return fmt.Errorf("systemctl %s: %w: %s\n  fix: read `journalctl -u roster-agent`", args[0], err, out)
-			}
+		written, err := enableAgent(cmd.Context(), config, act, verb)
+		if err != nil {
+			return err
 		}
 		sh.printLine("The agent of %s runs, now and after each boot.", config.Node)
-		return sh.printData(written)
+		return sh.printData(&filev1.WrittenFiles{Files: written})
 	}
 	return cmd
+}
+
+// enableAgent enables the agent's unit, and starts it with a verb of systemctl. It returns the files that it wrote.
+func enableAgent(ctx context.Context, config agent.Config, act bool, verb string) (written []string, err error) {
+	if act {
+		if written, err = allowActing(ctx, config); err != nil {
+			return nil, err
+		}
+	}
+	if err := agentUnit.systemctl(ctx, "enable"); err != nil {
+		return nil, err
+	}
+	return written, agentUnit.systemctl(ctx, verb)
+}
+
+// allowActing lets the agent run as root from its next start on, and enables the gate's unit.
+func allowActing(ctx context.Context, config agent.Config) (written []string, err error) {
+	if err := checkObserveOverride(); err != nil {
+		return nil, err
+	}
+	if !overridesObserve() {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(observeOverride), 0o755), os.Symlink(os.DevNull, observeOverride)); err != nil {
+			return nil, err
+		}
+		written = []string{observeOverride}
+	}
+	if err := writeGateOrder(config); err != nil {
+		return nil, err
+	}
+	if out, err := exec.CommandContext(ctx, "systemctl", "daemon-reload").CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("systemctl daemon-reload: %w: %s", err, out)
+	}
+	return append(written, gateOrder), gateUnit.systemctl(ctx, "enable", "--now")
+}
+
+func overridesObserve() bool {
+	target, _ := os.Readlink(observeOverride)
+	return target == os.DevNull
+}
+
+// checkObserveOverride returns an error if an operator's own file is in the place of observeOverride.
+func checkObserveOverride() error {
+	if _, err := os.Lstat(observeOverride); err == nil && !overridesObserve() {
+		return fmt.Errorf("%s exists, and is not a link to %s\n  fix: move it away", observeOverride, os.DevNull)
+	}
+	return nil
 }

@@ -21,6 +21,7 @@ import (
 func newAgentJoin(sh *shell) *cobra.Command {
 	var path string
 	var flags discoverFlags
+	var start agentStartFlags
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
 		Short: "Get a certificate for the agent of this host",
@@ -37,6 +38,9 @@ file, the agent only reports: it does not start or stop anything. If you append 
 answers the first question within 15 s, a daemon that needs an answer is only a comment in the
 file. The command then names the flags that are missing.
 
+With --start, every question needs an answer. The command then does the work of "roster agent
+enable", and waits until the agent reports: for 2 minutes, or --timeout.
+
 If the agent's certificate expired because it could not reach a member, run this command
 again with a new token. The node's services continue to run.`,
 		Example: "  roster agent join roster-agent-… --config /etc/roster/agent.yaml",
@@ -44,14 +48,18 @@ again with a new token. The node's services continue to run.`,
 	}
 	addAgentConfigFlag(cmd, &path)
 	flags.addTo(cmd)
+	start.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := sh.parseToken(args[0], identity.Agent)
 		if err != nil {
 			return err
 		}
+		if err := start.check(cmd.Context(), path); err != nil {
+			return err
+		}
 		_, err = os.Lstat(filepath.Dir(path))
 		newFolder := errors.Is(err, fs.ErrNotExist)
-		written, err := writeDiscovered(cmd.Context(), sh, &flags, path)
+		written, err := writeDiscovered(cmd.Context(), sh, &flags, path, start.wanted)
 		if err != nil {
 			return err
 		}
@@ -72,15 +80,22 @@ again with a new token. The node's services continue to run.`,
 		}
 		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
 		warnOfMixedUsers(sh, path)
-		start := "roster agent --config " + path
+		if start.wanted {
+			if err := startAgent(cmd.Context(), sh, start.act); err != nil {
+				return err
+			}
+			printImportStep(sh)
+			return sh.printData(result)
+		}
+		next := "roster agent --config " + path
 		if path == cmd.Flag("config").DefValue && hasUnit("roster-agent") {
-			start = "roster agent enable"
+			next = "roster agent enable"
 		}
 		if flags.missing != "" {
 			sh.printLine("Warning: the config lacks daemons of this host, because these answers are missing:\n%s"+
 				"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", flags.missing, path)
 		}
-		sh.printLine("Start its agent:  %s", start)
+		sh.printLine("Start its agent:  %s", next)
 		return sh.printData(result)
 	}
 	return cmd
@@ -102,14 +117,15 @@ const firstAnswerWithin = 15 * time.Second
 // writeDiscovered writes a config if path does not exist, and reports whether it wrote one.
 // Scripts for 0.1.0 answer no questions, even if they run on a terminal. So if neither a flag
 // nor an answer describes the host, the config has only the daemons that are known completely.
-func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
+// With needsAnswers, a missing answer is an error instead.
+func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string, needsAnswers bool) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		if err == nil && (len(flags.Balancers)+len(flags.labels) > 0 || flags.Region+flags.Zone != "") {
 			err = fmt.Errorf("%s exists, so --region, --zone, --label and --balancer would have no effect\n  fix: leave these flags out, and write the values into that file", path)
 		}
 		return false, err
 	}
-	described := flags.given()
+	described := needsAnswers || flags.given()
 	_, text, err := flags.discover(ctx, func(question string) (string, error) {
 		if described {
 			return ask.Line(ctx, sh.in, sh.err, question)

@@ -4,10 +4,15 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
+
+	"roster/internal/linkstate"
 )
 
 // logFlags has the log settings of the server and the agent.
@@ -49,4 +54,24 @@ func notifyWhenReady(ready <-chan struct{}, logger *slog.Logger) (stop func()) {
 		}
 	})
 	return func() { close(stopped); waiting.Wait() }
+}
+
+// unitStatus returns a listener that shows the agent's state in `systemctl status`. It needs the address of
+// systemd's socket, because notifyWhenReady takes that out of the environment, which daemons inherit.
+func unitStatus(socket string) linkstate.Listener {
+	var shown linkstate.State
+	return func(state linkstate.State) {
+		if socket == "" || state == shown {
+			return
+		}
+		conn, err := net.Dial("unixgram", socket)
+		if err != nil {
+			return // the next call tries again
+		}
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(50 * time.Millisecond)) // a busy systemd must not delay the session
+		if _, err := fmt.Fprint(conn, "STATUS=", strings.ReplaceAll(string(state), "\n", "; ")); err == nil {
+			shown = state
+		}
+	}
 }

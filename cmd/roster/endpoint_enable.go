@@ -41,7 +41,7 @@ config is kept beside the new one, as NAME.before-roster.`,
 			if err != nil {
 				return err
 			}
-			if err := renderUnit.checkHost("roster endpoint render --watch"); err != nil {
+			if err := renderUnit.checkHost(cmd.Context(), "roster endpoint render --watch"); err != nil {
 				return err
 			}
 			if _, err := exec.LookPath(args[0]); err != nil {

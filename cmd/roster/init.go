@@ -23,6 +23,8 @@ type memberFlags struct {
 	dir, name, raftAddress, address string
 	// replace is the member that a joining member replaces, or empty.
 	replace string
+	// start is true if the command also starts the member's unit.
+	start bool
 }
 
 func (p *memberFlags) addTo(cmd *cobra.Command) {
@@ -85,6 +87,9 @@ The command also creates the cluster's own certificate authority, and an admin c
 for you. It does not create them if you give the files of an external authority with --ca,
 --cert and --key, or if all addresses are loopback addresses.
 
+With --start, it always creates them. It starts the package's unit, and prints the commands
+with which members and agents join within one hour. It waits for 2 minutes, or --timeout.
+
 All members use the same timing profile:
 
     lan      the members are in one region
@@ -94,6 +99,7 @@ All members use the same timing profile:
     --address m1.example.net:7401 --raft-address m1.example.net:7400`,
 	}
 	place.addTo(cmd)
+	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, wait until it leads, and print the commands for other hosts")
 	cmd.Flags().StringVar(&cluster, "cluster", "", "`name` of the cluster")
 	cmd.Flags().BoolVar(&own, "own-authority", false, "create a certificate authority even if all addresses are loopback addresses")
 	cmd.Flags().DurationVar(&validity, "certificate-validity", authority.Validity, "how long certificates are valid: a `duration`; Roster renews them after two thirds of it")
@@ -108,8 +114,12 @@ All members use the same timing profile:
 		if err := errors.Join(named, place.validate(), sh.connect.Validate(), err); err != nil {
 			return err
 		}
+		if err := place.checkStart(cmd.Context(), sh); err != nil {
+			return err
+		}
 		var certificates raftnode.Certificates
-		if sh.connect.Files.IsZero() && (own || !place.local()) {
+		needsAuthority := own || place.start || !place.local()
+		if sh.connect.Files.IsZero() && needsAuthority {
 			if old := identity.In(place.dir); old.Exist() && raftnode.CheckUnused(place.dir) == nil {
 				return fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
 			}
@@ -131,6 +141,9 @@ All members use the same timing profile:
 		}
 		sh.printLine("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
 		sh.noteLoopback(place.address, place.raftAddress)
+		if place.start {
+			return startFirst(cmd.Context(), sh, place, made)
+		}
 		if err := sh.printData(memberFolder(place.dir, made)); err != nil {
 			return err
 		}

@@ -23,8 +23,8 @@ func newJoin(sh *shell) *cobra.Command {
 		Use:   "join [TOKEN] --name NAME",
 		Short: "Add a member to a cluster",
 		Long: `Add a member to a cluster. Run this command on the host of the new member. It creates the
-member's data folder. To start the member, run "roster server". The member gets a vote when
-it has all data.
+member's data folder. To start the member, add --start, or run "roster server". The member
+gets a vote when it has all data. --start waits for that for 2 minutes, or --timeout.
 
 To create the token, run "roster token create member". If TOKEN is "-", the command reads it
 from standard input, so that other users of the host cannot see it. If the cluster uses an
@@ -43,10 +43,14 @@ If the command was interrupted, run it again with the same data folder.`,
 		Args: arguments(0, 1),
 	}
 	place.addTo(cmd)
+	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, and wait until the member has a vote")
 	cmd.Flags().StringVar(&place.replace, "replace", "", "replace this `member`, given by its name or id")
 	must(cmd.RegisterFlagCompletionFunc("replace", sh.complete(memberNames)))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := place.validate(); err != nil {
+			return err
+		}
+		if err := place.checkStart(cmd.Context(), sh); err != nil {
 			return err
 		}
 		if len(args) == 1 {
@@ -66,7 +70,11 @@ If the command was interrupted, run it again with the same data folder.`,
 			sh.printLine("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
 		}
 		sh.noteLoopback(place.address, place.raftAddress)
-		sh.printLine("Start it:  %s", startCommand(place.dir, serverFlags(sh.connect.Files, joined.Name)))
+		if !place.start {
+			sh.printLine("Start it:  %s", startCommand(place.dir, serverFlags(sh.connect.Files, joined.Name)))
+		} else if err := startJoined(cmd.Context(), sh, joined); err != nil {
+			return err
+		}
 		return sh.printData(memberFolder(place.dir, joined))
 	}
 	return cmd

@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"io/fs"
-	"os"
 	"path/filepath"
 
-	"roster/agent/daemon/systemd"
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
 	"roster/internal/samehost"
@@ -15,15 +13,6 @@ import (
 	"roster/server/authority"
 	"roster/server/raftnode"
 )
-
-// unitFolder is where Roster's packages install their units.
-const unitFolder = "/usr/lib/systemd/system"
-
-// hasUnit reports whether systemd runs, and has a unit of Roster's package.
-func hasUnit(name string) bool {
-	_, err := os.Stat(filepath.Join(unitFolder, name+".service"))
-	return err == nil && systemd.Booted()
-}
 
 // startCommand returns the command that starts the member of a data folder. flags are its
 // further flags, each after a space.
@@ -62,9 +51,17 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 	if err != nil {
 		return err
 	}
-	admin := identity.In(folder)
 	sh.printLine("Start it:           %s", startCommand(dir, ""))
+	sh.becomeAdmin(made, identity.In(folder), local)
+	sh.printLine("Let a member join:  roster token create member")
+	sh.printLine("Let agents join:    roster token create agent --uses 10")
+	return nil
+}
+
+// becomeAdmin saves a context for the admin, unless the cluster is local. It says how to be the admin.
+func (sh *shell) becomeAdmin(made raftnode.Identity, admin identity.Files, local bool) {
 	var path string
+	var err error
 	if !local {
 		if path, err = saveAdmin(made, admin); err != nil {
 			sh.printLine("No context was saved: %v", err)
@@ -75,9 +72,6 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 	} else {
 		sh.printLine("Be its admin:       you are, by %s", path)
 	}
-	sh.printLine("Let a member join:  roster token create member")
-	sh.printLine("Let agents join:    roster token create agent --uses 10")
-	return nil
 }
 
 // saveAdmin makes the user of this command the admin of the cluster, and returns the file

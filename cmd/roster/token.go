@@ -11,6 +11,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/proto/english"
@@ -28,7 +29,7 @@ Keep a token secret until it is used. A token for members gives full control of 
 
 func newTokenCreate(sh *shell) *cobra.Command {
 	var lasts time.Duration
-	request := &v1.CreateTokenRequest{}
+	var uses uint32
 	cmd := &cobra.Command{
 		Use:   "create agent|member|viewer",
 		Short: "Create a join token",
@@ -40,43 +41,72 @@ token. A viewer's token is for "roster endpoint enable" on a balancer's host.`,
 		Args:      arguments(1, 1),
 		ValidArgs: []string{string(identity.Agent), string(identity.Member), string(identity.Viewer)},
 	}
-	cmd.Flags().Uint32Var(&request.Uses, "uses", 1, "`number` of times that the token can be used")
-	cmd.Flags().DurationVar(&lasts, "expires", time.Hour, "how long the token can be used: a `duration` such as 24h")
+	cmd.Flags().Uint32Var(&uses, "uses", 1, "`number` of times that the token can be used")
+	cmd.Flags().DurationVar(&lasts, "expires", tokenLifetime, "how long the token can be used: a `duration` such as 24h")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
-		switch role {
-		case identity.Agent:
-			request.Kind = v1.TokenKind_TOKEN_KIND_AGENT
-		case identity.Member:
-			request.Kind = v1.TokenKind_TOKEN_KIND_MEMBER
-		case identity.Viewer:
-			request.Kind = v1.TokenKind_TOKEN_KIND_VIEWER
-		default:
+		if _, known := tokenKinds[role]; !known {
 			return fmt.Errorf("a token is for an agent, a member or a viewer, not for %q", args[0])
 		}
 		if lasts <= 0 {
 			return errors.New("--expires must be a duration such as 24h")
 		}
-		secret, hash := identity.NewSecret()
-		request.RequestId, request.Lifetime, request.SecretHash = link.RequestID(), durationpb.New(lasts), hash
-		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).CreateToken, request)
+		created, err := createToken(ctx, sh, link, role, uses, lasts)
 		if err != nil {
 			return err
 		}
-		token := identity.Token{
-			Role: role, Cluster: response.GetCluster(), Members: response.GetMembers(), Fingerprints: response.GetFingerprints(), Secret: secret,
-		}
-		created := response.GetToken()
-		if err := sh.printResult(&filev1.CreatedToken{
-			Token: token.String(), Id: created.GetId(), Kind: created.GetKind(), Uses: created.GetUses(), ExpireTime: created.GetExpireTime(),
-		}, "%s", token); err != nil {
+		if err := sh.printResult(created, "%s", created.GetToken()); err != nil {
 			return err
 		}
-		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run:\n  %s TOKEN\n",
-			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()),
-			map[identity.Role]string{identity.Agent: "roster agent join", identity.Member: "roster join", identity.Viewer: "roster endpoint enable haproxy"}[role])
+		shown := "TOKEN" // scripts log this stream, or search both for the token
+		if terminal.Is(sh.out) && terminal.Is(sh.err) {
+			shown = created.GetToken()
+		}
+		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run:\n  %s\n",
+			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()), tokenCommand(role, shown))
 		return nil
 	})
+}
+
+// tokenLifetime is how long a token can be used by default.
+const tokenLifetime = time.Hour
+
+var tokenKinds = map[identity.Role]v1.TokenKind{
+	identity.Agent:  v1.TokenKind_TOKEN_KIND_AGENT,
+	identity.Member: v1.TokenKind_TOKEN_KIND_MEMBER,
+	identity.Viewer: v1.TokenKind_TOKEN_KIND_VIEWER,
+}
+
+func createToken(ctx context.Context, sh *shell, link *connect.Link, role identity.Role, uses uint32, lasts time.Duration) (*filev1.CreatedToken, error) {
+	secret, hash := identity.NewSecret()
+	response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).CreateToken, &v1.CreateTokenRequest{
+		RequestId: link.RequestID(), Kind: tokenKinds[role], Uses: uses, Lifetime: durationpb.New(lasts), SecretHash: hash,
+	})
+	if err != nil {
+		return nil, err
+	}
+	token := identity.Token{
+		Role: role, Cluster: response.GetCluster(), Members: response.GetMembers(), Fingerprints: response.GetFingerprints(), Secret: secret,
+	}
+	created := response.GetToken()
+	return &filev1.CreatedToken{
+		Token: token.String(), Id: created.GetId(), Kind: created.GetKind(), Uses: created.GetUses(), ExpireTime: created.GetExpireTime(),
+	}, nil
+}
+
+// tokenCommand returns the command that uses a token on a host with Roster's package.
+func tokenCommand(role identity.Role, token string) string {
+	switch role {
+	case identity.Agent:
+		return "roster agent join " + token + " --start"
+	case identity.Member:
+		return joinCommand(token, "$(hostname -f):7401", "$(hostname -f):7400")
+	}
+	return "roster endpoint enable haproxy " + token
+}
+
+func joinCommand(token, address, raftAddress string) string {
+	return fmt.Sprintf(`roster join %s --name "$(hostname -s)" --address "%s" --raft-address "%s" --start`, token, address, raftAddress)
 }
 
 func newTokenList(sh *shell) *cobra.Command {

@@ -36,7 +36,7 @@ FLAGS are those of "roster verify". They are saved in ` + verifyUnit.envFile() +
 			if err != nil {
 				return err
 			}
-			if err := verifyUnit.checkHost("roster verify --watch"); err != nil {
+			if err := verifyUnit.checkHost(cmd.Context(), "roster verify --watch"); err != nil {
 				return err
 			}
 			if err := joinVerifier(cmd.Context(), sh, args[:tokens], flags.name); err != nil {

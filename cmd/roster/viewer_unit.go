@@ -43,11 +43,8 @@ func (u viewerUnit) files() *filev1.WrittenFiles {
 }
 
 // checkHost returns an error unless this process can start the unit, which runs a command.
-func (u viewerUnit) checkHost(command string) error {
-	if !hasUnit(u.name()) || os.Geteuid() != 0 {
-		return fmt.Errorf("this command needs root, systemd and Roster's package\n  fix: install the package and run it as root, or run `%s` yourself", command)
-	}
-	return nil
+func (u viewerUnit) checkHost(ctx context.Context, command string) error {
+	return packagedUnit(u.name()).checkHost(ctx, "run `"+command+"` yourself")
 }
 
 // shortHostName returns the name under which a unit reports by default. It may be empty.
@@ -71,10 +68,7 @@ func (u viewerUnit) saveFlags(flags []string) error {
 }
 
 func (u viewerUnit) systemctl(ctx context.Context, args ...string) error {
-	if out, err := exec.CommandContext(ctx, "systemctl", append(args, u.name())...).CombinedOutput(); err != nil {
-		return fmt.Errorf("systemctl %s: %w: %s\n  fix: read `journalctl -u %s`", args[0], err, out, u.name())
-	}
-	return nil
+	return packagedUnit(u.name()).systemctl(ctx, args...)
 }
 
 // runOnce runs this program with the unit's certificate, and shows its output.

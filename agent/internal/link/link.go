@@ -19,6 +19,7 @@ import (
 	"roster/agent/internal/setfile"
 	"roster/client"
 	"roster/client/identity"
+	"roster/internal/linkstate"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,6 +42,8 @@ type Config struct {
 	HostMembers []string
 
 	Reports Reports
+	// Probed is closed when Reports has the result of each service's first probe.
+	Probed <-chan struct{}
 	// Figures returns the figures for the reports of a heartbeat.
 	Figures func([]*v1.ServiceReport) *v1.Figures
 	// Welcomed and Acknowledged pass on the answers of members.
@@ -116,4 +119,17 @@ func (l *Link) Run(ctx context.Context, instance string, awaitReports func(conte
 	awaitReports(ctx)
 	<-looked // the first heartbeat must not take a member off the node's record
 	l.keepSession(ctx)
+}
+
+// stateAfter returns the state of a link whose member has acknowledged a heartbeat.
+func (l *Link) stateAfter(ack *v1.HeartbeatAck) linkstate.State {
+	if !ack.GetHasLeader() {
+		return linkstate.NoLeader
+	}
+	select {
+	case <-l.cfg.Probed:
+		return linkstate.Reported
+	default:
+		return linkstate.Probing
+	}
 }

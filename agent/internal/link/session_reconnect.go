@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/linkstate"
 	"roster/proto/pause"
 )
 
@@ -42,6 +43,7 @@ func (l *Link) keepSession(ctx context.Context) {
 			if s, err = l.connect(ctx, lost); err != nil {
 				failures++
 				failureLog.log(err)
+				linkstate.Tell(ctx, linkstate.Failed(err))
 				pause.For(ctx, pause.Jitter(retryPause(err, failures)))
 				continue
 			}
@@ -52,6 +54,7 @@ func (l *Link) keepSession(ctx context.Context) {
 		var err error
 		if next, err = s.run(ctx); err != nil && ctx.Err() == nil {
 			failureLog.log(err)
+			linkstate.Tell(ctx, linkstate.Failed(err))
 			lost = s.address
 			if failures++; time.Since(began) >= stableSessionAge {
 				failures = 0

@@ -87,6 +87,11 @@ func (f *Flags) FromEnvironment(flags *pflag.FlagSet) error {
 	return nil
 }
 
+// Only selects one member and a certificate, whatever the flags and contexts say.
+func (f *Flags) Only(member string, files identity.Files) {
+	*f = Flags{Members: []string{member}, Files: files, Timeout: f.Timeout, noContext: true}
+}
+
 // Validate returns all mistakes at once. The client checks the addresses.
 func (f *Flags) Validate() error {
 	var faults []error

@@ -50,7 +50,7 @@ func adopt(s *site) {
 	before := map[string]string{}
 	for _, node := range s.nodes {
 		before[node], _ = s.try(node, daemons, "")
-		s.sh(node, "roster agent join "+s.token+" --host "+address(node)+answers+"roster agent enable --act\ncat /etc/roster/agent.yaml\n", "")
+		s.sh(node, "roster agent join "+s.tokens["agent"]+" --host "+address(node)+answers+"roster agent enable --act\ncat /etc/roster/agent.yaml\n", "")
 	}
 	for _, node := range s.nodes {
 		s.sh(node, "roster agent check\nsystemctl is-enabled roster-agent roster-gate\n", "")

@@ -64,7 +64,7 @@ func (s *site) setUpForMaintenance() {
 	for _, node := range s.nodes {
 		s.sh(node, `apt-get install --no-install-recommends postfix python3-apt
 			echo "`+address("store")+` m1.example.org" >>/etc/hosts
-			roster agent join `+s.token+` --host `+address(node)+`
+			roster agent join `+s.tokens["agent"]+` --host `+address(node)+`
 			roster agent enable --act
 			systemctl add-wants test.target roster-agent.service # these hosts boot no multi-user.target
 			echo 'deb [trusted=yes] file:/shared/archive ./' >/etc/apt/sources.list

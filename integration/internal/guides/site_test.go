@@ -28,7 +28,10 @@ type site struct {
 	hosts map[string]*systemd.Host
 	nets  map[string]*netns.Host
 	nodes []string
-	token string // the last one that a command printed
+	// tokens has the last token of each kind that a command printed: agent, member or viewer.
+	tokens map[string]string
+	// printed has the lines that commands have printed for pasting, oldest first.
+	printed []string
 	// changes are pairs of old and new text, for what only this guide substitutes.
 	changes []string
 }
@@ -46,7 +49,7 @@ func address(host string) string {
 // boot boots fresh hosts. The client has only a network.
 func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 	t.Helper()
-	s := &site{t: t, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
+	s := &site{t: t, tokens: map[string]string{}, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
 	known := "127.0.0.1 localhost\n"
 	for _, name := range append([]string{"client"}, g.hosts...) {
 		known += fmt.Sprintf("%s %s.example.org %[2]s\n", address(name), name)
@@ -71,10 +74,11 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 }
 
 var (
-	printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
-	asks         = regexp.MustCompile(`(?m)^roster (topology apply|maintenance run --bake) .*`)
-	setting      = regexp.MustCompile(`\w+: [\w./@-]+`)
-	download     = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
+	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer)-[\w-]{40,}`)
+	printedCommand = regexp.MustCompile(`(?m)^  (roster .*)`)
+	asks           = regexp.MustCompile(`(?m)^roster (topology apply|maintenance run --bake) .*`)
+	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
+	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
 	refusal = regexp.MustCompile(`(?m)^ERROR:|"notCreated":\{"|"notUpdated":\{"|"errors":\{"|\["error",|"error":|"status":[45]`)
 )
@@ -126,7 +130,8 @@ func (s *site) typed(host, text string) string {
 	text = asks.ReplaceAllString(text, "$0 --yes")
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	return strings.NewReplacer(slices.Concat(s.changes, []string{
-		"--bake 5m", "--bake 1s", "TOKEN", s.token, "-u admin ", "-u admin:" + password + " ",
+		"agent join TOKEN", "agent join " + s.tokens["agent"], "roster join TOKEN", "roster join " + s.tokens["member"], "TOKEN", s.tokens["viewer"],
+		"--bake 5m", "--bake 1s", "-u admin ", "-u admin:" + password + " ",
 		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 }
@@ -138,8 +143,11 @@ func (s *site) sh(host, commands, input string) {
 	if err != nil || refusal.MatchString(out) {
 		s.t.Fatalf("on %s: %v\n%s\n%s", host, err, commands, out)
 	}
-	if token := printedToken.FindString(out); token != "" {
-		s.token = token
+	for _, match := range printedToken.FindAllStringSubmatch(out, -1) {
+		s.tokens[match[1]] = match[0]
+	}
+	for _, match := range printedCommand.FindAllStringSubmatch(out, -1) {
+		s.printed = append(s.printed, match[1])
 	}
 	if strings.HasPrefix(commands, "roster ") && !strings.Contains(commands, "apt install") {
 		s.t.Logf("%s# %s%s", host, commands, out)

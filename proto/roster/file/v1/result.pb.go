@@ -114,12 +114,18 @@ type MemberFolder struct {
 	ClusterId string `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Epoch     uint64 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// The member's id and name.
-	Id            string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`
-	Address       string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
-	RaftAddress   string `protobuf:"bytes,8,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Id          string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`
+	Name        string `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`
+	Address     string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
+	RaftAddress string `protobuf:"bytes,8,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
+	// Only `roster init --start` prints the rest: two secret tokens, and the lines
+	// for a shell that use them on other hosts.
+	MemberToken      *string `protobuf:"bytes,9,opt,name=member_token,json=memberToken,proto3,oneof" json:"member_token,omitempty"`
+	AgentToken       *string `protobuf:"bytes,10,opt,name=agent_token,json=agentToken,proto3,oneof" json:"agent_token,omitempty"`
+	JoinCommand      *string `protobuf:"bytes,11,opt,name=join_command,json=joinCommand,proto3,oneof" json:"join_command,omitempty"`
+	AgentJoinCommand *string `protobuf:"bytes,12,opt,name=agent_join_command,json=agentJoinCommand,proto3,oneof" json:"agent_join_command,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MemberFolder) Reset() {
@@ -204,6 +210,34 @@ func (x *MemberFolder) GetAddress() string {
 func (x *MemberFolder) GetRaftAddress() string {
 	if x != nil {
 		return x.RaftAddress
+	}
+	return ""
+}
+
+func (x *MemberFolder) GetMemberToken() string {
+	if x != nil && x.MemberToken != nil {
+		return *x.MemberToken
+	}
+	return ""
+}
+
+func (x *MemberFolder) GetAgentToken() string {
+	if x != nil && x.AgentToken != nil {
+		return *x.AgentToken
+	}
+	return ""
+}
+
+func (x *MemberFolder) GetJoinCommand() string {
+	if x != nil && x.JoinCommand != nil {
+		return *x.JoinCommand
+	}
+	return ""
+}
+
+func (x *MemberFolder) GetAgentJoinCommand() string {
+	if x != nil && x.AgentJoinCommand != nil {
+		return *x.AgentJoinCommand
 	}
 	return ""
 }
@@ -329,7 +363,7 @@ const file_roster_file_v1_result_proto_rawDesc = "" +
 	"\x04kind\x18\x03 \x01(\x0e2\x14.roster.v1.TokenKindR\x04kind\x12\x12\n" +
 	"\x04uses\x18\x04 \x01(\rR\x04uses\x12;\n" +
 	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xd2\x01\n" +
+	"expireTime\"\xc4\x03\n" +
 	"\fMemberFolder\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\tR\x04data\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1d\n" +
@@ -339,7 +373,17 @@ const file_roster_file_v1_result_proto_rawDesc = "" +
 	"\x02id\x18\x05 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\a \x01(\tR\aaddress\x12!\n" +
-	"\fraft_address\x18\b \x01(\tR\vraftAddress\"}\n" +
+	"\fraft_address\x18\b \x01(\tR\vraftAddress\x12&\n" +
+	"\fmember_token\x18\t \x01(\tH\x00R\vmemberToken\x88\x01\x01\x12$\n" +
+	"\vagent_token\x18\n" +
+	" \x01(\tH\x01R\n" +
+	"agentToken\x88\x01\x01\x12&\n" +
+	"\fjoin_command\x18\v \x01(\tH\x02R\vjoinCommand\x88\x01\x01\x121\n" +
+	"\x12agent_join_command\x18\f \x01(\tH\x03R\x10agentJoinCommand\x88\x01\x01B\x0f\n" +
+	"\r_member_tokenB\x0e\n" +
+	"\f_agent_tokenB\x0f\n" +
+	"\r_join_commandB\x15\n" +
+	"\x13_agent_join_command\"}\n" +
 	"\fWrittenFiles\x12\x14\n" +
 	"\x05files\x18\x01 \x03(\tR\x05files\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12;\n" +
@@ -385,6 +429,7 @@ func file_roster_file_v1_result_proto_init() {
 	if File_roster_file_v1_result_proto != nil {
 		return
 	}
+	file_roster_file_v1_result_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
