@@ -91,12 +91,6 @@ func (sh *shell) printLine(format string, a ...any) {
 	fmt.Fprintf(sh.messageStream(), format+"\n", a...)
 }
 
-// printNext ends a command's output with the next command. That has a line of its own, which is never wrapped.
-func (sh *shell) printNext(when, command string) {
-	sh.printProse("\n%s", when)
-	sh.printLine("  %s", command)
-}
-
 // printProse is printLine for a sentence that may be long. Its commands must be in backquotes.
 func (sh *shell) printProse(format string, a ...any) { say(sh.messageStream(), format, a...) }
 

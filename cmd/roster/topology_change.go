@@ -13,6 +13,7 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/fsm/whatif"
 	"roster/proto/reasons"
@@ -57,6 +58,10 @@ func (c *topologyChange) run(ctx context.Context, link *connect.Link) error {
 	revision, err := c.change(ctx, link)
 	if err == nil && c.wait {
 		err = c.sh.follow(ctx, link, revision)
+	}
+	isFirst := c.changed && revision == 1
+	if err == nil && isFirst && c.sh.format == output.Table {
+		printActivateStep(ctx, c.sh, link)
 	}
 	return exitIfChanged(err, c.detailed && c.changed)
 }

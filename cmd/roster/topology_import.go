@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -17,12 +18,15 @@ import (
 	"roster/cmd/internal/draft"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
+	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
 func newTopologyImport(sh *shell) *cobra.Command {
 	var path, name string
 	var replace, detailed bool
+	var with draft.Options
 	cmd := &cobra.Command{
 		Use:   "import [-f FILE]",
 		Short: "Write a topology for the services that already run",
@@ -31,21 +35,30 @@ Roster with mail servers that already run. Nodes that run the same services are 
 pool, which lists their names. The command changes nothing in the cluster.
 
 It also shows the plan for this topology. The plan should be empty, because the topology
-matches what runs. If it is not empty, find the reason before you apply the topology.`,
+matches what runs. If it is not empty, find the reason before you apply the topology.
+
+With --tasks, each store gets shared pools for the tasks of Stalwart that its nodes list:
+housekeeping, indexing and push. The plan then changes these, and nothing else.`,
 		Example: "  roster topology import -f mail.yaml\n  roster topology apply -f mail.yaml\n  roster node activate node-1",
 	}
 	addFileFlag(cmd, &path, "write the topology to this `file`, instead of standard output")
 	cmd.Flags().StringVar(&name, "name", "imported", "`name` of the topology")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
+	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
+	cmd.Flags().DurationVar(&with.DrainIdle, "drain-idle", 0, "let a drain end sessions of imap, jmap and managesieve that were quiet for this `duration`")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
 			return fmt.Errorf("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
 		}
+		inRange := with.DrainIdle >= time.Second && with.DrainIdle <= 24*time.Hour
+		if cmd.Flags().Changed("drain-idle") && !inRange {
+			return errors.New("--drain-idle must be a duration from 1s to 24h, such as 30s")
+		}
 		if err := mayCreate(path, replace); err != nil {
 			return err
 		}
-		made, err := sh.draft(ctx, link, name)
+		made, err := sh.draft(ctx, link, name, with)
 		if err != nil {
 			return err
 		}
@@ -63,7 +76,7 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 }
 
 // draft reads what the nodes serve, and creates a matching topology.
-func (sh *shell) draft(ctx context.Context, link *connect.Link, name string) ([]byte, error) {
+func (sh *shell) draft(ctx context.Context, link *connect.Link, name string, with draft.Options) ([]byte, error) {
 	s, err := sh.status(ctx, link, false)
 	if err != nil {
 		return nil, err
@@ -78,7 +91,7 @@ func (sh *shell) draft(ctx context.Context, link *connect.Link, name string) ([]
 				"  fix: add pools for the new nodes to the file that `roster topology get` prints, with their ids under `nodes:`", s.GetTopology().GetName(), n.GetId())
 		}
 	}
-	made, err := draft.From(name, s, response.GetNodes())
+	made, err := with.From(name, s, response.GetNodes())
 	if errors.Is(err, draft.ErrNothing) {
 		return nil, fmt.Errorf("%w: there is nothing to import\n  fix: write `mode: observe` into an agent's config; `roster node list` shows which agents observe", err)
 	}
@@ -119,12 +132,31 @@ func (sh *shell) writeDraft(path string, replace bool, source []byte, planned *v
 	if sh.format != output.Table {
 		return sh.print(planned, nil)
 	}
+	verdict := "Its plan is not empty: look before you apply it.\n\n" + view.Plan(lookOf(people), planned, false)
 	if isEmpty(planned.GetPlan()) {
-		_, err := fmt.Fprintln(people, "Its plan is empty: to apply it starts, stops and moves nothing.")
-		return err
+		verdict = "Its plan is empty: to apply it starts, stops and moves nothing.\n"
+	} else if changesOnlyTasks(source, planned.GetPlan()) {
+		verdict = "Its plan changes only which nodes run background tasks and push, once they are activated.\n"
 	}
-	_, err := io.WriteString(people, "Its plan is not empty: look before you apply it.\n\n"+view.Plan(lookOf(people), planned, false))
+	_, err := io.WriteString(people, verdict)
+	if path != "" {
+		sh.printNext("Next:", "roster topology apply -f "+shellWord(path))
+	}
 	return err
+}
+
+// changesOnlyTasks reports whether a plan concerns only the services of a draft's shared pools.
+func changesOnlyTasks(source []byte, plan *v1.Plan) bool {
+	drafted, _ := topology.Parse("draft", source) // a member has read it
+	shared := &v1.Topology{Pools: slice.Filter(drafted.GetPools(), (*v1.Pool).GetShared)}
+	tasks := topology.Placed(shared)
+	for _, w := range plan.GetWaves() {
+		changes := slices.Concat(w.GetMoves(), slice.Filter(w.GetPoolChanges(), (*v1.Move).GetStandIn))
+		if slices.ContainsFunc(changes, func(m *v1.Move) bool { return !slices.Contains(tasks, m.GetService()) }) {
+			return false
+		}
+	}
+	return len(tasks) > 0 && len(plan.GetNeeds()) == 0 // a shortage that outlasts the activation needs consent
 }
 
 // isEmpty reports whether a plan changes nothing.

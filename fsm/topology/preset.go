@@ -145,11 +145,9 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	}
 	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle)}}
 	if o.Tasks {
-		t.Pools = append(t.Pools,
-			&v1.Pool{Name: "chores", Services: []string{background.Housekeeping}, Size: &v1.Pool_Count{Count: 1}, Shared: true},
-			&v1.Pool{Name: "index", Services: []string{background.Indexing}, Size: &v1.Pool_Count{Count: uint32(min(len(nodes), 2))}, Shared: true})
+		t.Pools = append(t.Pools, background.Pool(background.Housekeeping, len(nodes)), background.Pool(background.Indexing, len(nodes)))
 		if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none
-			t.Pools = append(t.Pools, &v1.Pool{Name: "push", Services: []string{background.Push}, Size: &v1.Pool_Count{Count: 1}, Shared: true})
+			t.Pools = append(t.Pools, background.Pool(background.Push, len(nodes)))
 		}
 		declareTasks(t)
 	}

@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/background"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,7 +33,7 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	}
 	// Shortages are slots that the current nodes cannot fill, and unregistered nodes that the
 	// topology names. An operator may apply the topology before the first node registers.
-	if len(c.Nodes) > 0 && (len(placement.Unknown(effective, c.Nodes)) > 0 || len(target.Shortages) > 0 && !c.filledByActivation(effective)) {
+	if len(c.Nodes) > 0 && (len(placement.Unknown(effective, c.Nodes)) > 0 || len(target.Shortages) > 0 && !c.filledByActivation(effective, target)) {
 		needs = append(needs, NeedAllowShortage)
 	}
 	if c.StopsMuch(effective, target) || c.abandonsWithoutConsent(effective, target) {
@@ -44,19 +45,26 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	return needs
 }
 
-// filledByActivation reports whether a topology has no shortage once the unplaced nodes are activated.
-// An activation needs a free slot, so that slot must come first.
-func (c *Cluster) filledByActivation(effective *v1.Topology) bool {
-	unplaced := map[string]bool{}
+// filledByActivation reports whether a topology has no shortage once the nodes that wait for it are activated.
+// An unplaced node needs a free slot before its activation. An adopted daemon does its background work in
+// its own way until then, so a pool for that work lacks nothing.
+func (c *Cluster) filledByActivation(effective *v1.Topology, now *placement.Target) bool {
+	var lacking []string
+	for _, s := range now.Shortages {
+		lacking = append(lacking, slice.Find(effective.GetPools(), (*v1.Pool).GetName, s.GetPool()).GetServices()...)
+	}
+	waiting := map[string]bool{}
 	for _, n := range c.Nodes {
-		if len(record.UnplacedServices(n)) > 0 {
-			unplaced[n.GetId()] = true
+		isOtherWork := func(service string) bool { return !background.Is(record.Claim(n, service)) }
+		doesTheWork := record.Observes(n) && !slices.ContainsFunc(lacking, isOtherWork)
+		if doesTheWork || len(record.UnplacedServices(n)) > 0 {
+			waiting[n.GetId()] = true
 		}
 	}
-	if len(unplaced) == 0 {
+	if len(waiting) == 0 {
 		return false
 	}
-	target, err := c.editNodes(unplaced, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_ACT }).place(effective)
+	target, err := c.editNodes(waiting, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_ACT }).place(effective)
 	return err == nil && len(target.Shortages) == 0
 }
 
@@ -101,7 +109,7 @@ func (c *Cluster) Stopped(effective *v1.Topology, target *placement.Target) (sto
 }
 
 // StoppedBy lists the services that Roster would stop on a node if its agent
-// acted instead of only observing.
+// acted instead of only observing. Background work does not count, since it only moves.
 func (c *Cluster) StoppedBy(activated string) (services []string) {
 	at := slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return n.GetId() == activated })
 	if at < 0 || c.Topology == nil {
@@ -113,7 +121,8 @@ func (c *Cluster) StoppedBy(activated string) (services []string) {
 		return nil // nothing can be placed, so nothing is moved
 	}
 	stopped := stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated])
-	return slice.Map(stopped, (*v1.Assignment).GetService)
+	onlyMoves := func(service string) bool { return background.Is(record.Claim(c.Nodes[at], service)) }
+	return slices.DeleteFunc(slice.Map(stopped, (*v1.Assignment).GetService), onlyMoves)
 }
 
 // stops lists the assignments that serve on a node although the target wants

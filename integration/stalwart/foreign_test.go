@@ -45,6 +45,9 @@ func (s *mailSite) startForeign(n *cluster.Node, driver string) {
 		s.share(h, cluster.Binary(s.t), c.GetProgram())
 		h.Run("systemctl", "start", "stalwart.service")
 		n.Within = func(argv ...string) []string { return h.Command(argv...).Args }
+	case "stalwart":
+		d.Stalwart = c
+		host.Run("sh", script, "start")
 	case "exec":
 		d.Exec = &filev1.ExecConfig{Start: []string{"sh", script, "start"}, Stop: []string{"sh", script, "stop"}, Status: []string{"sh", script, "status"}}
 		fallthrough

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/background"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -70,6 +71,6 @@ func (t *sentenceWriter) withoutSlot(n *v1.Node) bool {
 	}
 	return record.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {
 		ends := h.Move.GetAction() == v1.Action_ACTION_DRAIN || h.Move.GetAction() == v1.Action_ACTION_STOP
-		return ends && h.Move.GetNode() == n.GetId()
+		return ends && h.Move.GetNode() == n.GetId() && !background.Is(record.Claim(n, h.Move.GetService()))
 	})
 }

@@ -2,7 +2,7 @@
 // serve. It has one pool for each set of services, and the pool names its nodes
 // one by one. It knows the API's messages and the file format, and must not
 // know any connection. It is pure; all functions are safe for concurrent use.
-// Begin reading at From.
+// Begin reading at Options.From.
 package draft
 
 import (
@@ -29,12 +29,13 @@ type set struct {
 
 // From returns a topology file that matches the running services. It is for clusters
 // that have no topology yet. Nodes without a service are not in any pool.
-func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
+func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	sets := map[string]*set{}
 	var remarks []string
 	for _, n := range nodes {
-		services := serves(n)
+		isShared := func(service string) bool { return o.sharesTask(n, service) }
+		services := slices.DeleteFunc(serves(n), isShared)
 		if len(services) == 0 && n.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
 			remarks = append(remarks, n.GetId()+" acts and serves nothing: it is in no pool here, and free for what you add")
 			continue
@@ -52,7 +53,7 @@ func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 			sets[pool] = &set{services: services}
 		}
 		sets[pool].nodes = append(sets[pool].nodes, n.GetId())
-		if silent := silentClaims(n, services); len(silent) > 0 {
+		if silent := slices.DeleteFunc(silentClaims(n, services), isShared); len(silent) > 0 {
 			remarks = append(remarks, fmt.Sprintf("%s could run %s, which does not answer there", n.GetId(), word.List(silent)))
 		}
 	}
@@ -74,9 +75,15 @@ func From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(ready)) {
-		if !slices.Contains(topology.KnownServices(), service) {
-			t.Services = append(t.Services, &v1.Service{Name: service})
+		if entry := o.entry(service); entry != nil {
+			t.Services = append(t.Services, entry)
 		}
+	}
+	t.Pools = o.addTaskPools(t.GetPools(), nodes)
+	if len(t.GetPools()) > len(sets) {
+		remarks = append(remarks, "The shared pools take effect after `roster node activate` and `roster maintenance run`.")
+	} else if o.Tasks {
+		remarks = append(remarks, "No node with a shared store lists housekeeping, indexing or push, so they have no pools.")
 	}
 	return write(t, ready, remarks), nil
 }

@@ -35,7 +35,7 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	silent.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED}}
 	half := observing("mail-9", "imap")
 	half.Claims.Services = append(half.Claims.Services, &v1.ServiceClaim{Name: "jmap"})
-	d, err := draft.From("what-runs", &v1.Status{Cluster: "example-mail", Schema: 3}, []*v1.Node{
+	d, err := new(draft.Options).From("what-runs", &v1.Status{Cluster: "example-mail", Schema: 3}, []*v1.Node{
 		observing("mail-10", "imap", "jmap"), observing("mail-1", "jmap", "imap"), observing("mail-2", "imap", "jmap"), observing("mail-3", "imap", "jmap"),
 		observing("mx-b", "smtp-inbound", "spam-trap"), observing("mx-a", "smtp-inbound", "spam-trap"), acting, free, silent, half,
 	})
@@ -57,7 +57,7 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 // Older members would wait to change the pool of each node until it acts.
 func TestOlderMembersGetTheNamesThatTheyGaveThePools(t *testing.T) {
 	services := []string{"imap", "managesieve", "pop3"}
-	d, err := draft.From("x", &v1.Status{Schema: 2}, []*v1.Node{observing("mail-1", services...)})
+	d, err := new(draft.Options).From("x", &v1.Status{Schema: 2}, []*v1.Node{observing("mail-1", services...)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestWithoutANodeThatServesThereIsNothingToImport(t *testing.T) {
 	acting.Mode = v1.AgentMode_AGENT_MODE_UNSPECIFIED
 	leaving := observing("b", "imap")
 	leaving.Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
-	if _, err := draft.From("x", nil, []*v1.Node{acting, leaving, observing("c")}); !errors.Is(err, draft.ErrNothing) {
+	if _, err := new(draft.Options).From("x", nil, []*v1.Node{acting, leaving, observing("c")}); !errors.Is(err, draft.ErrNothing) {
 		t.Errorf("it ended with %v", err)
 	}
 }
@@ -124,7 +124,7 @@ func TestPatternsNameExactlyTheIDsThatTheyWereMadeOf(t *testing.T) {
 func TestAServiceThatWaitsForItsFirstCheckIsImported(t *testing.T) {
 	n := observing("mail-1", "smtp-inbound")
 	n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING}}
-	d, err := draft.From("x", &v1.Status{Schema: 3}, []*v1.Node{n})
+	d, err := new(draft.Options).From("x", &v1.Status{Schema: 3}, []*v1.Node{n})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,11 @@ func shortName(services []string, others []*v1.Pool) string {
 			base = "mail"
 		}
 	}
+	return unusedName(base, others)
+}
+
+// unusedName returns base, with a number if another pool has that name.
+func unusedName(base string, others []*v1.Pool) string {
 	name := base
 	for n := 2; slice.Find(others, (*v1.Pool).GetName, name) != nil; n++ {
 		name = fmt.Sprint(base, "-", n)

@@ -1,0 +1,68 @@
+package draft
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/fsm/record"
+	"roster/fsm/topology"
+	"roster/internal/background"
+	"roster/internal/service"
+	v1 "roster/proto/roster/v1"
+)
+
+// Options adds to what runs. The zero value adds nothing.
+type Options struct {
+	// Tasks gives the background work of each shared store its own pools.
+	Tasks bool
+	// DrainIdle is the drain_idle of the services with idle sessions. 0: none.
+	DrainIdle time.Duration
+}
+
+// sharesTask reports whether a service of a node belongs in a shared pool. A node with its own store must
+// do all work for it.
+func (o Options) sharesTask(n *v1.Node, name string) bool {
+	claim := record.Claim(n, name)
+	return o.Tasks && background.Is(claim) && claim.GetStorage() != record.Local
+}
+
+// addTaskPools adds a pool for each task and each store whose nodes list it.
+func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
+	for _, task := range background.All() {
+		byStore, listing := map[string][]string{}, 0
+		for _, n := range nodes {
+			claim := record.Claim(n, task)
+			if claim != nil {
+				listing++
+			}
+			if o.sharesTask(n, task) && len(serves(n)) > 0 {
+				byStore[claim.GetStorage()] = append(byStore[claim.GetStorage()], n.GetId())
+			}
+		}
+		for _, store := range slices.Sorted(maps.Keys(byStore)) {
+			ids := byStore[store]
+			pool := background.Pool(task, len(ids))
+			pool.Name = unusedName(pool.GetName(), pools)
+			if len(ids) < listing { // otherwise a new node needs no entry here
+				pool.Nodes = CompressIDs(ids)
+			}
+			pools = append(pools, pool)
+		}
+	}
+	return pools
+}
+
+// entry returns what a service needs under `services:`, or nil.
+func (o Options) entry(name string) *v1.Service {
+	traits := service.Of(name)
+	switch {
+	case o.DrainIdle > 0 && traits.Long && !traits.Confirms:
+		return &v1.Service{Name: name, DrainIdle: durationpb.New(o.DrainIdle)}
+	case !slices.Contains(topology.KnownServices(), name):
+		return &v1.Service{Name: name}
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package draft_test
+
+import (
+	"testing"
+	"time"
+
+	"roster/cmd/internal/draft"
+	"roster/cmd/internal/golden"
+	"roster/fsm/topology"
+	v1 "roster/proto/roster/v1"
+)
+
+// adopted returns a node with a Stalwart that Roster has not started. Its service push does not run.
+func adopted(id, store string) *v1.Node {
+	n := observing(id, "housekeeping", "indexing", "smtp-outbound", "imap", "jmap", "pop3")
+	n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{Name: "push", Task: true})
+	for i, claim := range n.GetClaims().GetServices() {
+		claim.Storage, claim.Task = store, claim.GetTask() || i < 3
+	}
+	return n
+}
+
+func TestEachSharedStoreGetsPoolsForItsTasks(t *testing.T) {
+	for name, nodes := range map[string][]*v1.Node{
+		"one-store": {adopted("a-1", "a"), adopted("a-2", "a"), adopted("a-3", "a"), observing("mx", "smtp-inbound")},
+		"stores":    {adopted("a-1", "a"), adopted("a-2", "a"), adopted("b-1", "b"), adopted("alone", "local"), observing("own", "push")},
+	} {
+		text, err := draft.Options{Tasks: true, DrainIdle: 30 * time.Second}.From(name, &v1.Status{Schema: 4}, nodes)
+		if err == nil {
+			_, err = topology.Parse(name, text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		golden.Compare(t, "testdata/"+name+".yaml", string(text))
+	}
+}
