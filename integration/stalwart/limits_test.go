@@ -2,7 +2,9 @@ package stalwart
 
 import (
 	"bufio"
+	"maps"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -17,15 +19,27 @@ func TestTheLimitOfConnectionsStopsAClientAndNoCheckOfHAProxy(t *testing.T) {
 	require.Slow(t)
 	o := scenario{nodes: 10, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", proxied: true}
 	o.preset.Submission = true
+	o.defaultLimits, o.settings = true, limitsOfTheGuide
 	s, _ := o.start(t)
 	if s == nil {
 		return
 	}
 	watch, _ := time.ParseDuration(os.Getenv("ROSTER_CALM"))
-	before := s.proxy.TimesDown("smtp-inbound", "submission")
-	pause.For(t.Context(), max(watch, 20*time.Second))
-	if n := s.proxy.TimesDown("smtp-inbound", "submission") - before; n > 0 {
-		t.Errorf("servers went down %d times", n)
+	watch = max(watch, 20*time.Second)
+	services := slices.Sorted(maps.Keys(ports))
+	before := s.proxy.TimesDown(services...)
+	reloads := s.proxy.Reloads()
+	pause.For(t.Context(), watch)
+	down := s.proxy.TimesDown(services...) - before
+	t.Logf("in %s, %d servers went down %d times", watch, o.nodes*len(services), down)
+	if down != 0 {
+		t.Error("no server may go down")
+	}
+	if s.proxy.Reloads() != reloads {
+		t.Error("HAProxy was reloaded, which resets its counters")
+	}
+	if status := s.settle("unified"); status.State != "ok" {
+		t.Errorf("the state is %s: %s", status.State, status.Sentences)
 	}
 	client := s.network.Host()
 	await.True(t, bound, "a client reaches the limit", func() bool {

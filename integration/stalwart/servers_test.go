@@ -110,13 +110,25 @@ func (s *mailServers) prepare(o scenario) error {
 	})
 }
 
-// liftLimits turns the limit of messages and the spam filter off. The limit of connections stays, and
-// exempts HAProxy as in the guide. Stalwart creates its default limits only if it finds none.
-func liftLimits(now program.Settings) error {
+// limitConnections creates the default limit of connections, which exempts HAProxy as in the guide.
+// Stalwart creates its default limits only if it finds none.
+func limitConnections(now program.Settings) error {
 	_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "Sender IP throttle", "enable": true,
 		"key": program.Object{"remoteIp": true}, "match": program.Object{"else": "remote_ip != '" + netns.Hub + "'"},
 		"rate": program.Object{"count": 5, "period": 1000}})
-	return errors.Join(err, now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}))
+	return err
+}
+
+// limitsOfTheGuide creates both default limits.
+func limitsOfTheGuide(now program.Settings) error {
+	_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "Sender address to recipient throttle", "enable": true,
+		"key": program.Object{"senderDomain": true, "rcpt": true}, "rate": program.Object{"count": 25, "period": time.Hour.Milliseconds()}})
+	return errors.Join(err, limitConnections(now))
+}
+
+// liftLimits turns the limit of messages and the spam filter off. The limit of connections stays.
+func liftLimits(now program.Settings) error {
+	return errors.Join(limitConnections(now), now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}))
 }
 
 // cheapHash returns a hash of the password. Without optimisation, Stalwart's own hash takes a second for each login.
