@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -62,5 +63,32 @@ func TestAFixForASharedServiceTakesNoWholeNode(t *testing.T) {
 	pools := slices.DeleteFunc(fixes, func(fix string) bool { return !strings.Contains(fix, reasons.FixAddPool) })
 	if len(pools) == 0 || slices.ContainsFunc(pools, func(fix string) bool { return !strings.Contains(fix, "shared=true") }) {
 		t.Errorf("%q", pools)
+	}
+}
+
+func TestAPlanSaysThatAMoveOfATaskPublishesSettings(t *testing.T) {
+	const pools = `name: mail
+pools:
+  - {name: mail, services: [imap], all: true}
+  - {name: out, services: [smtp-outbound], count: %d, shared: true}
+  - {name: files, services: [webdav], count: %d, shared: true}
+`
+	for name, c := range map[string]struct {
+		senders, files int
+		isTask, says   bool
+	}{
+		"a task starts":          {senders: 3, files: 1, isTask: true, says: true},
+		"a task stops":           {senders: 1, files: 1, isTask: true, says: true},
+		"another service starts": {senders: 2, files: 2, isTask: true},
+		"another mail server":    {senders: 3, files: 1},
+	} {
+		cluster := storing(t, fmt.Sprintf(pools, 2, 1), func(*v1.Node) string { return "" })
+		for _, n := range cluster.Nodes {
+			record.Claim(n, "smtp-outbound").Task = c.isTask
+		}
+		plan, err := cluster.Plan(parsed(t, fmt.Sprintf(pools, c.senders, c.files)))
+		if got := reasons.Keys(plan.GetNotices()); err != nil || slices.Contains(got, reasons.PublishesSettings) != c.says {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +31,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
+	"roster/internal/taskreload"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -117,9 +119,13 @@ func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	plan.Conflicts = placement.Conflicts(seen)
 	plan, err = c.judged(plan, effective, target)
 	if err == nil {
-		plan.Notices = append(plan.Notices, c.scaleNotices(effective, target)...)
+		plan.Notices = slices.Concat(plan.GetNotices(), c.scaleNotices(effective, target), c.reloads(plan))
 	}
 	return plan, err
+}
+
+func (c *Cluster) reloads(plan *v1.Plan) []*v1.Reason {
+	return taskreload.NoticesOfMoves(c.Nodes, rollout.PlanMoves(plan))
 }
 
 // basis identifies the input of a plan. It has the planning index of the state
@@ -160,6 +166,7 @@ func (c *Cluster) Proposed(target *placement.Target) []*v1.ProposedPlan {
 		if len(c.UserTables) > 0 {
 			plan.Plan.Notices, _ = c.checkUsers(c.Topology, target) // it refuses only a new topology
 		}
+		plan.Plan.Notices = append(plan.Plan.Notices, c.reloads(plan.GetPlan())...)
 		plans = append(plans, plan)
 	}
 	return plans

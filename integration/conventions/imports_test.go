@@ -60,7 +60,7 @@ var mayImport = []struct {
 	{"fsm/placement", shared},
 	{"fsm/rollout", append(shared, "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background", "internal/taskreload")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
@@ -87,7 +87,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/taskreload", "internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

@@ -40,6 +40,7 @@ const (
 	DrainIdleUnknown   = "DRAIN_IDLE_UNKNOWN"
 	AlsoSends          = "ALSO_SENDS"
 	AlsoRunsTask       = "ALSO_RUNS_TASK"
+	PublishesSettings  = "PUBLISHES_SETTINGS"
 	GoesOnSending      = "GOES_ON_SENDING"
 	AlwaysOnNeedsFloor = "ALWAYS_ON_NEEDS_FLOOR"
 	AlwaysOnNeedsPool  = "ALWAYS_ON_NEEDS_POOL"
@@ -103,6 +104,8 @@ var whatIfTexts = map[string]string{
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
 		`{{if .own}}still sends what a node accepts itself, and some retries{{else}}runs whenever the daemon does{{end}}; ` +
 		`docs/concepts/placement.md says how to make other nodes send it`,
+	PublishesSettings: `each move of a Stalwart task publishes all saved settings on all nodes at once, ` +
+		`and a start of Stalwart may do so too`,
 	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
 		`fix: upgrade that agent, and list {{.service}} in its config`,
 	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/internal/slice"
+	"roster/internal/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
@@ -128,7 +129,7 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 		response.Notices = slices.Insert(response.GetNotices(), 1, reasons.New(reasons.MembersOnDrained))
 	}
 	sends := stop.Only(answer.Against, reasons.GoesOnSending) // it holds the stop, and not the drain
-	response.Warnings = append(response.Warnings, sends...)
+	response.Warnings = slices.Concat(response.GetWarnings(), sends, taskreload.NoticesOfDrains(node))
 	holds := func(why *v1.Reason) bool { return !slices.Contains(sends, why) }
 	if waits := append(floors, slice.Filter(stop.Outages(answer.Against), holds)...); len(waits) > 0 {
 		response.Warnings = append(response.Warnings, reasons.With(reasons.New(reasons.DrainWaits), waits...))

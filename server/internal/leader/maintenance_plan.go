@@ -17,6 +17,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
+	"roster/internal/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/scale"
@@ -65,7 +66,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	}
 	plan.LongestDuration = durationpb.New(longest)
 	plan.ExpectedDuration = durationpb.New(expected / time.Duration(max(1, min(int(settings.GetMaxNodes()), len(nodes)))))
-	plan.Notices = append(plan.Notices, after.drainWarnings(plan.GetNodes(), figures)...)
+	plan.Notices = slices.Concat(plan.GetNotices(), after.drainWarnings(plan.GetNodes(), figures), taskreload.NoticesOfDrains(nodes...))
 	return plan
 }
 
