@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/taskreload"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -43,5 +44,16 @@ func TestANoticeDegradesOnlyIfItMayHideAFailure(t *testing.T) {
 		if s := of(log.Machine.State()); s.GetState() != v1.StatusState_STATUS_STATE_OK {
 			t.Errorf("after %v: %v", c.notice, s.GetState())
 		}
+	}
+}
+
+func TestARefusedReloadIsTheFirstNote(t *testing.T) {
+	log := serving(t)
+	report(log, "n-1", func(r *storev1.ReportNode) {
+		r.Reports[0].Notices = []*v1.Notice{{Code: "OTHER", Advice: true}, {Code: taskreload.Fails, Advice: true}}
+	})
+	s := of(log.Machine.State())
+	if first := s.GetFindings()[0].GetCause(); first.GetArgs()["warning"] != taskreload.Fails || s.GetState() != ok {
+		t.Errorf("%v: %v", s.GetState(), s.GetFindings())
 	}
 }

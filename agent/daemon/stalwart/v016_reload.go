@@ -10,13 +10,16 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/taskreload"
 )
 
 // A task moves by a reload, which one wrong setting makes fail. A reload of a serving process would
 // publish all saved settings on all nodes. One in recovery mode checks them too, and publishes nothing.
 const (
-	// warnReloadFails is the code of the warning that a reload would fail.
-	warnReloadFails = "STALWART_RELOAD_FAILS"
+	// warnReloadUntested is the code of the warning that the test gave no result.
+	warnReloadUntested = "STALWART_RELOAD_UNTESTED"
+	// reloadTestAwaited is how long an observation waits for the test of a changed setting.
+	reloadTestAwaited = 2 * time.Second
 	// reloadTestEvery is the pause after a test that has passed, and reloadRetestAfter after any other.
 	reloadTestEvery   = 10 * time.Minute
 	reloadRetestAfter = time.Minute
@@ -28,7 +31,7 @@ var watchedSettings = []struct {
 	ids  []string
 }{{"x:MtaMilter", nil}, {"x:Directory", nil}, {"x:SpamPyzor", []string{"singleton"}}}
 
-// reloadTest runs in the background, since it takes longer than an observation may.
+// reloadTest runs in the background, since it can take longer than an observation may.
 type reloadTest struct {
 	running sync.WaitGroup
 
@@ -48,11 +51,48 @@ func (d *Driver) observeReload(ctx context.Context, p serverProcess, o *daemon.O
 		return
 	}
 	if watched, err := d.api(p).watchedSettings(ctx); err == nil { // the check reports a lost store
-		d.reload.startIfDue(ctx, watched, func(ctx context.Context) error { return v016{d}.tryReload(ctx, p) })
+		try := func(ctx context.Context) error { return v016{d}.tryReload(ctx, p) }
+		if done := d.reload.startIfDue(ctx, watched, try); done != nil {
+			select {
+			case <-done:
+			case <-ctx.Done():
+			case <-time.After(reloadTestAwaited):
+			}
+		}
 	}
 	d.reload.mu.Lock()
 	defer d.reload.mu.Unlock()
-	o.AddAdvice(warnReloadFails, d.reload.fault)
+	if fault := d.reload.fault; errors.As(fault, new(refusedReloadError)) {
+		o.AddAdvice(taskreload.Fails, fault)
+	} else if fault != nil {
+		o.AddAdvice(warnReloadUntested,
+			fmt.Errorf("it is unknown whether Stalwart could reload its settings, which a move of a task needs: %w", fault))
+	}
+}
+
+// refusedReloadError has Stalwart's answer, which names the first wrong setting.
+type refusedReloadError struct{ answer error }
+
+func (e refusedReloadError) Error() string {
+	return fmt.Sprintf("a wrong setting keeps tasks from moving: %v; fix: correct or delete that setting in Stalwart", e.answer)
+}
+
+// reloadForTasks is applySettings, with a refusedReloadError for a wrong setting.
+func (a api) reloadForTasks(ctx context.Context) error {
+	err := a.applySettings(ctx)
+	if errors.Is(err, errDeclined) {
+		return refusedReloadError{err}
+	}
+	return err
+}
+
+// learn keeps the error of a real move if that names a setting, which the next test may find only minutes later.
+func (r *reloadTest) learn(err error) {
+	if errors.As(err, new(refusedReloadError)) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.fault, r.due = err, time.Now().Add(reloadRetestAfter)
+	}
 }
 
 func (a api) watchedSettings(ctx context.Context) (string, error) {
@@ -72,16 +112,20 @@ func (a api) watchedSettings(ctx context.Context) (string, error) {
 	return fmt.Sprint(got.MethodResponses), nil
 }
 
-func (r *reloadTest) startIfDue(ctx context.Context, watched string, try func(context.Context) error) {
+// startIfDue starts a test if one is due. If a changed setting is the reason, it returns a channel that
+// is closed at the end of the test.
+func (r *reloadTest) startIfDue(ctx context.Context, watched string, try func(context.Context) error) <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.due.IsZero() { // the first test waits until a starting node is calm
 		r.watched, r.due = watched, time.Now().Add(reloadRetestAfter)
 	}
-	isDue := watched != r.watched || time.Now().After(r.due)
+	changed := watched != r.watched
+	isDue := changed || time.Now().After(r.due)
 	if r.cancel != nil || !isDue {
-		return
+		return nil
 	}
+	r.watched, r.due = watched, time.Now()
 	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	r.running.Go(func() {
 		fault := try(ctx)
@@ -92,11 +136,15 @@ func (r *reloadTest) startIfDue(ctx context.Context, watched string, try func(co
 			if fault != nil {
 				pause = reloadRetestAfter
 			}
-			r.fault, r.watched, r.due = fault, watched, time.Now().Add(pause)
+			r.fault, r.due = fault, time.Now().Add(pause)
 		}
 		r.cancel()
 		r.cancel = nil
 	})
+	if !changed {
+		return nil
+	}
+	return ctx.Done()
 }
 
 // interrupt ends a running test, which stays due. No helper may outlive a stop, or run beside that of a start.
@@ -114,13 +162,7 @@ func (r *reloadTest) interrupt() {
 func (v v016) tryReload(ctx context.Context, p serverProcess) error {
 	host, err := v.hostname()
 	if err = cmp.Or(err, v.configFault()); err == nil {
-		err = v.inRecovery(ctx, p.executable(), "reload-test."+host, func(a api) error { return a.applySettings(ctx) })
+		err = v.inRecovery(ctx, p.executable(), "reload-test."+host, func(a api) error { return a.reloadForTasks(ctx) })
 	}
-	switch {
-	case errors.Is(err, errDeclined):
-		return fmt.Errorf("Stalwart would refuse a reload, so no task can move to this node: %w; fix: correct or delete that setting", err)
-	case err != nil:
-		return fmt.Errorf("it is unknown whether Stalwart could reload its settings, which a move of a task needs: %w", err)
-	}
-	return nil
+	return err
 }

@@ -142,7 +142,7 @@ func (a api) setTasks(ctx context.Context, p serverProcess, off []string) error 
 	a.tasks.Unlock()
 	if err == nil && (!sure || !slices.Equal(slices.Sorted(maps.Keys(lost)), off)) {
 		if err = a.change(ctx, "x:ClusterRole", id, object{"tasks": roleTasks(off), "description": roleChanging}); err == nil {
-			err = a.applySettings(ctx)
+			err = a.reloadForTasks(ctx)
 		}
 		if err == nil {
 			err = a.change(ctx, "x:ClusterRole", id, object{"description": roleInForce})
@@ -171,6 +171,7 @@ func (d *Driver) switchTasks(ctx context.Context, want daemon.Set) error {
 	p := d.currentProcess(ctx)
 	a := d.api(p)
 	err := a.setTasks(ctx, p, tasksOff(want, d.spec.IsPlaced))
+	d.reload.learn(err)
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
 	for name := range a.tasks.lost {

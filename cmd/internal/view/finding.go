@@ -13,12 +13,13 @@ import (
 )
 
 // Findings fits the findings into some lines. The first one is always complete, and the others have at
-// least their cause while there is room. Of the notes with one code it has only the first.
+// least their cause while there is room. Of the notes of one kind it has only the first.
 func Findings(look Look, s *v1.Status, lines int) string {
 	all, noted := findingsOf(s), map[string]bool{}
 	shown := slice.Filter(all, func(f *v1.Finding) bool {
-		first := !noted[f.GetCause().GetCode()]
-		noted[f.GetCause().GetCode()] = !isFault(f) && len(s.GetFindings()) > 0
+		kind := f.GetCause().GetCode() + f.GetCause().GetArgs()["warning"] // all warnings of agents share a code
+		first := !noted[kind]
+		noted[kind] = !isFault(f) && len(s.GetFindings()) > 0
 		return first
 	})
 	text, complete := "", 0

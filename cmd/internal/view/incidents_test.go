@@ -70,3 +70,13 @@ func oneScreen(t *testing.T, screen string) string {
 	}
 	return screen
 }
+
+func TestOneWarningHidesNoOtherKind(t *testing.T) {
+	s := &v1.Status{}
+	for _, code := range []string{"FIRST", "SECOND"} {
+		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.OfNotice(&v1.Notice{Code: code, Text: code}, "mail-1", "")})
+	}
+	if got := view.Findings(view.Look{}, s, 24); !strings.Contains(got, "SECOND") {
+		t.Error(got)
+	}
+}

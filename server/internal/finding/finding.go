@@ -92,7 +92,11 @@ var harms = []string{
 func byHarm(a, b *v1.Finding) int { return cmp.Compare(harm(b), harm(a)) }
 
 func harm(f *v1.Finding) int {
-	worst := -1
+	const note, noteOnFailover = -2, -1
+	worst := note
+	if refusesReload(f.GetCause()) {
+		worst = noteOnFailover
+	}
 	for _, effect := range f.GetEffects() {
 		worst = max(worst, slices.Index(harms, effect.GetCode()))
 	}

@@ -46,6 +46,7 @@ func (g *grouping) losses() (all []*v1.Finding) {
 		}
 		l.Actions = append(g.standIns(l), l.GetActions()...)
 		g.addEffects(l)
+		g.addRefusedReload(l)
 		g.addStoppedWork(l)
 		l.Actions = append(l.Actions, slice.Map(g.take(is(reasons.NoUserGuard, reasons.UserHostSilent), l.named), withoutFix)...)
 		g.take(repeats, has(l.named))

@@ -110,7 +110,7 @@ var kinds = map[string]kind{
 
 // others makes a finding of each sentence that is left.
 func (g *grouping) others() (all []*v1.Finding) {
-	merged := slices.Concat(g.sharedFaults(), g.notices())
+	merged := slices.Concat(g.sharedFaults(), mergedNotices(g.take(is(reasons.AgentWarns, reasons.ObservationUnknown))))
 	g.Sentences = append(g.Sentences, merged...)
 	g.Sentences = reasons.Folded(g.Sentences)
 	for len(g.Sentences) > 0 {
@@ -141,9 +141,9 @@ func (g *grouping) withoutCause(runs *v1.Reason) *v1.Reason {
 	return runs
 }
 
-// notices takes the notices of agents, and merges the equal ones of different nodes.
-func (g *grouping) notices() (all []*v1.Reason) {
-	for _, r := range g.take(is(reasons.AgentWarns, reasons.ObservationUnknown)) {
+// mergedNotices merges the equal notices of different nodes.
+func mergedNotices(notices []*v1.Reason) (all []*v1.Reason) {
+	for _, r := range notices {
 		r = proto.CloneOf(r)
 		r.Args["nodes"] = r.GetArgs()["node"]
 		delete(r.Args, "node")
