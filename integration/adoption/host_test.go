@@ -257,13 +257,13 @@ func openLineSession(address, ok string, commands ...string) (do func(command st
 	return do, nil
 }
 
-// setUpStalwarts creates a user, and ends the limit of five SMTP connections a second from one
-// address. The checker has the members' address, and members connect to the ports too.
+// setUpStalwarts creates a user, and exempts the checker from the limit of five SMTP connections a
+// second. The checker has the members' address, and members connect to the ports too.
 func (h *host) setUpStalwarts(t *testing.T) {
 	t.Helper()
 	for _, call := range []struct{ method, path, body string }{
 		// Stalwart creates the default limits at each start until the first key exists.
-		{http.MethodPost, "settings", `[{"type":"insert","values":[["version.spam-filter","1"],["queue.limiter.inbound.ip.enable","false"]]}]`},
+		{http.MethodPost, "settings", `[{"type":"insert","values":[["version.spam-filter","1"],["queue.limiter.inbound.ip.match","remote_ip != '` + netns.Hub + `'"]]}]`},
 		{http.MethodGet, "reload", ""},
 		{http.MethodPost, "principal", `{"type":"domain","name":"example.test"}`},
 		{http.MethodPost, "principal", fmt.Sprintf(`{"type":"individual","name":"ann","secrets":[%q],"emails":["ann@example.test"],"roles":["user"]}`, daemons.Password)},

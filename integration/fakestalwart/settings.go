@@ -189,6 +189,7 @@ func (s settings) config(database settings, env func(string) string) (*config, p
 		blocked:     errors.networks("server.blocked-ip", slices.Collect(maps.Keys(all.under("server.blocked-ip.")))),
 		trusted:     errors.networks("server.proxy.trusted-networks", all.list("server.proxy.trusted-networks")),
 		ipLimit:     all["queue.limiter.inbound.ip.enable"] == "true",
+		ipLimitIf:   all["queue.limiter.inbound.ip.match"],
 		senderLimit: all["queue.limiter.inbound.sender.enable"] == "true",
 		outbound:    true,
 		localMail:   all["queue.virtual.local.threads-per-node"] != "0",

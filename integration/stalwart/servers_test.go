@@ -87,13 +87,9 @@ func (s *mailServers) prepare(o scenario) error {
 		}
 		_, err2 := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
 		if o.proxied {
-			domain, err := now.Create("x:Domain", program.Object{"name": "host.test"})
-			// In a cluster with a domain, Roster's own login works only from the host.
-			_, err3 := now.Create("x:Account", program.Object{"@type": "User", "name": "admin", "domainId": domain, "roles": program.Object{"@type": "Admin"},
-				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password}}})
-			err2 = errors.Join(err2, err, err3, now.Update("x:SystemSettings", "singleton", program.Object{
-				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
-			}))
+			_, err := addAdmin(now)
+			trusted := program.Object{"proxyTrustedNetworks": program.Object{netns.Hub: true}}
+			err2 = errors.Join(err2, err, now.Update("x:SystemSettings", "singleton", trusted))
 		}
 		if o.memoryInRedis {
 			err2 = errors.Join(err2, now.Update("x:InMemoryStore", "singleton", redis))
@@ -108,6 +104,16 @@ func (s *mailServers) prepare(o scenario) error {
 			// settings.
 			now.Update("x:SpamPyzor", "singleton", program.Object{"enable": false}))
 	})
+}
+
+// addAdmin creates the default domain and its administrator. In a cluster with a domain, Roster's own
+// login works only from the host.
+func addAdmin(now program.Settings) (domain string, err error) {
+	domain, err = now.Create("x:Domain", program.Object{"name": "host.test"})
+	_, err2 := now.Create("x:Account", program.Object{"@type": "User", "name": "admin", "domainId": domain, "roles": program.Object{"@type": "Admin"},
+		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password}}})
+	return domain, errors.Join(err, err2,
+		now.Update("x:SystemSettings", "singleton", program.Object{"defaultHostname": "mail.host.test", "defaultDomainId": domain}))
 }
 
 // limitConnections creates the default limit of connections, which exempts HAProxy as in the guide.
@@ -155,9 +161,9 @@ func (s *mailServers) addUsers(users ...string) error {
 	type call struct{ method, path, body string }
 	calls := []call{
 		// Stalwart creates the default limits at each start until the first key exists.
-		// They must be off, since all clients have HAProxy's address.
+		// As in liftLimits, the limit of connections exempts HAProxy.
 		{http.MethodPost, "settings", `[{"type":"insert","prefix":null,"assert_empty":false,"values":[["version.spam-filter","1"],
-			["queue.limiter.inbound.ip.enable","false"],["queue.limiter.inbound.sender.enable","false"]]}]`},
+			["queue.limiter.inbound.ip.match","remote_ip != '` + netns.Hub + `'"],["queue.limiter.inbound.sender.enable","false"]]}]`},
 		{http.MethodGet, "reload", ""},
 		{http.MethodPost, "principal", `{"type":"domain","name":"example.test"}`},
 	}

@@ -27,9 +27,9 @@ func newNode16(t *testing.T, spec daemon.Spec, operator func(settings)) *node {
 	err := server.Prepare(n.config.Config, password, []string{"FAKE_STORE=" + n.store, "FAKE_ADDRESS=" + loopback.Host}, func(now program.Settings) error {
 		s := settings{now, t, "redis://" + loopback.Address(n.stores.Redis)}
 		s.create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
-		// Without an object of this kind, Stalwart would create its default
-		// limits.
-		s.create("x:MtaInboundThrottle", program.Object{"description": "none", "enable": false, "rate": program.Object{"count": 5, "period": 1000}})
+		// This is the default limit of connections. The test's clients are exempt, like a balancer.
+		s.create("x:MtaInboundThrottle", program.Object{"description": "Sender IP throttle", "enable": true, "key": program.Object{"remoteIp": true},
+			"match": program.Object{"else": "remote_ip != '" + loopback.Host + "'"}, "rate": program.Object{"count": 5, "period": 1000}})
 		// Without a name server, Stalwart cannot resolve Pyzor's host, and then
 		// applies no settings.
 		if err := s.Update("x:SpamPyzor", "singleton", program.Object{"enable": false}); err != nil {
