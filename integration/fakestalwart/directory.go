@@ -22,6 +22,8 @@ type account struct {
 	Admin  bool
 	// From has the networks from which the account may log in. Empty means all.
 	From []string
+	// Denied has the permissions that an administrator of 0.16 lacks.
+	Denied []string
 }
 
 // directory has the accounts and domains of the cluster. It is the same for both

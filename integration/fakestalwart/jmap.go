@@ -102,6 +102,16 @@ func (a jmapArguments) found(user account, ids []string) any {
 	return answer
 }
 
+// isDenied reports whether an account lacks the permission to create or to update objects of a kind.
+func (a jmapArguments) isDenied(user account, kind string) bool {
+	for verb, objects := range map[string]int{"Create": len(a.Create), "Update": len(a.Update)} {
+		if objects > 0 && slices.Contains(user.Denied, "sys"+strings.TrimPrefix(kind, "x:")+verb) {
+			return true
+		}
+	}
+	return false
+}
+
 // call answers one method call. An error is the type of a JMAP error.
 func (p *Process) call(user account, method string, a jmapArguments) (any, error) {
 	kind, verb, _ := strings.Cut(method, "/")
@@ -122,7 +132,7 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	if !p.v16 || !strings.HasPrefix(kind, "x:") {
 		return nil, errUnknownMethod
 	}
-	if !user.Admin || kind == "x:Metric" { // the stored metrics need a license
+	if !user.Admin || a.isDenied(user, kind) || kind == "x:Metric" { // the stored metrics need a license
 		return nil, errForbidden
 	}
 	switch {

@@ -242,7 +242,8 @@ func (o objects) directory() (d directory) {
 		email := a.text("name") + "@" + domains[a.text("domainId")]
 		secret := a.inner("credentials").inner("0").text("secret")
 		d.Accounts = append(d.Accounts, account{ID: a.text("id"), Name: email, Secret: secret, Emails: []string{email},
-			Admin: a.inner("roles").text("@type") == "Admin", From: a.inner("credentials").inner("0").set("allowedIps")})
+			Admin: a.inner("roles").text("@type") == "Admin", From: a.inner("credentials").inner("0").set("allowedIps"),
+			Denied: a.inner("permissions").set("disabledPermissions")})
 	}
 	for _, p := range o.list("principal") {
 		texts := func(key string) (all []string) {

@@ -28,7 +28,7 @@ func (s *mailSite) startForeign(n *cluster.Node, driver string) {
 	s.t.Helper()
 	d, host := n.Daemons[0], s.hosts[n.ID]
 	c := d.GetStalwart()
-	d.Driver, d.Stalwart = driver, &filev1.StalwartConfig{Admin: "admin", PasswordFile: c.GetPasswordFile(), Program: c.GetProgram()}
+	d.Driver, d.Stalwart = driver, &filev1.StalwartConfig{Admin: c.GetAdmin(), PasswordFile: c.GetPasswordFile(), Program: c.GetProgram()}
 	env := []string{"STALWART_HOSTNAME=" + c.GetHostname()}
 	for key, value := range c.GetEnv() {
 		env = append(env, key+"="+value)

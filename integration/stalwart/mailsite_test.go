@@ -68,7 +68,7 @@ type scenario struct {
 	proxied bool
 	// noRetries makes a client fail if HAProxy's first choice refuses it.
 	noRetries bool
-	// drivers has a driver for each node, if Roster does not own its Stalwart 0.16.
+	// drivers has a driver for each node, if Roster does not own every Stalwart 0.16.
 	drivers []string
 	// preset adds services to each model. With submission, the nodes have that too.
 	preset topology.PresetOptions
@@ -85,8 +85,8 @@ type scenario struct {
 	purgeEvery time.Duration
 	// settings changes the new database of 0.16. It may be nil.
 	settings func(program.Settings) error
-	// program is the path of roster, if that is not this build.
-	program string
+	// release is the version of Roster, if that is not this build.
+	release string
 	// node changes the config of each node. It may be nil.
 	node func(*cluster.Node)
 }
@@ -105,8 +105,8 @@ func (o scenario) start(t *testing.T) (*mailSite, *cluster.Status) {
 	if o.pop3 {
 		ports["pop3"] = 110
 	}
-	if o.program != "" {
-		useProgram(t, o.program)
+	if o.release != "" {
+		useRelease(t, o.release)
 	}
 	s := newMailSite(t, network, o)
 	s.begin(o.model)
@@ -115,16 +115,6 @@ func (o scenario) start(t *testing.T) (*mailSite, *cluster.Status) {
 		t.Fatal(err)
 	}
 	return s, status
-}
-
-// thisBuild is set while the cluster runs another program. It renders HAProxy's file then, since
-// releases write no stats socket.
-var thisBuild string
-
-// useProgram makes members and agents run another program. Its process must run no other test.
-func useProgram(t *testing.T, path string) {
-	thisBuild = cluster.Binary(t)
-	t.Setenv("ROSTER_BINARY", path)
 }
 
 // newMailSite starts everything except the mail servers, which start when a topology is
@@ -170,7 +160,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		if o.node != nil {
 			o.node(&all[i])
 		}
-		if o.drivers != nil {
+		if o.drivers != nil && o.drivers[i] != "stalwart" {
 			s.startForeign(&all[i], o.drivers[i])
 		}
 	}

@@ -236,31 +236,13 @@ func TestPushGoesOnThroughAnUpgrade(t *testing.T) {
 	if !inside {
 		return
 	}
-	released, _ := cluster.Release(t, "../..", "0.2.0")
-	current, link := cluster.Binary(t), filepath.Join(t.TempDir(), "roster")
-	install := func(program string) {
-		_ = os.Remove(link) // the first call finds none
-		if err := os.Symlink(program, link); err != nil {
-			t.Fatal(err)
-		}
-	}
-	install(released)
-	useProgram(t, link)
+	useRelease(t, "0.2.0")
 	s := newPushSite(t, network, 3)
 	s.apply("released", "")
 	s.subscribe()
 	before := s.processes()
 
-	install(current)
-	for _, m := range s.Members {
-		m.Stop()
-		m.Start()
-		s.Leader(bound)
-	}
-	for _, a := range s.agents {
-		a.Stop()
-		a.Start()
-	}
+	s.upgrade()
 	s.expectSome("after the upgrade", "3")
 	s.listPush()
 	s.expectSome("without a pool", "6")

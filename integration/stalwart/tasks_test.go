@@ -85,7 +85,7 @@ func (s *mailSite) awaitEmptyQueue() {
 }
 
 // maintain replaces every process.
-func (s *mailSite) maintain() {
+func (s *mailSite) maintain() (output string) {
 	s.t.Helper()
 	run := s.Background("maintenance", "maintenance", "run", "--yes", "--bake", "2s")
 	for began := time.Now(); run.Running() && time.Since(began) < 5*bound; {
@@ -93,6 +93,16 @@ func (s *mailSite) maintain() {
 	}
 	if code := run.ExitCode(); code != 0 {
 		s.t.Fatalf("exit code %d\n%s", code, run.Output())
+	}
+	return run.Output()
+}
+
+// warnsOfPublishing fails the test unless a command has said that it publishes the saved settings.
+func warnsOfPublishing(t *testing.T, output string) {
+	t.Helper()
+	words := strings.ToLower(strings.Join(strings.Fields(output), " "))
+	if !strings.Contains(words, strings.ToLower(reasons.Text(reasons.New(reasons.PublishesSettings)))) {
+		t.Errorf("%s is missing in:\n%s", reasons.PublishesSettings, output)
 	}
 }
 
@@ -112,13 +122,13 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	pause.For(t.Context(), confirmAfter)
 
 	began := time.Now()
-	s.CLI("node", "drain", "node-1", "--wait", "--timeout", "2m").OK(t)
+	warnsOfPublishing(t, s.CLI("node", "drain", "node-1", "--wait", "--timeout", "2m").OK(t).Stdout)
 	t.Logf("the drain took %v, with a drain_delay of %v and deliveries of %v", time.Since(began).Round(time.Second/10), drainDelay, confirmAfter)
 	s.CLI("node", "undrain", "node-1").OK(t)
 	s.settle("unified")
 
 	began = time.Now()
-	s.maintain()
+	warnsOfPublishing(t, s.maintain())
 	took, sent := time.Since(began), stop()
 	t.Logf("the maintenance took %v; %d messages came from %v", took.Round(time.Second), len(sent), far.got(t, sent))
 	pause.For(t.Context(), confirmAfter)
@@ -324,28 +334,12 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 
 func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
 	require.Slow(t)
-	released, _ := cluster.Release(t, "../..", "0.2.0")
-	current, installed := cluster.Binary(t), filepath.Join(t.TempDir(), "roster")
-	install := func(program string) {
-		if _ = os.Remove(installed); os.Symlink(program, installed) != nil {
-			t.Fatal("cannot install", program)
-		}
-	}
-	install(released)
-	s, _, far := scenario{nodes: 5, model: "service-specific", program: installed}.sending(t)
+	s, _, far := scenario{nodes: 5, model: "service-specific", release: "0.2.0"}.sending(t)
 	if s == nil {
 		return
 	}
 	processes := s.processes()
-	install(current)
-	for _, m := range s.Members {
-		m.Replace(installed)
-		s.Leader(bound)
-	}
-	for _, a := range s.agents {
-		a.Stop()
-		a.Start()
-	}
+	s.upgrade()
 	names := func(want bool) func(*cluster.Status) error {
 		return func(now *cluster.Status) error {
 			if now.State != "ok" || now.Sentences.Include(reasons.AgentWarns, stalwart.WarnTasksFixed) != want {
