@@ -2,7 +2,7 @@ package guides
 
 import "strings"
 
-// adopting adopts five hosts on which daemons run, with two commands each and no edited file.
+// adopting adopts five hosts on which daemons run, with one command each and no edited file.
 var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5"}, debian13: "mail-5", steps: []step{
 	{page: install},
 	{page: first, section: "1."},
@@ -46,11 +46,10 @@ func adopt(s *site) {
 		daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
 	)
 	services := map[string]int{"mail-1": 5, "mail-2": 3, "mail-3": 3, "mail-4": 6, "mail-5": 4}
-	s.sh("mail-1", "roster token create agent --uses 5\n", "")
 	before := map[string]string{}
 	for _, node := range s.nodes {
 		before[node], _ = s.try(node, daemons, "")
-		s.sh(node, "roster agent join "+s.tokens["agent"]+" --host "+address(node)+answers+"roster agent enable --act\ncat /etc/roster/agent.yaml\n", "")
+		s.sh(node, "roster agent join "+s.tokens["agent"]+" --start --act --host "+address(node)+answers+"cat /etc/roster/agent.yaml\n", "")
 	}
 	for _, node := range s.nodes {
 		s.sh(node, "roster agent check\nsystemctl is-enabled roster-agent roster-gate\n", "")

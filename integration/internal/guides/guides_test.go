@@ -57,11 +57,7 @@ var threeMembers = []step{
 
 var guides = map[string]guide{
 	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: slices.Concat(threeMembers, []step{
-		{page: first, section: "4.", then: func(s *site) {
-			for _, node := range s.nodes {
-				s.serve(node, 2)
-			}
-		}},
+		{page: first, section: "4."},
 		{page: first, section: "5."},
 		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
 		{page: first, section: "7.", then: func(s *site) {
@@ -77,6 +73,7 @@ var guides = map[string]guide{
 	"Other":       preset("other", "exim4", 1, "25"),
 	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
 	"Adopting":    adopting,
+	"Pasted":      pasted,
 	"Maintenance": maintaining,
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),
@@ -245,20 +242,6 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
 				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.Section, b.Text)
 			}
-		}
-	}
-}
-
-// The first cluster is complete in itself, so it repeats the shared steps.
-func TestTheFirstClusterSetsUpAgentsAsTheSharedStepsDo(t *testing.T) {
-	var rest string
-	for _, b := range BlocksOf(t, first) {
-		rest += strings.ReplaceAll(b.Text, "$node", "mail-1")
-	}
-	for _, b := range BlocksOf(t, shared) {
-		var found bool
-		if _, rest, found = strings.Cut(rest, strings.TrimSpace(b.Text)); !found {
-			t.Fatalf("%s lacks this, or has it in another order:\n%s", first, b.Text)
 		}
 	}
 }
