@@ -18,6 +18,10 @@ import (
 // small reads, and no new login.
 const CheckInterval = 2 * time.Second
 
+// stallAfter is how long a check may wait before its node gets the lowest weight. With CheckInterval and a
+// second for the balancer, a silent database gets new clients for at most 6 s.
+const stallAfter = 3 * time.Second
+
 // Check returns an error if Stalwart cannot read its database or its in-memory store. A probe
 // cannot detect these failures. The error is ErrRefused or ErrStore if the cause is certain.
 func (d *Driver) Check(ctx context.Context) error {
@@ -46,7 +50,7 @@ func (d *Driver) HealthCheck() check.Config {
 		WithoutLogin: func(ctx context.Context) error { return explain(d.checkWithoutLogin(ctx)) },
 		PasswordFile: d.config.GetPasswordFile(),
 		Interval:     CheckInterval,
-		StallAfter:   check.QuickStall,
+		StallAfter:   stallAfter,
 	}
 }
 
