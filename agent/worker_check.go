@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"slices"
+	"time"
 
 	"roster/agent/check"
 	"roster/agent/daemon"
@@ -71,6 +72,10 @@ func (w *worker) attempt() checkpart.Attempt {
 	is.MayReplace = func() bool {
 		goal, _ := w.a.held.GoalOf(w.name)
 		return goal.AllowsReplacement(w.a.cfg.NeverStop)
+	}
+	is.RepairHold = func() string {
+		ack, arrived := w.a.monitor.LastAck()
+		return decide.RepairHold(ack, time.Since(arrived))
 	}
 	return is
 }

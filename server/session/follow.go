@@ -123,6 +123,7 @@ type common struct {
 	passes      func() health.Passes
 	domains     func() evidence.Domains
 	badFiles    func() map[string][]string
+	granted     func() []string
 }
 
 // commonNow returns the common part of the newest state.
@@ -138,6 +139,7 @@ func (h *Hub) commonNow() *common {
 	next.passes = sync.OnceValue(func() health.Passes { return health.FindPasses(state.Nodes()) })
 	next.domains = sync.OnceValue(func() evidence.Domains { return evidence.FailingDomains(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
+	next.granted = sync.OnceValue(func() []string { return grantedNodes(state) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

@@ -31,6 +31,9 @@ const (
 	// handover is how long a closed gate waits for the next reason to stay closed: a member's answer
 	// to a new report, or the set with a drain.
 	handover = 5 * time.Second
+	// recoversWithin is how much later than its peers a service may recover from a fault that they shared.
+	// Each of its dead connections to the store may first have to time out.
+	recoversWithin = time.Minute
 )
 
 // Standing has the facts that decide about the clients of one service.
@@ -47,6 +50,8 @@ type Standing struct {
 	LastRefused time.Time
 	// LastFault is when its own report last showed a fault for which it may lose its clients.
 	LastFault time.Time
+	// LastShared is when a member last named it in HeartbeatAck.shared_faults.
+	LastShared time.Time
 	// FailsInDelay means that its check has begun to fail during a drain_delay.
 	FailsInDelay bool
 }
@@ -130,6 +135,9 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 // EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
 // may follow that. all has the services of its daemon.
 func EndsSickSessions(g Goal, s Standing, all []Standing, now time.Time) bool {
+	if now.Sub(s.LastShared) < recoversWithin {
+		return false
+	}
 	refused := func(s Standing) bool {
 		return s.sick() && s.confirmedFor(now) > 0 && Clients(g, s, now).Gate > 0
 	}

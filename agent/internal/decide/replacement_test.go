@@ -2,6 +2,7 @@ package decide
 
 import (
 	"testing"
+	"time"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -22,6 +23,25 @@ func TestOneKeptServiceForbidsTheReplacementOfItsProcess(t *testing.T) {
 		goal := Goal{Known: true, Services: map[string]Request{"imap": c.imap, "jmap": serves}}
 		if got := goal.AllowsReplacement(c.neverStop); got != c.want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestOnlyARecentAnswerOfAMemberAllowsARepair(t *testing.T) {
+	allows := &v1.HeartbeatAck{AllowsRepairs: true}
+	for name, c := range map[string]struct {
+		ack  *v1.HeartbeatAck
+		age  time.Duration
+		held bool
+	}{
+		"allowed":           {ack: allows},
+		"allowed long ago":  {ack: allows, age: 2 * ConfirmedFor, held: true},
+		"no answer":         {held: true},
+		"a released member": {ack: &v1.HeartbeatAck{HasLeader: true}, held: true},
+		"held":              {ack: &v1.HeartbeatAck{RepairHold: "why"}, held: true},
+	} {
+		if why := RepairHold(c.ack, c.age); (why != "") != c.held {
+			t.Errorf("%s: %q", name, why)
 		}
 	}
 }

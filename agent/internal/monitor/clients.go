@@ -20,7 +20,7 @@ type clients struct {
 	// the result is known.
 	refuses, closing bool
 	// These are the times of decide.Standing.
-	closed, closedAlone, lastRefused, lastFault time.Time
+	closed, closedAlone, lastRefused, lastFault, lastShared time.Time
 	// passedInDelay is true if its checks have passed during the present drain_delay, or when that began.
 	passedInDelay bool
 	// wasUnready is true if the service was not ready at its last announced report.
@@ -41,7 +41,7 @@ func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
 		Closed: s.closed, ClosedAlone: s.closedAlone, LastRefused: s.lastRefused, LastFault: s.lastFault,
-		FailsInDelay: s.passedInDelay && s.checkFails(),
+		LastShared: s.lastShared, FailsInDelay: s.passedInDelay && s.checkFails(),
 	}
 }
 

@@ -94,6 +94,9 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 		}
 	}
 	for _, s := range m.services {
+		if slices.Contains(ack.GetSharedFaults(), s.name()) {
+			s.lastShared = m.acked
+		}
 		switch {
 		case s.refusal() != nil:
 			s.lastRefused = m.acked
