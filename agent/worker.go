@@ -70,6 +70,8 @@ type worker struct {
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32
+	// successor is the last process that the driver has put in the place of a serving one by itself, or 0.
+	successor int64
 	// quickCountsUntil is when the driver must count the messages itself again.
 	quickCountsUntil time.Time
 	// unseen is true while the driver cannot observe the daemon.

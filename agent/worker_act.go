@@ -110,6 +110,9 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	probeNow(w.services) // the last reports may be outdated
 	if after, err := w.driver.Observe(ctx); err == nil {
 		w.retry.Got = decide.Modes(after)
+		if d.Seen.Running && d.Seen.Unfinished && d.ChangeMode() != v1.ChangeMode_CHANGE_MODE_RESTART {
+			w.successor = after.PID
+		}
 	}
 }
 

@@ -146,14 +146,15 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 		w.a.log.Warn("daemon exited unexpectedly", "daemon", w.name, "pid", was.pid, "detail", seen.Detail)
 	}
 	w.prober.Forget()
+	overlapped := w.mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || is.pid == w.successor
 	for _, s := range w.services {
-		s.resetProbes(s.probes.Answered && (is.continues(was, w.mode) || !was.seen && s.health.KeepsProcess(is.pid)))
+		s.resetProbes(s.probes.Answered && (is.continues(was, overlapped) || !was.seen && s.health.KeepsProcess(is.pid)))
 	}
 }
 
 // continues reports whether the services of an earlier process go on without a start.
-func (p processState) continues(was processState, mode v1.ChangeMode) bool {
-	return p.runs && was.runs && (p.pid == was.pid || p.pid == 0 || was.pid == 0 || mode == v1.ChangeMode_CHANGE_MODE_OVERLAP)
+func (p processState) continues(was processState, overlapped bool) bool {
+	return p.runs && was.runs && (p.pid == was.pid || p.pid == 0 || was.pid == 0 || overlapped)
 }
 
 // trackIdle updates w.unmanaged. It also corrects the observation of an idle daemon: a
