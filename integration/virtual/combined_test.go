@@ -12,6 +12,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
 	"roster/internal/checkpart"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -39,7 +40,7 @@ func (d *mailDaemon) siblings() []*mailDaemon {
 	if !d.isCombined() {
 		return []*mailDaemon{d}
 	}
-	return slice.Filter(d.h.daemons, (*mailDaemon).isCombined)
+	return d.h.combined()
 }
 
 // runningSibling returns another service for which its process runs, or nil.
@@ -57,6 +58,25 @@ func (d *mailDaemon) suffers(of func(service string) fault) bool {
 	return slices.ContainsFunc(d.siblings(), func(s *mailDaemon) bool { return d.h.has(of(s.service)) })
 }
 
+func (h *host) combined() combined { return slice.Filter(h.daemons, (*mailDaemon).isCombined) }
+
+// pid returns the process, or 0 if none runs. The world is locked.
+func (c combined) pid() int64 {
+	for _, d := range c {
+		if d.running {
+			return d.pid
+		}
+	}
+	return 0
+}
+
+// note records a fact for each service.
+func (c combined) note(kind judge.Kind) {
+	for _, d := range c {
+		d.h.w.log.note(judge.Fact{Kind: kind, Node: d.h.ID, Service: d.service, Store: d.store()})
+	}
+}
+
 // addTo adds the daemon to the config of an agent.
 func (c combined) addTo(cfg *agent.Config) {
 	config := c[0].config()
@@ -66,6 +86,9 @@ func (c combined) addTo(cfg *agent.Config) {
 	}
 	cfg.Daemons = append(cfg.Daemons, config)
 	cfg.Drivers[combinedName] = c
+	if c[0].h.w.story.Has(story.Deafen) {
+		cfg.Drivers[combinedName] = newSubscribing(c)
+	}
 }
 
 // CheckParts gives the daemon a default check. Those with one service have the check of a driver.

@@ -161,6 +161,9 @@ func (r driver) EndSessions(_ context.Context, _ string, most int) error {
 // cutSessions ends sessions for the agent. It tells the judge if their users could still work.
 func (d *mailDaemon) cutSessions(most int) {
 	count := min(most, len(d.sessions))
+	if count > 0 {
+		d.h.w.log.happens("ended", d.h.ID, d.service)
+	}
 	if count > 0 && d.greetsPeers() && !d.lacksStore() {
 		d.h.w.log.happens("cut", d.h.ID, d.service)
 		d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service, Closed: d.closed, WrongCheck: d.checkFails()})

@@ -17,7 +17,6 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
-	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -55,6 +54,7 @@ type host struct {
 	old oldMachine
 	// workedWhileItBreaks is true if its last command began during the fault workBreaks.
 	workedWhileItBreaks bool
+	subscription        subscription
 	// changed is closed and replaced after each change of the faults.
 	changed chan struct{}
 
@@ -207,8 +207,8 @@ func (h *host) config(life context.Context) agent.Config {
 	if h.Member != "" {
 		cfg.Host.Members = []string{w.member(h.Member).address}
 	}
-	if several := slice.Filter(h.daemons, (*mailDaemon).isCombined); len(several) > 0 {
-		combined(several).addTo(&cfg)
+	if several := h.combined(); len(several) > 0 {
+		several.addTo(&cfg)
 	}
 	for _, d := range h.daemons {
 		if d.isCombined() {

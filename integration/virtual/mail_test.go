@@ -73,6 +73,13 @@ func (d *mailDaemon) connect() {
 	d.sessions = append(d.sessions, time.Now().Add(time.Duration(1+d.h.w.rng.IntN(longest))*time.Second))
 }
 
+// idle opens a session of imap that lasts as long as the step.
+func (w *world) idle(s story.Step, h *host) {
+	d := h.daemon("imap")
+	w.locked(func() { d.sessions = append(d.sessions, time.Now().Add(s.For())) })
+	w.lasts(s)
+}
+
 // work does what a daemon does in one tick.
 func (d *mailDaemon) work() {
 	if !d.up || d.stalls() {

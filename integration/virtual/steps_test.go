@@ -29,6 +29,8 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Crash:       (*world).crash,
 	story.BreakStarts: (*world).breakStarts,
 	story.FlapStore:   (*world).flapStore,
+	story.Deafen:      (*world).deafen,
+	story.Idle:        eachHost((*world).idle),
 	story.Load:        (*world).raiseLoad,
 	story.Claim:       (*world).claim,
 

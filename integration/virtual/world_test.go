@@ -62,6 +62,8 @@ type world struct {
 	crew     crew
 	// memberStarted is when any member last started.
 	memberStarted time.Time
+	// markers has what the part hearing keeps in each store.
+	markers map[string]*markerStore
 	// busy has the verbs of the exclusive steps that run.
 	busy map[story.Verb]bool
 	// stopVerifier is nil while no verifier runs.
@@ -75,6 +77,7 @@ func newWorld(s story.Story, dir string) *world {
 	w := &world{story: s, dir: dir, net: wire.New(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
 	w.issuer = sync.OnceValue(w.newIssuer)
 	w.raft = (*raftnode.Memory)(memraft.New(func(port *raft.InmemTransport) raft.Transport { return raftPort{port, w} }))
+	w.markers = map[string]*markerStore{}
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")

@@ -94,6 +94,17 @@ type Attempt struct {
 	RepairHold func() string
 }
 
+// Keeps returns why MayReplace forbids a replacement now, or "".
+func (a Attempt) Keeps() string {
+	switch {
+	case a.MayReplace == nil:
+		return "only the running agent may replace it"
+	case !a.MayReplace():
+		return "a freeze, a drain, never_stop or observe mode keeps this process"
+	}
+	return ""
+}
+
 // maxNames is enough to find a name in any one of 256 groups.
 const maxNames = 4096
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/process"
+	"roster/internal/hearing"
 )
 
 // Prepare prepares a start, and calls start with the variables of the process.
@@ -19,8 +20,5 @@ func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
 // ShortenStop makes a stop wait only briefly for deliveries and tasks.
 func ShortenStop(d *Driver) { d.longestStop = time.Second }
 
-// ErrDeaf is the result of the part hearing for a deaf process.
-var ErrDeaf = errDeaf
-
 // ShortenHearing lets the part hearing go on without a wait.
-func ShortenHearing(d *Driver) { d.hearingTimes = hearingTimes{markerStays: 200 * time.Millisecond} }
+func ShortenHearing(d *Driver) { d.hearing.Times = hearing.Times{MarkerStays: 200 * time.Millisecond} }

@@ -42,7 +42,6 @@ func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sha
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	d := &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}
-	d.hearingTimes = usualHearingTimes
 	return &Foreign{checkpart.NewOffer(d.checkParts()), inner, d}, nil
 }
 

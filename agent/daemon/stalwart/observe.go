@@ -34,7 +34,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	p := findProcess(o.PID)
 	if o.PID != 0 {
 		o.Unfinished = o.Unfinished || o.Running && d.needsTakeOver(p)
-		o.Unfinished = o.Unfinished || d.repairIsDue(p)
+		d.observeRepair(p, &o)
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))

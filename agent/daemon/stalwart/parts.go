@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/internal/checkpart"
+	"roster/internal/hearing"
 )
 
 // partOffer passes the parts to Stalwart's home.
@@ -20,12 +21,13 @@ const markerName = "roster-check"
 // checkParts returns the parts that run beside HealthCheck, which only reads. A write that leaves
 // something behind until it expires has a longer interval.
 func (d *Driver) checkParts() []checkpart.Part {
-	entry, hears := &ownEntry{node: d.nodeName()}, &hearingPart{d: d}
+	entry := &ownEntry{node: d.nodeName()}
+	d.hearing.Node, d.hearing.Times = d.nodeName(), hearing.UsualTimes
 	return []checkpart.Part{
 		{Name: checkpart.StoreWrite, Does: "changes an entry in the database", Try: d.writing(entry.write), Interval: 5 * time.Second},
 		{Name: checkpart.MemoryWrite, Does: "writes to the in-memory store", Try: d.writing(writeMemory), Interval: 10 * time.Second},
 		{Name: checkpart.BlobWrite, Does: "writes and reads a blob", Try: d.writing(writeBlob), Interval: 30 * time.Second},
-		{Name: checkpart.Hearing, Does: "hears of a change by another node", Try: hears.try, Interval: 5 * time.Second, MayNotFit: true},
+		{Name: checkpart.Hearing, Does: "hears of a change by another node", Try: d.tryHearing, Interval: hearing.Interval, MayNotFit: true},
 	}
 }
 

@@ -82,10 +82,9 @@ type Driver struct {
 	// already has the wanted settings.
 	started atomic.Bool
 	// attempt has the circumstances in which a part of the check was last tried, or is nil.
-	attempt      atomic.Pointer[checkpart.Attempt]
-	reload       reloadTest
-	repair       deafRepair
-	hearingTimes hearingTimes
+	attempt atomic.Pointer[checkpart.Attempt]
+	reload  reloadTest
+	hearing hearingPart
 
 	mu   sync.Mutex
 	want daemon.Set
@@ -116,7 +115,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid(), hearingTimes: usualHearingTimes}
+	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
 	d.partOffer = checkpart.NewOffer(d.checkParts())
 	facts, err := ReadFacts(c.GetConfig())

@@ -6,119 +6,104 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"roster/agent/internal/jsonfile"
 	"roster/internal/checkpart"
+	"roster/internal/hearing"
 )
 
-// errDeaf is not check.ErrUnhealthy. A deaf node still serves most requests, and all nodes are often deaf
-// together. As sick nodes they would break the floors, which holds the maintenance that cures them.
-var errDeaf = errors.New("Stalwart does not hear the other nodes, so IDLE and push miss new mail, and old passwords may still work")
+// turnRole is hearing.Lock. Stalwart refuses a second role with this name.
+const turnRole = "roster-replacing"
 
-var errRepairRuns = errors.New("the agent replaces a Stalwart that did not hear the other nodes, and waits until the new one does")
-
-// hearingPart runs the part checkpart.Hearing. Only that part uses it, so it needs no lock.
+// hearingPart connects package hearing to Stalwart. Only tryHearing uses its own fields, so it needs no lock.
 type hearingPart struct {
-	d        *Driver
-	state    hearing
+	hearing.Part
 	markerID string
-	turn     replacementTurn
 	// saved is the content of the file, or nil before that was read.
-	saved *hearingFile
+	saved *hearing.Record
 }
 
-type hearingFile struct {
-	hearingRecord
-	Turn string `json:"turn,omitempty"`
-}
-
-func (h *hearingPart) try(ctx context.Context, attempt checkpart.Attempt) error {
-	ctx, cancel := context.WithTimeout(ctx, observeWithin) // other parts judge a slow store
-	defer cancel()
-	h.d.attempt.Store(&attempt)
-	p := h.d.currentProcess(ctx)
-	a := h.d.api(p)
-	if err := h.d.need016(ctx, a); err != nil {
+func (d *Driver) tryHearing(ctx context.Context, attempt checkpart.Attempt) error {
+	d.attempt.Store(&attempt)
+	h, p := &d.hearing, d.currentProcess(ctx)
+	if err := d.need016(ctx, d.api(p)); err != nil {
 		return err
 	}
-	if !h.d.facts.SharedStore {
+	if !d.facts.SharedStore {
 		return checkpart.NotTried("no other node uses this store")
 	}
-	h.load()
-	defer h.save()
-	if h.state.Process != p.ID {
-		h.state = hearing{hearingRecord: hearingRecord{Process: p.ID}}
+	file := filepath.Join(d.spec.Dir, checkpart.RecordFile)
+	if h.saved == nil {
+		h.saved = new(hearing.Record)
+		_ = jsonfile.Read(file, h.saved) // without it, the next changes show the state
+		h.Recall(*h.saved)
 	}
-	err := h.look(ctx, a, attempt)
-	if err != nil { // the wait for a recovery begins when the stores are back
-		h.state.firstMiss, h.state.lastMiss = time.Time{}, time.Time{}
+	err := h.Try(ctx, subscriber{d, p}, attempt)
+	if now := h.Record(); now != *h.saved && jsonfile.Write(file, now) == nil {
+		h.saved = &now
 	}
-	repairs := attempt.MayReplace != nil && !attempt.Observes // `roster agent check` must not end the agent's turn
-	if repairs && err == nil {
-		h.planRepair(ctx, a, p)
-	} else {
-		h.d.repair.due.Store(nil)
-	}
-	switch {
-	case h.state.isDeaf():
-		return fmt.Errorf("%w; %s", errDeaf, h.remedy(p))
-	case repairs && h.turn.own != "":
-		return errRepairRuns
-	case err != nil:
-		return checkpart.NotTried("%v", err)
-	case !h.state.Heard:
-		return checkpart.NotTried("it waits for a change by another node")
-	}
-	return nil
+	return err
 }
 
-// look reads the marker, and changes it if it is this node's turn.
-func (h *hearingPart) look(ctx context.Context, a api, attempt checkpart.Attempt) (err error) {
-	node := h.d.nodeName()
+// subscriber implements hearing.Process.
+type subscriber struct {
+	d *Driver
+	p serverProcess
+}
+
+func (s subscriber) api() api     { return s.d.api(s.p) }
+func (s subscriber) ID() string   { return fmt.Sprint(s.p.ID) }
+func (s subscriber) Kept() string { return s.d.whyNotOverlap(s.p) }
+
+func (s subscriber) Fix() string {
+	const fix = "once its coordinator works, run `roster maintenance run`"
+	if s.d.process == nil {
+		return fix + ", for a container with `-- ssh {node} docker restart NAME`"
+	}
+	return fix
+}
+
+func (s subscriber) View(ctx context.Context, first string) (view hearing.View, err error) {
+	h, a := &s.d.hearing, s.api()
 	if h.markerID == "" {
 		h.markerID, err = a.findMarker(ctx)
 	}
-	if errors.Is(err, errNoMarker) && !attempt.Observes {
-		h.markerID, err = a.createMarker(ctx, node)
+	if errors.Is(err, errNoMarker) && first != "" {
+		h.markerID, err = a.createMarker(ctx, first)
 	}
 	// A node without Redis cannot publish, so its changes would make the others seem deaf.
-	if err = cmp.Or(err, a.checkMemory(ctx)); err != nil {
-		return err
+	if err = cmp.Or(err, a.checkMemory(ctx)); err == nil {
+		view, err = a.viewMarker(ctx, h.markerID)
 	}
-	if err := h.read(ctx, a); err != nil {
-		return err
+	if errors.Is(err, ErrStore) || isTimeout(err) {
+		return view, fmt.Errorf("%w: %w", hearing.ErrStore, err)
 	}
-	if attempt.Observes || !h.state.mustWrite(node, h.d.hearingTimes, time.Now()) {
-		return nil
-	}
-	err = a.changeMarker(ctx, h.markerID, node) // another node may be quicker, and store-write reports the rest
-	h.state = h.state.afterWrite(isTimeout(err))
-	return h.read(ctx, a)
-}
-
-func (h *hearingPart) read(ctx context.Context, a api) error {
-	view, err := a.viewMarker(ctx, h.markerID)
 	if err != nil {
-		h.markerID, h.state.last = "", markerView{}
-		return err
+		h.markerID = ""
 	}
-	h.state = h.state.after(view, h.d.nodeName(), time.Now())
-	return nil
+	return view, err
 }
 
-func (h *hearingPart) file() string { return filepath.Join(h.d.spec.Dir, checkpart.RecordFile) }
-
-func (h *hearingPart) load() {
-	if h.saved == nil {
-		h.saved = new(hearingFile)
-		_ = jsonfile.Read(h.file(), h.saved) // without it, the next changes show the state
-		h.state.hearingRecord, h.turn.own = h.saved.hearingRecord, h.saved.Turn
-	}
+func (s subscriber) Change(ctx context.Context, text string) error {
+	return s.api().change(ctx, "x:Account", s.d.hearing.markerID, object{"description": text})
 }
 
-func (h *hearingPart) save() {
-	if now := (hearingFile{h.state.hearingRecord, h.turn.own}); now != *h.saved && jsonfile.Write(h.file(), now) == nil {
-		h.saved = &now
-	}
+// EmptyCaches also reaches all other processes that hear.
+func (s subscriber) EmptyCaches(ctx context.Context) error {
+	_, err := s.api().create(ctx, "x:Action", object{"@type": "InvalidateCaches"})
+	return err
+}
+
+func (s subscriber) ReadLock(ctx context.Context) (id, node string, err error) {
+	lock, err := s.api().role(ctx, turnRole)
+	return lock.text("id"), lock.text("description"), err
+}
+
+func (s subscriber) CreateLock(ctx context.Context, node string) (string, error) {
+	none := object{"@type": "DisableAll"}
+	return s.api().create(ctx, "x:ClusterRole", object{"name": turnRole, "description": node, "tasks": none, "listeners": none})
+}
+
+func (s subscriber) DeleteLock(ctx context.Context, id string) error {
+	return s.api().destroy(ctx, "x:ClusterRole", id)
 }

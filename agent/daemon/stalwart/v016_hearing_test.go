@@ -11,14 +11,16 @@ import (
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
 	"roster/internal/checkpart"
+	"roster/internal/hearing"
 )
 
 // startPeer runs a second process on the node's stores. The test changes the marker through it.
-func (n *node) startPeer() settings {
+func (n *node) startPeer(web int) settings {
+	own := settings{program.Settings{Base: "http://" + loopback.Address(web), Password: password}, n.T, ""}
 	port := loopback.Ports(n.T, 1)[0]
-	listener := n.manage().create("x:NetworkListener", program.Object{"name": "peer", "protocol": "http", "useTls": true,
+	listener := own.create("x:NetworkListener", program.Object{"name": "peer", "protocol": "http", "useTls": true,
 		"tlsImplicit": false, "bind": program.Object{loopback.Address(port): true}})
-	role := n.manage().create("x:ClusterRole", program.Object{"name": "peer", "tasks": program.Object{"@type": "EnableAll"},
+	role := own.create("x:ClusterRole", program.Object{"name": "peer", "tasks": program.Object{"@type": "EnableAll"},
 		"listeners": program.Object{"@type": "EnableSome", "listenerIds": program.Object{listener: true}}})
 	n.byHand("STALWART_HOSTNAME=peer.example.test", "STALWART_ROLE=peer", "STALWART_RECOVERY_ADMIN=admin:"+password)
 	peer := settings{program.Settings{Base: "http://" + loopback.Address(port), Password: password}, n.T, ""}
@@ -30,21 +32,39 @@ func (n *node) startPeer() settings {
 func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
-	n, _ := imapNode(t, func(s settings) {
+	for _, adopted := range []bool{false, true} {
+		t.Run(fmt.Sprint("adopted=", adopted), func(t *testing.T) { testDeafProcess(t, adopted) })
+	}
+}
+
+func testDeafProcess(t *testing.T, adopted bool) {
+	n, web := imapNode(t, func(s settings) {
 		s.users("boss")
 		s.update("x:Coordinator", program.Object{"@type": "Redis", "url": s.redis})
 	})
+	n.spec.Services[0] = claim("jmap", web) // the driver finds the API of an adopted process there
+	jmapOpen := daemon.Set{"jmap": daemon.Open}
 	d := n.driver()
+	if adopted {
+		n.byHand("STALWART_HOSTNAME="+n.config.GetHostname(), "STALWART_RECOVERY_ADMIN=admin:"+password)
+		n.eventually("it can be adopted", func() error {
+			if !n.observe(d).Adoptable {
+				return errors.New("it does not listen")
+			}
+			return nil
+		})
+	}
 	stalwart.ShortenHearing(d)
-	n.set(d, imapOpen)
-	peer, first := n.startPeer(), n.observe(d).PID
+	n.set(d, jmapOpen)
+	n.works(d)
+	peer, first := n.startPeer(web), n.observe(d).PID
 
 	err := n.try(d, checkpart.Hearing, checkpart.Attempt{Observes: true})
 	if id, _ := peer.Find("x:Account", "roster-hearing"); id != "" || !errors.Is(err, checkpart.ErrNotTried) {
 		t.Fatalf("an observing agent gets %v, and the marker is %q", err, id)
 	}
-	changes, frozen := 0, false
-	attempt := checkpart.Attempt{MayReplace: func() bool { return !frozen }}
+	changes, frozen, hold := 0, false, ""
+	attempt := checkpart.Attempt{MayReplace: func() bool { return !frozen }, RepairHold: func() string { return hold }}
 	await := func(want error) {
 		n.eventually(fmt.Sprint("hearing gives ", want), func() error {
 			id, _ := peer.Find("x:Account", "roster-hearing")
@@ -57,7 +77,7 @@ func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
 		})
 	}
 	stays := func(when string) {
-		if n.set(d, imapOpen); n.observe(d).PID != first || n.observe(d).Unfinished {
+		if n.set(d, jmapOpen); n.observe(d).PID != first || n.observe(d).Unfinished {
 			t.Fatalf("%s, the process is replaced", when)
 		}
 	}
@@ -68,16 +88,16 @@ func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
 	turn := peer.create("x:ClusterRole", program.Object{"name": "roster-replacing", "description": "peer", "tasks": none, "listeners": none})
 	n.loseSubscriptions()
 	for range 20 { // an earlier change may still arrive
-		await(stalwart.ErrDeaf)
+		await(hearing.ErrDeaf)
 	}
 	stays("in another node's turn")
-	if err := n.try(n.open(), checkpart.Hearing, checkpart.Attempt{}); !errors.Is(err, stalwart.ErrDeaf) {
+	if err := n.try(n.open(), checkpart.Hearing, checkpart.Attempt{}); !errors.Is(err, hearing.ErrDeaf) {
 		t.Errorf("a new agent gets %v", err)
 	}
 	n.must(peer.Destroy("x:ClusterRole", turn))
 	awaitTurn := func() {
 		n.eventually("the driver asks for a Set", func() error {
-			if await(stalwart.ErrDeaf); !n.observe(d).Unfinished {
+			if await(hearing.ErrDeaf); !n.observe(d).Unfinished {
 				return errors.New("it does not")
 			}
 			return nil
@@ -86,11 +106,16 @@ func TestADeafProcessIsReplacedOnlyInItsTurnAndIfNothingKeepsIt(t *testing.T) {
 	awaitTurn()
 	frozen = true
 	stays("under a freeze")
+	frozen, hold = false, "safe mode"
+	stays("while the members hold repairs")
 
-	frozen = false
-	n.set(d, imapOpen)
-	if n.modes(d, daemon.Set{"imap": daemon.Open}).PID == first {
+	hold = ""
+	n.set(d, jmapOpen)
+	if n.modes(d, jmapOpen).PID == first {
 		t.Fatal("the deaf process stays")
+	}
+	if notice(n.observe(d), hearing.NoticeReplaced).GetHappenTime() == nil {
+		t.Error("the replacement leaves no notice")
 	}
 	if err := n.try(d, checkpart.Hearing, attempt); err == nil || checkpart.Skipped(err) {
 		t.Errorf("before the new process has heard: %v", err)

@@ -3,16 +3,14 @@ package stalwart
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"strings"
+
+	"roster/internal/hearing"
 )
 
-// The marker is the description of a group without members or permissions. See hearing.go.
-const (
-	markerGroup = "roster-hearing"
-	markerText  = "Roster's check, changed by "
-)
+// The marker is the description of a group without members or permissions. See package hearing.
+const markerGroup = "roster-hearing"
 
 var errNoMarker = errors.New("the group " + markerGroup + " does not exist yet")
 
@@ -27,7 +25,7 @@ func (a api) findMarker(ctx context.Context) (string, error) {
 }
 
 // createMarker creates the group, unless the nodes are not meant to hear each other.
-func (a api) createMarker(ctx context.Context, node string) (id string, err error) {
+func (a api) createMarker(ctx context.Context, text string) (id string, err error) {
 	if has, err := a.hasCoordinator(ctx); !has {
 		return "", cmp.Or(err, errors.New("Stalwart has no coordinator"))
 	}
@@ -36,7 +34,7 @@ func (a api) createMarker(ctx context.Context, node string) (id string, err erro
 		return "", cmp.Or(err, errors.New("Stalwart has no domain yet"))
 	}
 	return a.create(ctx, "x:Account", object{"@type": "Group", "name": markerGroup, "domainId": domain.text("id"),
-		"description": markerPrefix(node) + rand.Text(), "permissions": object{"@type": "Replace"}})
+		"description": text, "permissions": object{"@type": "Replace"}})
 }
 
 func (a api) hasCoordinator(ctx context.Context) (bool, error) {
@@ -46,11 +44,11 @@ func (a api) hasCoordinator(ctx context.Context) (bool, error) {
 
 // viewMarker reads the group as a setting, which comes from the database, and then as a principal, which
 // comes from the cache of accounts.
-func (a api) viewMarker(ctx context.Context, id string) (view markerView, err error) {
+func (a api) viewMarker(ctx context.Context, id string) (view hearing.View, err error) {
 	for _, read := range []struct {
 		method string
 		into   *string
-	}{{"x:Account/get", &view.stored}, {"Principal/get", &view.cached}} {
+	}{{"x:Account/get", &view.Stored}, {"Principal/get", &view.Cached}} {
 		var got struct{ List []object }
 		err := a.objects(ctx, read.method, object{"ids": []string{id}, "properties": []string{"description"}}, &got)
 		if err != nil || len(got.List) == 0 {
@@ -58,12 +56,8 @@ func (a api) viewMarker(ctx context.Context, id string) (view markerView, err er
 		}
 		*read.into = got.List[0].text("description")
 	}
-	if !strings.HasPrefix(view.stored, markerText) {
+	if !strings.HasPrefix(view.Stored, hearing.MarkerText) {
 		return view, errors.New("the account " + markerGroup + " is not Roster's; to try it, rename or delete that account")
 	}
 	return view, nil
-}
-
-func (a api) changeMarker(ctx context.Context, id, node string) error {
-	return a.change(ctx, "x:Account", id, object{"description": markerPrefix(node) + rand.Text()})
 }

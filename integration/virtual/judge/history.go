@@ -52,6 +52,12 @@ const (
 	Stops
 	// Cut means that an agent ended a session of a service that works.
 	Cut
+	// Deafened means that an outage takes the subscription of a Node.
+	Deafened
+	// Replaces means that an agent begins to replace the running process of a Service with a Store.
+	Replaces
+	// Replaced means that this has ended.
+	Replaced
 	// Accepted means that a node has put a Message into its queue.
 	Accepted
 	// Delivered means that the receiver has got a Message.

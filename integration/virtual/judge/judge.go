@@ -127,6 +127,7 @@ type checker struct {
 	setState
 	mailState
 	workState
+	replacementState
 	consentState
 	progressState
 	loadState
@@ -180,6 +181,8 @@ func (c *checker) applyFact(f Fact) {
 		c.acts(f)
 	case Held:
 		c.holds(f)
+	case Deafened, Replaces, Replaced:
+		c.replacement(f)
 	case Cut:
 		c.cut(f)
 	case Accepted, Delivered, Excused, Stranded:

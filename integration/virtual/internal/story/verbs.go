@@ -48,6 +48,14 @@ const (
 
 var outsideVerbs = []Verb{FailUnseen, BanBalancer, StopVerifier}
 
+// Steps that only stories have. They need minutes, which is longer than a schedule.
+const (
+	Deafen Verb = "deafen"
+	Idle   Verb = "idle"
+)
+
+var storyVerbs = []Verb{Deafen, Idle}
+
 // Orders of the operator.
 const (
 	Drain        Verb = "drain"
@@ -138,6 +146,9 @@ var (
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
+		Deafen: {targets: hosts, ways: []string{"running", "also-new"}},
+		Idle:   {targets: hosts},
+
 		FailUnseen:   {targets: hosts, most: 3, ways: []string{"now", "by-work"}},
 		BanBalancer:  {targets: hosts, most: 3},
 		StopVerifier: {ways: []string{"restart", "forget"}},
@@ -169,7 +180,7 @@ var (
 func Verbs() []Verb { return slices.Sorted(maps.Keys(kinds)) }
 
 func pairedVerbs() []Verb {
-	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(outsideVerbs, v) })
+	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(storyVerbs, v) || slices.Contains(outsideVerbs, v) })
 }
 
 // How returns the option `how` of a step, or its default.

@@ -1,0 +1,204 @@
+package virtual
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+	"roster/internal/checkpart"
+	"roster/internal/hearing"
+	"roster/proto/pause"
+)
+
+// noSubscription makes each process of a host deaf.
+const noSubscription fault = "cannot subscribe"
+
+func deaf(pid int64) fault { return fault(fmt.Sprint("process ", pid, " is deaf")) }
+
+// markerStore is what the part hearing keeps in one store.
+type markerStore struct {
+	marker, lock, holder string
+	locks                int
+}
+
+// subscription is the state of a host for that part.
+type subscription struct {
+	// cached is the marker in the cache of the process cachedBy.
+	cached   string
+	cachedBy int64
+	// record is the agent's file.
+	record hearing.Record
+}
+
+// deafen makes processes deaf. Those that still run at its end recover.
+func (w *world) deafen(s story.Step) {
+	faults := map[string]fault{}
+	w.during(func() { w.lasts(s) }, func(n int) {
+		for _, id := range s.Targets {
+			h := w.host(id)
+			if n > 0 {
+				h.combined().note(judge.Deafened)
+				faults[id] = deaf(h.combined().pid())
+			}
+			if s.How() == "also-new" {
+				faults[id] = noSubscription
+			}
+			h.faults[faults[id]] += n
+		}
+	})
+}
+
+// subscribing is a combined driver with the real part hearing.
+type subscribing struct {
+	combined
+	part *hearing.Part
+}
+
+func newSubscribing(c combined) subscribing {
+	part := &hearing.Part{Node: c[0].h.ID, Times: hearing.UsualTimes}
+	part.Recall(c[0].h.subscription.record)
+	return subscribing{c, part}
+}
+
+func (s subscribing) process() subscriber {
+	p := subscriber{d: s.combined[0]}
+	p.d.h.w.locked(func() { p.pid = s.pid() })
+	return p
+}
+
+func (s subscribing) CheckParts() []checkpart.Part {
+	h := s.combined[0].h
+	try := func(ctx context.Context, attempt checkpart.Attempt) error {
+		defer h.w.locked(func() { h.subscription.record = s.part.Record() })
+		return s.part.Try(ctx, s.process(), attempt)
+	}
+	return append(s.combined.CheckParts(), checkpart.Part{Name: checkpart.Hearing, Try: try, MayNotFit: true})
+}
+
+func (s subscribing) Observe(ctx context.Context) (daemon.Observation, error) {
+	o, err := s.combined.Observe(ctx)
+	o.Unfinished = s.part.IsDue(s.process())
+	if n := s.part.Notice(); n != nil {
+		o.Notices = append(o.Notices, daemon.Notice{Notice: n})
+	}
+	return o, err
+}
+
+func (s subscribing) Set(ctx context.Context, want daemon.Set) error {
+	err := s.combined.Set(ctx, want)
+	if p := s.process(); err == nil && s.part.IsDue(p) {
+		s.part.Replace(ctx, p, func() error { return s.replace(ctx, p) })
+	}
+	return err
+}
+
+// replacementTakes is the time until the old process has ended. The ports stay open.
+const replacementTakes = 15 * time.Second
+
+func (s subscribing) replace(ctx context.Context, old subscriber) error {
+	h := old.d.h
+	s.note(judge.Replaces)
+	defer s.note(judge.Replaced)
+	h.w.log.happens("replaced", h.ID)
+	pause.For(ctx, replacementTakes)
+	return old.do(func(*markerStore) error {
+		var oldEnded chan struct{}
+		ended := make(chan struct{})
+		for _, d := range s.combined {
+			if d.running {
+				oldEnded = d.ended
+				d.pid, d.ended, d.sessions = old.pid+100, ended, nil
+			}
+		}
+		close(oldEnded)
+		return nil
+	})
+}
+
+// subscriber implements hearing.Process.
+type subscriber struct {
+	d   *mailDaemon
+	pid int64
+}
+
+// do runs a call of the process's API with the world locked.
+func (s subscriber) do(call func(*markerStore) error) error {
+	return driver{s.d}.do(func(d *mailDaemon) error {
+		switch {
+		case s.pid == 0 || s.pid != d.h.combined().pid():
+			return errGone
+		case d.lacksStore() || d.suffers(hung):
+			return hearing.ErrStore
+		}
+		markers := d.h.w.markers
+		markers[d.store()] = cmp.Or(markers[d.store()], new(markerStore))
+		return call(markers[d.store()])
+	})
+}
+
+func (s subscriber) ID() string { return fmt.Sprint(s.pid) }
+func (subscriber) Kept() string { return "" }
+func (subscriber) Fix() string  { return "run `roster maintenance run`" }
+
+func (s subscriber) View(_ context.Context, first string) (view hearing.View, _ error) {
+	err := s.do(func(store *markerStore) error {
+		store.marker = cmp.Or(store.marker, first)
+		own := &s.d.h.subscription
+		if own.cachedBy != s.pid || !s.d.h.has(deaf(s.pid), noSubscription) {
+			own.cached, own.cachedBy = store.marker, s.pid
+		}
+		view = hearing.View{Stored: store.marker, Cached: own.cached}
+		return nil
+	})
+	return view, err
+}
+
+func (s subscriber) Change(_ context.Context, text string) error {
+	return s.do(func(store *markerStore) error {
+		store.marker, s.d.h.subscription.cachedBy = text, 0
+		return nil
+	})
+}
+
+func (s subscriber) EmptyCaches(context.Context) error {
+	return s.do(func(*markerStore) error {
+		s.d.h.subscription.cachedBy = 0
+		s.d.h.w.log.happens("emptied", s.d.h.ID)
+		return nil
+	})
+}
+
+func (s subscriber) ReadLock(context.Context) (id, node string, err error) {
+	err = s.do(func(store *markerStore) error {
+		id, node = store.lock, store.holder
+		return nil
+	})
+	return id, node, err
+}
+
+func (s subscriber) CreateLock(_ context.Context, node string) (id string, err error) {
+	err = s.do(func(store *markerStore) error {
+		if store.lock != "" {
+			return errors.New("the lock exists")
+		}
+		store.locks++
+		id = fmt.Sprint(store.locks)
+		store.lock, store.holder = id, node
+		return nil
+	})
+	return id, err
+}
+
+func (s subscriber) DeleteLock(_ context.Context, id string) error {
+	return s.do(func(store *markerStore) error {
+		if store.lock == id {
+			store.lock, store.holder = "", ""
+		}
+		return nil
+	})
+}
