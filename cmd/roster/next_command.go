@@ -39,7 +39,7 @@ func printActivateStep(ctx context.Context, sh *shell, link *connect.Link) {
 	}
 	if len(ids) > 0 {
 		slices.SortFunc(ids, placement.Compare)
-		sh.printNext("Next, let Roster manage the nodes. An agent that may only observe first needs `roster agent enable --act`.",
+		sh.printNext("Next, let Roster manage the nodes. Their agents need the rights of `roster agent enable --act`.",
 			"roster node activate "+strings.Join(ids, " "))
 	}
 }

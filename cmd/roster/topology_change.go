@@ -76,8 +76,9 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 		if err != nil {
 			return 0, err
 		}
+		waits := foldAwaitedActivation(planned)
 		planned.GetPlan().Needs = slices.DeleteFunc(planned.GetPlan().GetNeeds(), c.allows)
-		if err := c.sh.printPreview(func(look view.Look) string { return view.Plan(look, planned, c.wide) }); err != nil {
+		if err := c.sh.printPreview(func(look view.Look) string { return view.Plan(look, planned, c.wide) + waits }); err != nil {
 			return 0, err
 		}
 		if c.yes {
@@ -108,6 +109,27 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 		c.sh.printProse("%s\nThis is the plan now:\n", exit.Sentence(err))
 		c.requestID = ""
 	}
+}
+
+// foldAwaitedActivation takes shortages out of a plan if an activation ends them, and returns a line for
+// each of their pools. Members ask for consent to every other shortage of a new topology that has nodes.
+func foldAwaitedActivation(planned *v1.PlanTopologyResponse) (lines string) {
+	plan := planned.GetPlan()
+	hasNodes := slices.ContainsFunc(plan.GetConflicts(), func(c *v1.Conflict) bool {
+		return slices.ContainsFunc(c.GetRules(), func(r *v1.Rule) bool { return strings.HasPrefix(r.GetPath(), "nodes.") })
+	})
+	if !hasNodes || len(planned.GetChanges()) == 0 || slices.Contains(plan.GetNeeds(), whatif.NeedAllowShortage) {
+		return ""
+	}
+	for _, s := range plan.GetShortages() {
+		if s.GetPool() != "" {
+			lines += fmt.Sprintf("Pool %s is filled when you activate its nodes. Until then, status is DEGRADED.\n", s.GetPool())
+		}
+	}
+	if lines != "" {
+		plan.Shortages, plan.Conflicts = nil, nil
+	}
+	return lines
 }
 
 // allows reports whether a flag accepts a need of the plan.

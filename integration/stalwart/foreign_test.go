@@ -22,6 +22,9 @@ status) runs || exit 3; cat "$0.pid" ;;
 esac
 `
 
+// takenOver stands for the driver stalwart with a process that Roster did not start.
+const takenOver = "taken over"
+
 // startForeign starts Stalwart 0.16 on a node without Roster, and waits until it listens. It
 // changes the node's config, so that its agent adopts the process with this driver.
 func (s *mailSite) startForeign(n *cluster.Node, driver string) {
@@ -45,8 +48,8 @@ func (s *mailSite) startForeign(n *cluster.Node, driver string) {
 		s.share(h, cluster.Binary(s.t), c.GetProgram())
 		h.Run("systemctl", "start", "stalwart.service")
 		n.Within = func(argv ...string) []string { return h.Command(argv...).Args }
-	case "stalwart":
-		d.Stalwart = c
+	case takenOver:
+		d.Driver, d.Stalwart = "stalwart", c
 		host.Run("sh", script, "start")
 	case "exec":
 		d.Exec = &filev1.ExecConfig{Start: []string{"sh", script, "start"}, Stop: []string{"sh", script, "stop"}, Status: []string{"sh", script, "status"}}

@@ -42,7 +42,7 @@ func TestImportedTasksNeedNoConsent(t *testing.T) {
 // observeFive starts five Stalwarts without Roster, and agents that observe them.
 func observeFive(t *testing.T, network *netns.Network) *mailSite {
 	s := newMailSite(t, network, scenario{
-		nodes: 5, as: "0.16", mode: v1.ChangeMode_CHANGE_MODE_GATE, tasks: true, drivers: slices.Repeat([]string{"stalwart"}, 5),
+		nodes: 5, as: "0.16", mode: v1.ChangeMode_CHANGE_MODE_GATE, tasks: true, drivers: slices.Repeat([]string{takenOver}, 5),
 		node: func(n *cluster.Node) {
 			n.Observe = true
 			n.Daemons[0].Services = append(n.Daemons[0].Services, &filev1.ServiceConfig{Name: "push"})
@@ -59,14 +59,12 @@ func importTasks(s *mailSite, activate func(*mailSite, []string)) {
 	if now, err := s.Status(); err != nil || now.Sentences.Include(reasons.FixAddToPool) || !now.Sentences.Include(reasons.FixActivateNode) {
 		t.Errorf("status must ask only for the activation: %+v, %v", now, err)
 	}
-	t.Log(s.CLI("status").Stdout)
 	activate(s, next)
 
 	placed := map[string]int{"imap": 5, "smtp-outbound": 5, "housekeeping": 1, "indexing": 2, "push": 1}
 	s.Settled(bound, "imported")
 	s.Until(bound, "the tasks are placed", func(now *cluster.Status) error { return hasReady(now, placed) })
 	s.Until(bound, "OK", isCalm)
-	t.Log(s.CLI("status").Stdout)
 	var got struct{ Topology struct{ Model string } }
 	if err := s.JSON(&got, "status"); err != nil || got.Topology.Model != "unified" {
 		t.Errorf("got %+v, %v", got, err)
@@ -94,6 +92,9 @@ func (s *mailSite) nextCommand(args ...string) []string {
 	result := s.CLI(args...)
 	result.OK(s.t)
 	s.t.Log(result.Stdout)
+	if strings.Contains(result.Stdout, "Conflict") {
+		s.t.Error("the operator sees a conflict that the activation ends")
+	}
 	lines := strings.Split(strings.TrimSpace(result.Stdout), "\n")
 	return strings.Fields(lines[len(lines)-1])[1:]
 }
