@@ -86,13 +86,18 @@ func (p Peers) FailedChecks(n *v1.Node) (count uint32, last *timestamppb.Timesta
 	return count, last
 }
 
-// SharedFaults returns the services of a node whose peers fail their checks together, as in an outage of
-// their store.
+// SharedFaults returns the services of a node whose checks have stopped passing on most peers, as in an
+// outage of their store. If that store is silent, they have no result at first, and fail at different times.
 func (p Peers) SharedFaults(n *v1.Node) (services []string) {
 	for _, a := range n.GetAssignments() {
-		if t := p.of(n, a.GetService()); t.failedChecks > 1 && !t.halfReady() {
+		t := p.of(n, a.GetService())
+		affected, passing := t.failedChecks+t.unclear, t.ready-t.unclear
+		if affected > max(passing, 1) {
 			services = append(services, a.GetService())
 		}
 	}
 	return services
 }
+
+// lostItsResult reports whether an entry is a check that has passed before, and gives no result now.
+func lostItsResult(s *v1.Signal) bool { return ofWorks(s) && s.GetPassed() && s.GetValue() == NoResult }

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -26,6 +27,8 @@ type tally struct {
 	// failedChecks counts the sick nodes that answer. The last of them failed at lastFailure.
 	failedChecks int
 	lastFailure  time.Time
+	// unclear counts the ready nodes with a check that has lost its result.
+	unclear int
 	// passedAfter has the checks and parts that ready nodes try, by the name of their signal. On one of
 	// these nodes, an attempt has passed that began after the failure at this time.
 	passedAfter map[string]time.Time
@@ -111,6 +114,9 @@ func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 func (t *tally) addReady(s subject, by int) {
 	t.ready += by
 	t.grades[s.dependable()] += by
+	if slices.ContainsFunc(s.report.GetSignals(), lostItsResult) {
+		t.unclear += by
+	}
 	switch readCertificate(s).value {
 	case True:
 		t.valid += by

@@ -851,8 +851,8 @@ type HeartbeatAck struct {
 	AllowsRepairs bool `protobuf:"varint,83,opt,name=allows_repairs,json=allowsRepairs,proto3" json:"allows_repairs,omitempty"`
 	// Why it may not, for people.
 	RepairHold string `protobuf:"bytes,84,opt,name=repair_hold,json=repairHold,proto3" json:"repair_hold,omitempty"`
-	// The node's services for which checks fail on several nodes of its store, so
-	// that fewer than half are ready. Nodes recover from that at different times,
+	// The node's services whose checks fail or give no result on most nodes of its
+	// store, and on at least two. Nodes recover from that at different times,
 	// so the agent ends none of their sessions for the next minute.
 	SharedFaults  []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
