@@ -73,9 +73,9 @@ func (w *worker) attempt() checkpart.Attempt {
 		goal, _ := w.a.held.GoalOf(w.name)
 		return goal.AllowsReplacement(w.a.cfg.NeverStop)
 	}
-	is.RepairHold = func() string {
+	is.RepairRefusal = func() string {
 		ack, arrived := w.a.monitor.LastAck()
-		return decide.RepairHold(ack, time.Since(arrived))
+		return decide.RepairRefusal(ack, time.Since(arrived))
 	}
 	return is
 }

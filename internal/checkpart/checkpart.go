@@ -89,9 +89,9 @@ type Attempt struct {
 	// MayReplace reports whether a driver may now replace the daemon's process to repair it. It is nil
 	// outside a running agent.
 	MayReplace func() bool
-	// RepairHold returns why the members now allow no repair that they have not ordered, or "". It is nil
+	// RepairRefusal returns why the members now allow no repair that they have not ordered, or "". It is nil
 	// outside a running agent.
-	RepairHold func() string
+	RepairRefusal func() string
 }
 
 // Keeps returns why MayReplace forbids a replacement now, or "".

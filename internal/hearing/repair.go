@@ -50,7 +50,7 @@ func (h *Part) hold(p Process, attempt checkpart.Attempt) string {
 	if why := attempt.Keeps(); why != "" {
 		return why
 	}
-	return attempt.RepairHold()
+	return attempt.RepairRefusal()
 }
 
 // remedy says what happens to a deaf process, or what the operator must do.

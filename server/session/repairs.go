@@ -7,9 +7,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// repairHold returns why the agent of a node must not replace a running process by itself, or "". That
+// repairRefusal returns why the agent of a node must not replace a running process by itself, or "". That
 // ends sessions, so it waits wherever a repair by the leader would. The agent knows freezes from its set.
-func repairHold(all *common, node *v1.Node, hasLeader bool) string {
+func repairRefusal(all *common, node *v1.Node, hasLeader bool) string {
 	policy := all.state.Effective().GetPolicy().GetRepair()
 	switch {
 	case !hasLeader:

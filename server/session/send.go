@@ -122,8 +122,8 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	}
 	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(node)
 	c.acked.SharedFaults = rule.Peers.SharedFaults(node)
-	c.acked.RepairHold = repairHold(all, node, c.acked.GetHasLeader())
-	c.acked.AllowsRepairs = c.acked.GetRepairHold() == ""
+	c.acked.RepairRefusal = repairRefusal(all, node, c.acked.GetHasLeader())
+	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
 	c.acked.Drained = isDrained(node)
 	c.acked.FailingDomains = all.domains().For(node)
 	addIdentity(c.acked, all, node)

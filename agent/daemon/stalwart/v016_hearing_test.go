@@ -64,7 +64,7 @@ func testDeafProcess(t *testing.T, adopted bool) {
 		t.Fatalf("an observing agent gets %v, and the marker is %q", err, id)
 	}
 	changes, frozen, hold := 0, false, ""
-	attempt := checkpart.Attempt{MayReplace: func() bool { return !frozen }, RepairHold: func() string { return hold }}
+	attempt := checkpart.Attempt{MayReplace: func() bool { return !frozen }, RepairRefusal: func() string { return hold }}
 	await := func(want error) {
 		n.eventually(fmt.Sprint("hearing gives ", want), func() error {
 			id, _ := peer.Find("x:Account", "roster-hearing")

@@ -115,16 +115,16 @@ func (g Goal) AllowsReplacement(neverStop []string) bool {
 	return g.Known && !g.StopsDaemon
 }
 
-// RepairHold returns why the members allow no repair that they have not ordered, or "". ack is their last
+// RepairRefusal returns why the members allow no repair that they have not ordered, or "". ack is their last
 // acknowledgement, or nil.
-func RepairHold(ack *v1.HeartbeatAck, age time.Duration) string {
+func RepairRefusal(ack *v1.HeartbeatAck, age time.Duration) string {
 	switch {
 	case ack == nil || age > ConfirmedFor:
 		return "the agent reaches no member"
 	case ack.GetAllowsRepairs():
 		return ""
-	case ack.GetRepairHold() == "":
+	case ack.GetRepairRefusal() == "":
 		return "the agent's member has an older release"
 	}
-	return ack.GetRepairHold()
+	return ack.GetRepairRefusal()
 }

@@ -38,9 +38,9 @@ func TestOnlyARecentAnswerOfAMemberAllowsARepair(t *testing.T) {
 		"allowed long ago":  {ack: allows, age: 2 * ConfirmedFor, held: true},
 		"no answer":         {held: true},
 		"a released member": {ack: &v1.HeartbeatAck{HasLeader: true}, held: true},
-		"held":              {ack: &v1.HeartbeatAck{RepairHold: "why"}, held: true},
+		"held":              {ack: &v1.HeartbeatAck{RepairRefusal: "why"}, held: true},
 	} {
-		if why := RepairHold(c.ack, c.age); (why != "") != c.held {
+		if why := RepairRefusal(c.ack, c.age); (why != "") != c.held {
 			t.Errorf("%s: %q", name, why)
 		}
 	}

@@ -850,7 +850,7 @@ type HeartbeatAck struct {
 	// that. This lasts until the next acknowledgement, and for at most 10 s.
 	AllowsRepairs bool `protobuf:"varint,83,opt,name=allows_repairs,json=allowsRepairs,proto3" json:"allows_repairs,omitempty"`
 	// Why it may not, for people.
-	RepairHold string `protobuf:"bytes,84,opt,name=repair_hold,json=repairHold,proto3" json:"repair_hold,omitempty"`
+	RepairRefusal string `protobuf:"bytes,84,opt,name=repair_refusal,json=repairRefusal,proto3" json:"repair_refusal,omitempty"`
 	// The node's services whose checks fail or give no result on most nodes of its
 	// store, and on at least two. Nodes recover from that at different times,
 	// so the agent ends none of their sessions for the next minute.
@@ -1043,9 +1043,9 @@ func (x *HeartbeatAck) GetAllowsRepairs() bool {
 	return false
 }
 
-func (x *HeartbeatAck) GetRepairHold() string {
+func (x *HeartbeatAck) GetRepairRefusal() string {
 	if x != nil {
-		return x.RepairHold
+		return x.RepairRefusal
 	}
 	return ""
 }
@@ -1194,7 +1194,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xf0\b\n" +
+	"expireTime\"\xf6\b\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1221,9 +1221,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\ffailure_time\x18P \x01(\v2\x1a.google.protobuf.TimestampR\vfailureTime\x12\x18\n" +
 	"\adrained\x18Q \x01(\bR\adrained\x12A\n" +
 	"\x0ffailing_domains\x18R \x03(\v2\x18.roster.v1.FailingDomainR\x0efailingDomains\x12%\n" +
-	"\x0eallows_repairs\x18S \x01(\bR\rallowsRepairs\x12\x1f\n" +
-	"\vrepair_hold\x18T \x01(\tR\n" +
-	"repairHold\x12#\n" +
+	"\x0eallows_repairs\x18S \x01(\bR\rallowsRepairs\x12%\n" +
+	"\x0erepair_refusal\x18T \x01(\tR\rrepairRefusal\x12#\n" +
 	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
