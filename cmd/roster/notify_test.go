@@ -42,8 +42,10 @@ func TestMembersAndAgentsAreReadyWithoutALeaderOrAMember(t *testing.T) {
 			defer func() { stop(); _ = cmd.Wait() }()
 			message := make([]byte, 64)
 			_ = socket.SetDeadline(time.Now().Add(time.Minute))
-			if n, _, err := socket.ReadFrom(message); err != nil || string(message[:n]) != "READY=1" {
-				t.Errorf("got %q, %v", message[:max(n, 0)], err)
+			for n := 0; string(message[:n]) != "READY=1"; { // an agent also sends its status
+				if n, _, err = socket.ReadFrom(message); err != nil {
+					t.Fatal(err)
+				}
 			}
 		})
 	}
