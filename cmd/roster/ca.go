@@ -52,7 +52,7 @@ Run this command once for each cluster. The file remains valid if the authority 
 			if _, err := os.Lstat(path); err == nil {
 				return fmt.Errorf("write the recovery file: %s exists already\n  fix: name another file", path)
 			}
-			passphrase, err := ask.Passphrase(sh.in, sh.err, true)
+			passphrase, err := ask.Passphrase(ctx, sh.in, sh.err, true)
 			if err != nil {
 				return err
 			}

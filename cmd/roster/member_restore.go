@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -44,7 +45,7 @@ revoked after the snapshot are valid again: revoke them again.`,
 	must(cmd.MarkFlagFilename("from"))
 	cmd.Flags().StringVar(&recovery, "recovery-file", "", "recovery `file` of the certificate authority, which \"roster ca export\" wrote")
 	must(cmd.MarkFlagFilename("recovery-file"))
-	cmd.RunE = func(*cobra.Command, []string) error {
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		named := error(nil)
 		if from == "" {
 			named = errors.New("the snapshot is missing: name its file with --from")
@@ -67,7 +68,7 @@ revoked after the snapshot are valid again: revoke them again.`,
 		// One script may restore all kinds of clusters. A recovery file that exists, though,
 		// shows that the snapshot is the wrong one.
 		if _, err := os.Lstat(recovery); own || err == nil {
-			first, err := sh.restoredAuthority(restored.Restored, recovery)
+			first, err := sh.restoredAuthority(cmd.Context(), restored.Restored, recovery)
 			if err != nil {
 				return fmt.Errorf("restore: %w\n  nothing was changed", err)
 			}
@@ -121,7 +122,7 @@ func (sh *shell) printOldRights(own bool, last string) {
 
 // restoredAuthority returns the authority of a restored cluster: the old one if there is a
 // recovery file, and otherwise a new one. It writes nothing.
-func (sh *shell) restoredAuthority(restored *raftnode.Restored, recovery string) (*authority.First, error) {
+func (sh *shell) restoredAuthority(ctx context.Context, restored *raftnode.Restored, recovery string) (*authority.First, error) {
 	if recovery == "" {
 		return authority.NewFirst(restored.ClusterName, restored.Authorities.GetValidity().AsDuration())
 	}
@@ -135,7 +136,7 @@ func (sh *shell) restoredAuthority(restored *raftnode.Restored, recovery string)
 	if err := authority.CheckRecoveryFile(content, restored.ClusterName); err != nil {
 		return nil, fmt.Errorf("recovery file %s: %w", recovery, err)
 	}
-	passphrase, err := ask.Passphrase(sh.in, sh.err, false)
+	passphrase, err := ask.Passphrase(ctx, sh.in, sh.err, false)
 	if err != nil {
 		return nil, err
 	}

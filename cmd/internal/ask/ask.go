@@ -89,27 +89,45 @@ const PassphraseVariable = "ROSTER_PASSPHRASE"
 
 // Passphrase returns the passphrase from the environment, or asks for it. If it is new,
 // the user types it twice.
-func Passphrase(in io.Reader, out io.Writer, isNew bool) (string, error) {
-	if given := os.Getenv(PassphraseVariable); given != "" {
-		return given, nil
-	}
-	terminal, ok := in.(*os.File)
-	if !ok || !term.IsTerminal(int(terminal.Fd())) {
-		return "", fmt.Errorf("%w\n  fix: set %s", ErrNoTerminal, PassphraseVariable)
-	}
-	read := func(prompt string) (string, error) {
-		fmt.Fprint(out, prompt)
-		text, err := term.ReadPassword(int(terminal.Fd()))
-		fmt.Fprintln(out)
-		return string(text), err
-	}
-	first, err := read("Passphrase: ")
+func Passphrase(ctx context.Context, in io.Reader, out io.Writer, isNew bool) (string, error) {
+	first, err := Secret(ctx, in, out, "Passphrase: ", PassphraseVariable)
 	if err != nil || !isNew {
 		return first, err
 	}
-	again, err := read("Once more: ")
+	again, err := Secret(ctx, in, out, "Once more: ", PassphraseVariable)
 	if err == nil && again != first {
 		err = errors.New("the two passphrases differ")
 	}
 	return first, err
+}
+
+// Secret returns the value of an environment variable, or else asks for it without an echo.
+func Secret(ctx context.Context, in io.Reader, out io.Writer, prompt, variable string) (string, error) {
+	if given := os.Getenv(variable); given != "" {
+		return given, nil
+	}
+	terminal, ok := in.(*os.File)
+	if !ok || !term.IsTerminal(int(terminal.Fd())) {
+		return "", fmt.Errorf("%w\n  fix: set %s", ErrNoTerminal, variable)
+	}
+	fd := int(terminal.Fd())
+	withEcho, err := term.GetState(fd)
+	if err != nil {
+		return "", err
+	}
+	fmt.Fprint(out, prompt)
+	defer fmt.Fprintln(out)
+	var text []byte
+	read := make(chan error, 1)
+	go func() { // as in Line
+		var err error
+		text, err = term.ReadPassword(fd)
+		read <- err
+	}()
+	select {
+	case <-ctx.Done():
+		return "", errors.Join(ctx.Err(), term.Restore(fd, withEcho))
+	case err := <-read:
+		return string(text), err
+	}
 }

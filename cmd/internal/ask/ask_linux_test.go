@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"context"
 	"errors"
 	"io"
 	"testing"
@@ -24,5 +25,16 @@ func TestAQuestionOnAnUnattendedTerminalEnds(t *testing.T) {
 		if answer != c.answer || !errors.Is(err, c.err) {
 			t.Errorf("%s: %q, %v", name, answer, err)
 		}
+	}
+}
+
+func TestAnInterruptEndsTheQuestionForASecret(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	if secret, err := Secret(ctx, testpty.With(t, " a b \n"), io.Discard, "?", "UNSET"); secret != " a b " || err != nil {
+		t.Errorf("%q, %v", secret, err)
+	}
+	interrupt()
+	if _, err := Secret(ctx, testpty.With(t, ""), io.Discard, "?", "UNSET"); !errors.Is(err, context.Canceled) {
+		t.Error(err)
 	}
 }
