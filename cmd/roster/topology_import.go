@@ -95,6 +95,9 @@ func (sh *shell) draft(ctx context.Context, link *connect.Link, name string, wit
 	if errors.Is(err, draft.ErrNothing) {
 		return nil, fmt.Errorf("%w: there is nothing to import\n  fix: write `mode: observe` into an agent's config; `roster node list` shows which agents observe", err)
 	}
+	for _, warning := range with.Warnings(response.GetNodes()) {
+		say(sh.err, "Warning: %s.", warning)
+	}
 	return made, err
 }
 

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
 	"roster/internal/health"
@@ -32,20 +31,10 @@ type set struct {
 func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte, error) {
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	sets := map[string]*set{}
-	var remarks []string
+	remarks := o.Warnings(nodes)
 	for _, n := range nodes {
-		isShared := func(service string) bool { return o.sharesTask(n, service) }
-		services := slices.DeleteFunc(serves(n), isShared)
-		if len(services) == 0 && n.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
-			remarks = append(remarks, n.GetId()+" acts and serves nothing: it is in no pool here, and free for what you add")
-			continue
-		}
-		if len(services) == 0 && health.Unreported(n) {
-			remarks = append(remarks, n.GetId()+" has not reported yet: it is in no pool, so import again")
-			continue
-		}
+		services := o.withoutTasks(n, serves(n))
 		if len(services) == 0 {
-			remarks = append(remarks, n.GetId()+" observes and serves nothing: it is in no pool")
 			continue
 		}
 		pool := topology.PoolName(services)
@@ -53,9 +42,6 @@ func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte,
 			sets[pool] = &set{services: services}
 		}
 		sets[pool].nodes = append(sets[pool].nodes, n.GetId())
-		if silent := slices.DeleteFunc(silentClaims(n, services), isShared); len(silent) > 0 {
-			remarks = append(remarks, fmt.Sprintf("%s could run %s, which does not answer there", n.GetId(), word.List(silent)))
-		}
 	}
 	if len(sets) == 0 {
 		return nil, ErrNothing
@@ -99,16 +85,6 @@ func serves(n *v1.Node) []string {
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(services)))
-}
-
-func silentClaims(n *v1.Node, services []string) (silent []string) {
-	for _, claim := range n.GetClaims().GetServices() {
-		if !slices.Contains(services, claim.GetName()) {
-			silent = append(silent, claim.GetName())
-		}
-	}
-	slices.Sort(silent)
-	return silent
 }
 
 // write returns the topology file with comments.

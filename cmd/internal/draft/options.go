@@ -29,6 +29,11 @@ func (o Options) sharesTask(n *v1.Node, name string) bool {
 	return o.Tasks && background.Is(claim) && claim.GetStorage() != record.Local
 }
 
+// withoutTasks removes the services of a node that belong in shared pools.
+func (o Options) withoutTasks(n *v1.Node, services []string) []string {
+	return slices.DeleteFunc(services, func(name string) bool { return o.sharesTask(n, name) })
+}
+
 // addTaskPools adds a pool for each task and each store whose nodes list it.
 func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 	for _, task := range background.All() {

@@ -12,6 +12,7 @@
 #   smtp-outbound 4
 #
 # alone could run push, which does not answer there
+# b-1 has store b, and a-1 has a: correct `storage`, or split their pool
 # The shared pools take effect after `roster node activate` and `roster maintenance run`.
 name: stores
 pools:
