@@ -105,6 +105,12 @@ func (g Goal) TakesOver() bool {
 	return g.asks(func(r Request) bool { return r.Wanted != v1.Wanted_WANTED_UNSPECIFIED && !r.Blocked.Forbids(r.Wanted) })
 }
 
+// LetsGo reports whether a member has told the agent to only observe the daemon. A freeze or a missing set
+// does not mean that: the process that the agent has started is still its own.
+func (g Goal) LetsGo() bool {
+	return g.Known && g.asks(func(r Request) bool { return r.Blocked.Observe })
+}
+
 // AllowsReplacement reports whether a repair may replace the running process, which ends its sessions.
 func (g Goal) AllowsReplacement(neverStop []string) bool {
 	for name, r := range g.Services {
