@@ -21,7 +21,7 @@ const markerName = "roster-check"
 // checkParts returns the parts that run beside HealthCheck, which only reads. A write that leaves
 // something behind until it expires has a longer interval.
 func (d *Driver) checkParts() []checkpart.Part {
-	entry := &ownEntry{node: d.nodeName()}
+	entry := &ownEntry{node: d.nodeName(), listsPush: serves(d.spec.Services, push)}
 	d.hearing.Node, d.hearing.Times = d.nodeName(), hearing.UsualTimes
 	return []checkpart.Part{
 		{Name: checkpart.StoreWrite, Does: "changes an entry in the database", Try: d.writing(entry.write), Interval: 5 * time.Second},

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"roster/agent/internal/formerunit"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -30,6 +31,11 @@ func CheckSection(daemon string, d *filev1.DaemonConfig) (f strictyaml.Findings)
 		if d.GetDriver() != driverName && has(key) {
 			f.Add("", strictyaml.Path{key}, fmt.Sprintf("driver %q does not read it", d.GetDriver()), "remove it, and set it in Stalwart's unit or container")
 		}
+	}
+	if has("unit") && d.GetDriver() != driverName {
+		f.Add("", strictyaml.Path{"unit"}, fmt.Sprintf("driver %q does not read it", d.GetDriver()), "remove it")
+	} else if has("unit") && !formerunit.IsName(d.GetStalwart().GetUnit()) {
+		f.Add("", strictyaml.Path{"unit"}, "it is not the name of a service", "write the full name, such as stalwart.service")
 	}
 	return f
 }

@@ -34,7 +34,7 @@ func (d *Driver) balancerLimit(ctx context.Context) *v1.Notice {
 		if refusesChecks(limit, ports) {
 			return &v1.Notice{Code: warnBalancerLimited, Advice: true, Text: fmt.Sprintf(
 				"HAProxy's checks of %d SMTP ports would reach Stalwart's limit %q, and take servers down; "+
-					"fix: exempt the balancer, as docs/mail-servers/stalwart.md says under Test messages", ports, limit.text("description"))}
+					"fix: exempt the balancer with `roster agent join --trust`", ports, limit.text("description"))}
 		}
 	}
 	return nil
@@ -43,11 +43,16 @@ func (d *Driver) balancerLimit(ctx context.Context) *v1.Notice {
 // refusesChecks reports whether the checks of some ports reach a limit for each address. One with a
 // condition may exempt the balancer.
 func refusesChecks(limit object, ports int) bool {
-	key, condition := limit.inner("key"), limit.inner("match")
-	perAddress := len(key) == 1 && key.has("remoteIp")
+	condition := limit.inner("match")
 	forAll := condition.text("else") == "true" && len(condition.inner("match")) == 0
 	most, _ := limit.inner("rate")["count"].(float64)
 	milliseconds, _ := limit.inner("rate")["period"].(float64)
 	checks := float64(ports) * milliseconds / float64(balancerCheckEvery.Milliseconds())
-	return limit.has("enable") && perAddress && forAll && checks >= most
+	return limitsEachAddress(limit) && forAll && checks >= most
+}
+
+// limitsEachAddress reports whether a limit counts the connections of each address.
+func limitsEachAddress(limit object) bool {
+	key := limit.inner("key")
+	return limit.has("enable") && len(key) == 1 && key.has("remoteIp")
 }

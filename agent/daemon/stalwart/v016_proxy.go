@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"roster/agent/daemon"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -65,7 +64,7 @@ func (a api) proxiedPorts(ctx context.Context) (map[uint32]bool, error) {
 
 // MarkProxied sets `proxy_protocol` in c at the endpoints where a running Stalwart 0.16 trusts a proxy.
 func MarkProxied(ctx context.Context, c *filev1.DaemonConfig, services []*v1.ServiceClaim) error {
-	f := Foreign{d: &Driver{config: c.GetStalwart(), spec: daemon.Spec{Services: services}, apis: make(apis)}}
+	f := unopened(c.GetStalwart(), services)
 	ports, err := f.d.api(f.find(0)).proxiedPorts(ctx)
 	for _, s := range c.GetServices() {
 		for _, e := range s.GetEndpoints() {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 
 	"roster/agent/check"
 )
@@ -17,14 +18,24 @@ import (
 const entryKind = "x:MemoryLookupKeyValue"
 
 // ownEntry is the one entry that a node has in the lookup list markerName.
-type ownEntry struct{ node, id string }
+// Its value is the time of the write, after pushMark if the node lists the service push.
+type ownEntry struct {
+	node, id  string
+	listsPush bool
+}
+
+const pushMark = "push "
 
 // write gives the entry a new value, since Stalwart skips a write that changes nothing.
 func (e *ownEntry) write(ctx context.Context, a api) error {
-	err := e.set(ctx, a, rand.Text())
+	value := time.Now().UTC().Format(time.RFC3339Nano)
+	if e.listsPush {
+		value = pushMark + value
+	}
+	err := e.set(ctx, a, value)
 	if errors.Is(err, errDeclined) { // it was deleted, or `roster agent check` wrote it in the same moment
 		e.id = ""
-		err = e.set(ctx, a, rand.Text())
+		err = e.set(ctx, a, value)
 	}
 	return failedWrite("database", err)
 }

@@ -807,7 +807,10 @@ type StalwartConfig struct {
 	// Default 18080.
 	ManagementPort uint32 `protobuf:"varint,8,opt,name=management_port,json=managementPort,proto3" json:"management_port,omitempty"`
 	// Added to the program's environment. Its config file can refer to them.
-	Env           map[string]string `protobuf:"bytes,9,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Env map[string]string `protobuf:"bytes,9,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The systemd unit that ran Stalwart before. While the agent manages the node,
+	// it keeps this unit from starting Stalwart.
+	Unit          string `protobuf:"bytes,10,opt,name=unit,proto3" json:"unit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -903,6 +906,13 @@ func (x *StalwartConfig) GetEnv() map[string]string {
 		return x.Env
 	}
 	return nil
+}
+
+func (x *StalwartConfig) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
 }
 
 // CertificateFiles names PEM files.
@@ -1625,7 +1635,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05apply\x18\x03 \x03(\tR\x05apply\x12\x1a\n" +
 	"\bsessions\x18\x04 \x03(\tR\bsessions\x12\x14\n" +
 	"\x05queue\x18\x05 \x03(\tR\x05queue\x12!\n" +
-	"\fend_sessions\x18\x06 \x03(\tR\vendSessions\"\xdf\x02\n" +
+	"\fend_sessions\x18\x06 \x03(\tR\vendSessions\"\xf3\x02\n" +
 	"\x0eStalwartConfig\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x12\x16\n" +
 	"\x06config\x18\x02 \x01(\tR\x06config\x12\x12\n" +
@@ -1635,7 +1645,9 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\rpassword_file\x18\x06 \x01(\tR\fpasswordFile\x12\x1a\n" +
 	"\bhostname\x18\a \x01(\tR\bhostname\x12'\n" +
 	"\x0fmanagement_port\x18\b \x01(\rR\x0emanagementPort\x129\n" +
-	"\x03env\x18\t \x03(\v2'.roster.file.v1.StalwartConfig.EnvEntryR\x03env\x1a6\n" +
+	"\x03env\x18\t \x03(\v2'.roster.file.v1.StalwartConfig.EnvEntryR\x03env\x12\x12\n" +
+	"\x04unit\x18\n" +
+	" \x01(\tR\x04unit\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +

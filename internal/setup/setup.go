@@ -1,0 +1,45 @@
+// Package setup describes changes to a host and its mail server, so that the operator can read them before
+// they are made. The agent's packages make the plans, and the command line shows and runs them. It must not
+// know either.
+package setup
+
+import "context"
+
+// Plan has only the steps that are still needed. So a command that has failed can be repeated.
+type Plan struct {
+	Steps []Step
+	// Notes say what the operator should know before the steps run.
+	Notes []string
+	// Advice says what the operator should do afterwards.
+	Advice []string
+}
+
+// Step is one change. Its text begins with a verb.
+type Step struct {
+	Text string
+	Do   func(context.Context) error
+}
+
+// Add appends a step.
+func (p *Plan) Add(text string, do func(context.Context) error) {
+	p.Steps = append(p.Steps, Step{text, do})
+}
+
+// Join has the flags of `roster agent join` that concern a running Stalwart.
+type Join struct {
+	TakeOver, Trust bool
+	// These replace the values in the config, unless they are empty.
+	Balancers                    []string
+	Storage, Admin, PasswordFile string
+}
+
+// These functions plan for the agent's config at path, and change nothing. Package agent sets them, because
+// an exported function there would have to stay for ever.
+var (
+	PlanJoin     func(ctx context.Context, path string, asked Join) (Plan, error)
+	PlanGiveBack func(path string) (Plan, error)
+)
+
+// NoteProcess is for a join without a plan. It tells the agent if its Stalwart started before another node's
+// plan made it trust a proxy. It does nothing if that cannot be found out.
+var NoteProcess func(ctx context.Context, path string)
