@@ -12,8 +12,10 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
+	"roster/agent/daemon/procfs"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/formerunit"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
@@ -63,6 +65,9 @@ type worker struct {
 	drains *jsonfile.Map[drainStart]
 	// unmanaged is set if the daemon last ran without Roster.
 	unmanaged mark
+	// formerUnit ran the daemon before the agent did, or is nil. withoutHeader is takeover.WithoutHeader.
+	formerUnit    *formerunit.Unit
+	withoutHeader procfs.ID
 
 	// goal is the goal of the last step.
 	goal  decide.Goal
@@ -97,6 +102,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.watch = &daemonWatch{a: a, spec: spec, health: w.health}
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
+	w.beginTakeover(d, spec)
 	w.builtin = d.GetDriver() == DriverBuiltin
 	watched := w.driver == nil && !w.builtin // the others are parts of the agent's own program
 	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.IsPlaced; w.driver == nil {
@@ -189,7 +195,10 @@ func (w *worker) step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
+	unitFault := w.followOwner(ctx, goal)
+	w.claimHeader()
 	facts := w.observe(ctx, goal)
+	facts.Seen.AddWarning(warnFormerUnit, unitFault)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))
 	return w.act(ctx, goal, facts, plan)

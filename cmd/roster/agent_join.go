@@ -1,27 +1,31 @@
 package main
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"time"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/ask"
+	"roster/internal/setup"
 	"roster/proto/reasons"
 )
 
+// agentJoin has the flags of `agent join`.
+type agentJoin struct {
+	sh       *shell
+	path     string
+	flags    discoverFlags
+	start    agentStartFlags
+	takeover takeoverFlags
+}
+
 func newAgentJoin(sh *shell) *cobra.Command {
-	var path string
-	var flags discoverFlags
-	var start agentStartFlags
+	j := &agentJoin{sh: sh}
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
 		Short: "Get a certificate for the agent of this host",
@@ -41,64 +45,104 @@ file. The command then names the flags that are missing.
 With --start, every question needs an answer. The command then does the work of "roster agent
 enable", and waits until the agent reports: for 2 minutes, or --timeout.
 
+--take-over and --trust are for a running Stalwart. They show their changes, ask, and restart
+no daemon. Without --password-file they ask for the password, or read ` + passwordVariable + `.
+With them, the command can be repeated: it edits an existing config, and keeps a certificate.
+
 If the agent's certificate expired because it could not reach a member, run this command
 again with a new token. The node's services continue to run.`,
 		Example: "  roster agent join roster-agent-… --config /etc/roster/agent.yaml",
 		Args:    arguments(1, 1),
 	}
-	addAgentConfigFlag(cmd, &path)
-	flags.addTo(cmd)
-	start.addTo(cmd)
+	addAgentConfigFlag(cmd, &j.path)
+	j.flags.addTo(cmd)
+	j.start.addTo(cmd)
+	j.takeover.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := sh.parseToken(args[0], identity.Agent)
 		if err != nil {
 			return err
 		}
-		if err := start.check(cmd.Context(), path); err != nil {
-			return err
-		}
-		_, err = os.Lstat(filepath.Dir(path))
-		newFolder := errors.Is(err, fs.ErrNotExist)
-		written, err := writeDiscovered(cmd.Context(), sh, &flags, path, start.wanted)
-		if err != nil {
-			return err
-		}
-		place, err := joinAgent(cmd.Context(), sh, token, path)
-		if err != nil {
-			if written {
-				_ = os.Remove(path) // if it stays, the next attempt uses it
-			}
-			if written && newFolder {
-				_ = os.Remove(filepath.Dir(path))
-			}
-			return err
-		}
-		result := writtenCertificate(identity.In(place.Dir))
-		if written {
-			sh.printLine("%s was written.", path)
-			result.Files = append(result.Files, path)
-		}
-		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
-		warnOfMixedUsers(sh, path)
-		if start.wanted {
-			if err := startAgent(cmd.Context(), sh, start.act); err != nil {
-				return err
-			}
-			printImportStep(sh)
-			return sh.printData(result)
-		}
-		next := "roster agent --config " + path
-		if path == cmd.Flag("config").DefValue && hasUnit("roster-agent") {
-			next = "roster agent enable"
-		}
-		if flags.missing != "" {
-			sh.printLine("Warning: the config lacks daemons of this host, because these answers are missing:\n%s"+
-				"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", flags.missing, path)
-		}
-		sh.printLine("Start its agent:  %s", next)
-		return sh.printData(result)
+		return j.run(cmd.Context(), token)
 	}
 	return cmd
+}
+
+func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
+	if j.takeover.TakeOver && j.start.wanted {
+		j.start.act = true
+	}
+	if err := j.start.check(ctx, j.path); err != nil {
+		return err
+	}
+	var made newFiles
+	place, plan, err := j.join(ctx, token, &made)
+	if err != nil {
+		made.remove()
+		return err
+	}
+	for _, path := range made.files {
+		j.sh.printLine("%s was written.", path)
+	}
+	j.sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
+	warnOfMixedUsers(j.sh, j.path)
+	if !j.takeover.given() && len(made.files) > 0 {
+		setup.NoteProcess(ctx, j.path)
+	}
+	if err := runSetup(ctx, j.sh, plan); err != nil {
+		return err
+	}
+	if j.start.wanted {
+		if err := startAgent(ctx, j.sh, j.start.act); err != nil {
+			return err
+		}
+		printImportStep(j.sh)
+	} else {
+		j.printStartStep()
+	}
+	result := writtenCertificate(identity.In(place.Dir))
+	result.Files = append(result.Files, made.files...)
+	return j.sh.printData(result)
+}
+
+// join writes a missing config, lets the operator confirm further changes, and gets the certificate.
+func (j *agentJoin) join(ctx context.Context, token identity.Token, made *newFiles) (place agent.Place, plan setup.Plan, err error) {
+	if err := j.ensureConfig(ctx, made); err != nil {
+		return place, plan, err
+	}
+	if plan, err = j.takeover.agreedPlan(ctx, j.sh, j.path, &j.flags); err != nil {
+		return place, plan, err
+	}
+	if place, err = agent.ReadPlace(j.path); err != nil {
+		return place, plan, err
+	}
+	if j.takeover.given() && hasJoined(place, token) {
+		return place, plan, nil
+	}
+	return place, plan, joinAgent(ctx, j.sh, token, place)
+}
+
+// hasJoined reports whether a node has a valid certificate from an authority that the token names.
+func hasJoined(place agent.Place, token identity.Token) bool {
+	files := identity.In(place.Dir)
+	who, err := files.Identity()
+	sameIssuer := slices.ContainsFunc(token.Fingerprints, func(sum []byte) bool { return bytes.Equal(sum, files.Issuer()) })
+	return err == nil && who.Name == place.Node && sameIssuer && !files.Expired()
+}
+
+func (j *agentJoin) printStartStep() {
+	next := "roster agent --config " + j.path
+	if j.path == defaultAgentConfig && hasUnit("roster-agent") {
+		next = "roster agent enable"
+		if j.takeover.TakeOver {
+			next += " --act"
+		}
+	}
+	if j.flags.missing != "" {
+		j.sh.printLine("Warning: the config lacks daemons of this host, because these answers are missing:\n%s"+
+			"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", j.flags.missing, j.path)
+	}
+	j.sh.printLine("Start its agent:  %s", next)
 }
 
 func warnOfMixedUsers(sh *shell, path string) {
@@ -111,54 +155,12 @@ func warnOfMixedUsers(sh *shell, path string) {
 	}
 }
 
-// firstAnswerWithin is how long `agent join` waits for a sign that a person is at the terminal.
-const firstAnswerWithin = 15 * time.Second
-
-// writeDiscovered writes a config if path does not exist, and reports whether it wrote one.
-// Scripts for 0.1.0 answer no questions, even if they run on a terminal. So if neither a flag
-// nor an answer describes the host, the config has only the daemons that are known completely.
-// With needsAnswers, a missing answer is an error instead.
-func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string, needsAnswers bool) (bool, error) {
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		if err == nil && (len(flags.Balancers)+len(flags.labels) > 0 || flags.Region+flags.Zone != "") {
-			err = fmt.Errorf("%s exists, so --region, --zone, --label and --balancer would have no effect\n  fix: leave these flags out, and write the values into that file", path)
-		}
-		return false, err
-	}
-	described := needsAnswers || flags.given()
-	_, text, err := flags.discover(ctx, func(question string) (string, error) {
-		if described {
-			return ask.Line(ctx, sh.in, sh.err, question)
-		}
-		if flags.missing == "" {
-			if answer, err := ask.LineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin); err == nil || ctx.Err() != nil {
-				described = true
-				return answer, err
-			}
-		}
-		return "", agent.ErrUnanswered
-	})
-	switch {
-	case err == nil:
-		err = agent.WriteNewConfig(path, text)
-		return err == nil, err
-	case described || ctx.Err() != nil:
-		return false, err
-	}
-	sh.printProse("Warning: the config gets no daemons: %v\n  Then delete the config, and run `roster agent discover --write`.", err)
-	return agent.WriteFirstConfig(path)
-}
-
-// joinAgent gets and stores the certificate of the agent with this config file. The use of
+// joinAgent gets and stores the certificate of an agent. The use of
 // a token cannot be undone, so all checks come first.
-func joinAgent(ctx context.Context, sh *shell, token identity.Token, path string) (agent.Place, error) {
-	place, err := agent.ReadPlace(path)
-	if err != nil {
-		return place, err
-	}
+func joinAgent(ctx context.Context, sh *shell, token identity.Token, place agent.Place) error {
 	clusterID, err := place.Check()
 	if err != nil {
-		return place, fmt.Errorf("join: %w", err)
+		return fmt.Errorf("join: %w", err)
 	}
 	ctx, cancel := sh.connect.Call(ctx)
 	defer cancel()
@@ -167,7 +169,7 @@ func joinAgent(ctx context.Context, sh *shell, token identity.Token, path string
 		err = place.Store(joined)
 	}
 	if err != nil {
-		return place, fmt.Errorf("join: %w", explainOtherCluster(err, place.Dir, clusterID))
+		return fmt.Errorf("join: %w", explainOtherCluster(err, place.Dir, clusterID))
 	}
-	return place, nil
+	return nil
 }

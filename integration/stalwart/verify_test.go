@@ -134,11 +134,14 @@ func (s *verifiedSite) reachesLimit(what string, from *netns.Host) {
 func (s *verifiedSite) exemptOffice() {
 	s.t.Helper()
 	own := strings.NewReplacer("10.0.0.20", s.office.Address, "10.0.0.9", netns.Hub, "boss@example.org", fmt.Sprintf("'admin:%s'", password))
+	script := ""
 	for _, block := range manual.Read(s.t, "../..", "docs/mail-servers/stalwart.md").Blocks {
-		if strings.Contains(block.Text, "x:MtaInboundThrottle/get") {
-			s.hosts[s.like[0].GetId()].Run("sh", "-ec", own.Replace(block.Text))
+		if strings.Contains(block.Text, "call '") {
+			script += block.Text + "\n"
 		}
 	}
+	script = strings.ReplaceAll(script, ":8080/", ":18080/") // JMAP has TLS at this site
+	s.hosts[s.like[0].GetId()].Run("sh", "-ec", own.Replace(script))
 	cluster.Until(s.t, bound, "the exemption is in force", func() error {
 		round := s.verify("after the recipe", s.office)
 		if round.Code == 1 {

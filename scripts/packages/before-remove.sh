@@ -11,6 +11,10 @@ esac
 systemctl disable --now roster-server.service roster-agent.service roster-render.service roster-verify.service roster-gate.service
 set +e # nothing below may prevent the removal
 
+# No agent will restart a daemon, so its unit must, also if `roster agent give-back` fails below.
+rm -f /etc/systemd/system/*.service.d/zz-roster-taken-over.conf
+systemctl daemon-reload
+
 gate=
 for table in $(nft list tables inet 2>/dev/null | awk '$3 ~ /^roster_gate/ {print $3}'); do
   gate=$gate$(nft list table inet "$table")
@@ -42,6 +46,10 @@ daemons() {
 }
 
 grep -qs '^daemons:' /etc/roster/agent.yaml || exit 0
+if daemons | grep -qE '^[^ ]+ stalwart [^-]'; then # it was taken over from a unit
+  echo "roster: giving Stalwart back to its unit"
+  roster agent give-back --yes >/dev/null
+fi
 all=$(daemons)
 [ -n "$all" ] || echo "roster: the state of the mail daemons is unknown; fix: start and enable those in /etc/roster/agent.yaml"
 echo "$all" | while read -r name driver unit software state; do
@@ -49,7 +57,7 @@ echo "$all" | while read -r name driver unit software state; do
     systemd)
       if ! systemctl --quiet is-enabled "$unit"; then
         echo "roster: $unit is not enabled; to use it after a boot: systemctl enable --now $unit"
-      elif [ "$state" = runs ]; then
+      elif [ "$state" = runs ] || { [ "$software" = stalwart ] && systemctl --quiet is-active "$unit"; }; then
         continue
       # The gate names the daemons that Roster keeps stopped. The next boot would start them too.
       # A Stalwart of another version could damage a shared store, so the operator decides.

@@ -8,8 +8,8 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// usualBalancerPort is where a discovered config answers balancers.
-const usualBalancerPort = ":7410"
+// UsualBalancerPort is where a discovered config answers balancers.
+const UsualBalancerPort = ":7410"
 
 // balancer checks the config of the port for load balancers.
 func (c *checker) balancer() {

@@ -39,7 +39,7 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 		config.Node, _ = os.Hostname() // an empty id is reported below
 	}
 	if len(q.Balancers) > 0 {
-		config.Balancer = &filev1.BalancerConfig{Listen: usualBalancerPort, Allow: q.Balancers}
+		config.Balancer = &filev1.BalancerConfig{Listen: UsualBalancerPort, Allow: q.Balancers}
 	}
 	for _, d := range found {
 		missing, err := q.complete(ctx, d)

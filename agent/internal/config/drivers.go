@@ -121,6 +121,9 @@ func softwareOf(d *filev1.DaemonConfig) software {
 // SoftwareName returns the key of the section that a daemon's mail server has in its config, or "".
 func SoftwareName(d *filev1.DaemonConfig) string { return softwareOf(d).name }
 
+// FormerUnit returns the unit from which the agent has taken a daemon over, or "".
+func FormerUnit(d *filev1.DaemonConfig) string { return d.GetStalwart().GetUnit() }
+
 // alwaysOn returns the services that run whenever a daemon runs.
 func alwaysOn(d *filev1.DaemonConfig) []string {
 	if d.GetStalwart() == nil {

@@ -132,15 +132,11 @@ func emptyParts(raw *filev1.AgentConfig) (f strictyaml.Findings) {
 
 // ReadPlace reads only the node id and the data folder. The rest of the file may be incomplete.
 func ReadPlace(path string) (node, dir string, err error) {
-	src, err := readConfig(path)
+	f, err := ReadFile(path)
 	if err != nil {
 		return "", "", err
 	}
-	raw := &filev1.AgentConfig{}
-	if err := configFile.Read(path, src, raw).Check(nil); err != nil {
-		return "", "", err
-	}
-	place := configOf(raw, filepath.Dir(path))
+	place := f.Resolve(f.Content)
 	if place.Node == "" || place.Dir == "" {
 		return "", "", fmt.Errorf("%s: an agent that joins has an id and a data folder\n  fix: add `node: mail-1` and `dir: /var/lib/roster/agent`", path)
 	}

@@ -16,7 +16,15 @@ var ErrWritable = errors.New("other users may change the agent's config")
 
 // checkOwnConfig returns an error if anyone except root and the agent's user can change
 // or replace the config file.
-func checkOwnConfig(path string) error {
+func checkOwnConfig(path string) error { return checkPath(path, ErrWritable) }
+
+// CheckProgram is like that check of the config, for a program that the agent is to start with its own rights.
+func CheckProgram(path string) error {
+	return checkPath(path, errors.New("the agent would start a program as root that other users may change"))
+}
+
+// checkPath wraps risk in its error.
+func checkPath(path string, risk error) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return err
@@ -25,25 +33,25 @@ func checkOwnConfig(path string) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(checkOwner(path), checkOwner(target))
+	return cmp.Or(checkOwner(path, risk), checkOwner(target, risk))
 }
 
 // checkOwner checks the owner and the mode of a file, and of all folders above it.
-func checkOwner(path string) error {
+func checkOwner(path string, risk error) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
 	owner := info.Sys().(*syscall.Stat_t).Uid // always so on Linux
 	if owner != 0 && int(owner) != os.Geteuid() {
-		return fmt.Errorf("%w: %s belongs to user %d\n  fix: chown root %s", ErrWritable, path, owner, path)
+		return fmt.Errorf("%w: %s belongs to user %d\n  fix: chown root %s", risk, path, owner, path)
 	}
 	// In a folder with the sticky bit, such as /tmp, users cannot replace files of others.
 	if info.Mode()&0o022 != 0 && info.Mode()&fs.ModeSticky == 0 {
-		return fmt.Errorf("%w: %s has mode %v\n  fix: chmod go-w %s", ErrWritable, path, info.Mode(), path)
+		return fmt.Errorf("%w: %s has mode %v\n  fix: chmod go-w %s", risk, path, info.Mode(), path)
 	}
 	if parent := filepath.Dir(path); parent != path {
-		return checkOwner(parent)
+		return checkOwner(parent, risk)
 	}
 	return nil
 }

@@ -146,20 +146,36 @@ func (s *session) close() {
 // opens a new session to send it. Members use the change mode to plan moves, and to
 // limit how many nodes restart at once.
 func (l *Link) ClaimMode(daemon string, mode v1.ChangeMode) {
-	if !l.held.setMode(daemon, mode) {
-		return
+	if l.held.setMode(daemon, mode) {
+		l.noteNewClaims()
 	}
+}
+
+// ClaimNoHeader says whether a daemon's endpoints are claimed without their PROXY header.
+func (l *Link) ClaimNoHeader(daemon string, none bool) {
+	was, _ := l.noHeader.Swap(daemon, none)
+	if hadNone := was == true; hadNone != none {
+		l.noteNewClaims()
+	}
+}
+
+func (l *Link) noteNewClaims() {
 	select {
 	case l.claimsChanged <- struct{}{}:
 	default:
 	}
 }
 
-// claimsNow returns the claims with the current change modes.
+// claimsNow returns the claims with the current change modes and headers.
 func (l *Link) claimsNow() *v1.NodeClaims {
 	claims := proto.CloneOf(l.cfg.Claims)
 	for _, c := range claims.GetServices() {
 		c.ChangeMode = l.held.mode(c.GetDaemon())
+		if none, _ := l.noHeader.Load(c.GetDaemon()); none == true {
+			for _, e := range c.GetEndpoints() {
+				e.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED
+			}
+		}
 	}
 	return claims
 }

@@ -50,7 +50,7 @@ func (server) Discover(_ context.Context, p discover.Process, d *discover.Daemon
 	c.Preset, c.Stalwart = "", &filev1.StalwartConfig{}
 	if c.GetDriver() == "process" {
 		c.Driver = "stalwart"
-		c.Stalwart, err = toStart(p)
+		c.Stalwart, err = ToStart(p)
 		if host, _ := os.Hostname(); !strings.Contains(cmp.Or(c.Stalwart.GetHostname(), host), ".") {
 			d.Note("its host name is not a full name; for Stalwart 0.16, write one such as mail-1.example.org into `stalwart.hostname`")
 		}
@@ -82,8 +82,8 @@ func addQuestions(d *discover.Daemon) {
 	}
 }
 
-// toStart returns what the agent needs to start a process like p.
-func toStart(p discover.Process) (*filev1.StalwartConfig, error) {
+// ToStart returns what the agent needs to start a process like p.
+func ToStart(p discover.Process) (*filev1.StalwartConfig, error) {
 	config := cmp.Or(p.Flag("--config", "-c"), p.Environment("CONFIG_PATH"))
 	if config == "" {
 		return nil, errors.New("it was started without --config\n  fix: write the agent's config yourself")

@@ -47,7 +47,7 @@ func prepare(t *testing.T) string {
 			}
 		}
 	}
-	run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only", "--no-install-recommends"}, strings.Fields(operatorsTools)...)...)
+	run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only", "--no-install-recommends"}, strings.Fields("haproxy "+operatorsTools)...)...)
 	run("chroot", root, "sh", "-ec", `cd /root
 		ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519
 		cp .ssh/id_ed25519.pub .ssh/authorized_keys
@@ -64,7 +64,7 @@ func prepare(t *testing.T) string {
 	}
 	run("cp", stalwart.Path, filepath.Join(dir, "stalwart"))
 	run("go", "build", "-o", filepath.Join(home, "fake-stalwart"), "roster/integration/fakestalwart/cmd/stalwart")
-	run("tar", "-czf", filepath.Join(home, "stalwart.tar.gz"), "-C", dir, "stalwart")
+	run("tar", "-I", "gzip -1", "-cf", filepath.Join(home, "stalwart.tar.gz"), "-C", dir, "stalwart")
 	return dir
 }
 

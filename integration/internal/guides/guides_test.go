@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	install  = "start/install.md"
-	first    = "start/first-cluster.md"
-	shared   = "mail-servers/README.md"
-	stalwart = "mail-servers/stalwart.md"
+	install     = "start/install.md"
+	first       = "start/first-cluster.md"
+	shared      = "mail-servers/README.md"
+	stalwart    = "mail-servers/stalwart.md"
+	stalwart015 = "mail-servers/stalwart-0.15.md"
 )
 
 // step is a part of a page, and what must be true after it.
@@ -75,6 +76,7 @@ var guides = map[string]guide{
 	"Adopting":    adopting,
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
+	"Takeover":    takeover(),
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),
 }
@@ -112,12 +114,16 @@ func preset(name, unit string, services int, ports ...string) guide {
 }
 
 func stalwartGuide(version string) guide {
+	settings := step{page: stalwart, section: "3."}
+	if version == "0.15" {
+		settings = step{page: stalwart015, section: "The config"}
+	}
 	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}, steps: threeMembers}.and(
 		step{page: stalwart, section: "1.", then: func(s *site) {
 			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
 		}},
 		step{page: stalwart, section: "2."},
-		step{page: stalwart, section: "Stalwart " + version},
+		settings,
 		step{page: shared, section: "1."},
 		step{page: stalwart, section: "4."},
 		step{page: shared, section: "3.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
@@ -126,13 +132,17 @@ func stalwartGuide(version string) guide {
 		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
 	)
 	if version == "0.15" {
-		g = g.and(step{page: stalwart, section: "Exemptions"})
+		g = g.and(step{page: stalwart015, section: "Exemptions"})
 	}
 	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
 		s.open("993", "mail-1", "mail-2", "mail-3")
 		s.open("25", "mail-4", "mail-5")
-	}}, step{page: stalwart, section: "Upgrades", then: func(s *site) {
-		s.until("mail-2", "pgrep -x -o stalwart", `\d+`, 1)
+		for _, node := range s.nodes {
+			s.sh(node, "cp /usr/local/bin/stalwart stalwart.new; echo >>stalwart.new", "")
+		}
+	}}, step{page: stalwart, section: "A patch version", then: func(s *site) {
+		s.sh("mail-3", "cmp stalwart.new /proc/$(pgrep -x -o stalwart)/exe", "")
+		s.sh("mail-2", "cmp /usr/local/bin/stalwart~ /proc/$(pgrep -x -o stalwart)/exe", "")
 		s.healthy()
 		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
 		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
@@ -144,6 +154,10 @@ func stalwartGuide(version string) guide {
 	if version == "0.15" { // its command must also edit the config
 		return g
 	}
+	g = g.and(step{page: stalwart, section: "A restart", then: func(s *site) {
+		_ = s.logIn("mail-1").Close()
+		s.healthy()
+	}}, step{page: stalwart, section: "A call"})
 	return g.and(step{page: stalwart, section: "A new password", then: func(s *site) {
 		s.healthy()
 		s.sh("mail-5", "grep -q walnut /etc/roster/stalwart-password; roster agent check", "")
@@ -189,13 +203,14 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	if version == "" {
 		return nil
 	}
-	changes = []string{"maintenance run -- ssh", "maintenance run --yes --bake 1s -- ssh"}
+	changes = []string{"maintenance run", "maintenance run --yes --bake 1s",
+		"admin: admin", "admin: admin\n      env: {" + strings.Replace(stalwartVariable(), "=", `: "`, 1) + `"}`}
 	if version == "0.15" {
 		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
 			"- name: push", "#", "- name: indexing", "#", "- name: housekeeping", "#", "- {name: push,", "#", "- {name: chores,", "#")
 	}
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
-		return append(changes, "admin: admin", "admin: admin\n      env: {FAKE_STORE: /shared}")
+		return changes
 	}
 	found, err := program.Find("")
 	if err != nil {

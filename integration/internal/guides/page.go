@@ -32,7 +32,7 @@ type Block struct {
 }
 
 var (
-	hostsInProse = regexp.MustCompile(`\*\*(each node|store|mail-\d(?: and mail-\d)?)\*\*`)
+	hostsInProse = regexp.MustCompile(`\*\*(each node|store|lb|mail-\d(?: and mail-\d)?)\*\*`)
 	fileInProse  = regexp.MustCompile("(?i)(write|add to|into) `([^`]+)`")
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )

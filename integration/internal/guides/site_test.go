@@ -40,6 +40,8 @@ func address(host string) string {
 	switch host {
 	case "store":
 		return "10.0.0.10"
+	case "lb":
+		return "10.0.0.9"
 	case "client":
 		return "10.0.0.100"
 	}
@@ -66,7 +68,7 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 		h.Run("hostname", name)
 		h.Run("sh", "-c", `echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/yes`)
 		s.hosts[name] = h
-		if name != "store" {
+		if strings.HasPrefix(name, "mail-") {
 			s.nodes = append(s.nodes, name)
 		}
 	}
@@ -76,7 +78,7 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 var (
 	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer)-[\w-]{40,}`)
 	printedCommand = regexp.MustCompile(`(?m)^  (roster .*)`)
-	asks           = regexp.MustCompile(`(?m)^roster (topology apply|maintenance run --bake) .*`)
+	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back)`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
@@ -131,7 +133,7 @@ func (s *site) typed(host, text string) string {
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	return strings.NewReplacer(slices.Concat(s.changes, []string{
 		"agent join TOKEN", "agent join " + s.tokens["agent"], "roster join TOKEN", "roster join " + s.tokens["member"], "TOKEN", s.tokens["viewer"],
-		"--bake 5m", "--bake 1s", "-u admin ", "-u admin:" + password + " ",
+		"--bake 5m", "--bake 1s", "-u boss@example.org ", "-u boss@example.org:" + password + " ", "-u admin ", "-u admin:" + password + " ",
 		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 }
@@ -157,13 +159,20 @@ func (s *site) sh(host, commands, input string) {
 func (s *site) try(host, commands, input string) (string, error) {
 	cmd := s.hosts[host].Command("bash", "-e", "-o", "pipefail", "-c", "cd\n"+commands)
 	cmd.Env = []string{"HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"}
-	if os.Getenv("ROSTER_TEST_STALWART") == "" {
-		cmd.Env = append(cmd.Env, "FAKE_STORE=/shared")
-	}
+	cmd.Env = append(cmd.Env, stalwartVariable(), "ROSTER_STALWART_PASSWORD="+password)
 	cmd.WaitDelay = bound // a block that fails may leave a process in the background
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
+}
+
+// stalwartVariable returns what Stalwart needs in its environment: the fake's store, or a larger stack
+// for a real program without optimisation.
+func stalwartVariable() string {
+	if os.Getenv("ROSTER_TEST_STALWART") == "" {
+		return "FAKE_STORE=/shared"
+	}
+	return "RUST_MIN_STACK=67108864"
 }
 
 // until waits until the output of commands on a host has a pattern so many times.

@@ -1,0 +1,139 @@
+// Package takeover plans how a running Stalwart passes from its systemd unit to the agent, and back. It owns
+// the changes to the agent's config, and must not know members or workers. Begin reading at Host.PlanJoin.
+//
+// A takeover changes only the config. The agent blocks the unit when it begins to manage the node; see
+// package formerunit.
+package takeover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	driver "roster/agent/daemon/stalwart"
+	"roster/agent/internal/config"
+	"roster/agent/internal/stalwartadmin"
+	"roster/internal/samehost"
+	"roster/internal/setup"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// Host is the host of this process.
+type Host struct {
+	// OpenFolder locks an agent's data folder, and returns its id.
+	OpenFolder func(dir string) (lock *os.File, instance string, err error)
+}
+
+// PlanJoin implements setup.PlanJoin.
+func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan setup.Plan, err error) {
+	f, err := readFile(path)
+	if err != nil {
+		return plan, err
+	}
+	var changes []string
+	if len(asked.Balancers) > 0 && !slices.Equal(asked.Balancers, f.balancer.GetAllow()) {
+		f.balancer = cmp.Or(proto.CloneOf(f.balancer), &filev1.BalancerConfig{Listen: config.UsualBalancerPort})
+		f.balancer.Allow = asked.Balancers
+		changes = append(changes, "the balancers "+strings.Join(asked.Balancers, ", "))
+	}
+	next := withFlags(f.daemon, asked)
+	server, err := f.connect(ctx, next)
+	if err != nil {
+		return plan, err
+	}
+	if asked.Trust {
+		if plan.Steps, err = planTrust(ctx, server, f.balancer.GetAllow()); err != nil {
+			return plan, err
+		}
+	}
+	if asked.TakeOver {
+		if next, plan.Notes, err = takenOver(ctx, server, next); err != nil {
+			return plan, err
+		}
+		if _, err := f.connect(ctx, next); err != nil { // the other driver looks for the API at other ports
+			return plan, err
+		}
+	}
+	changes = append(changes, describe(f.daemon, next)...)
+	if asked.Trust && f.balancer != nil && lacksHeader(next) {
+		changes = append(changes, "`proxy_protocol` where Stalwart trusts a proxy")
+	}
+	if len(changes) > 0 {
+		plan.Add(fmt.Sprintf("Write into %s: %s.", path, strings.Join(changes, "; ")), func(ctx context.Context) error {
+			if asked.Trust {
+				if err := f.markProxied(ctx, next); err != nil {
+					return err
+				}
+			}
+			return h.save(ctx, f, server, next)
+		})
+	}
+	plan.Advice = storeAdvice(server.Process())
+	return plan, nil
+}
+
+// withFlags returns a copy of an entry with the values that the operator has given.
+func withFlags(d *filev1.DaemonConfig, asked setup.Join) *filev1.DaemonConfig {
+	d = proto.CloneOf(d)
+	d.Storage = cmp.Or(asked.Storage, d.GetStorage())
+	d.Stalwart.Admin = cmp.Or(asked.Admin, d.GetStalwart().GetAdmin())
+	d.Stalwart.PasswordFile = cmp.Or(asked.PasswordFile, d.GetStalwart().GetPasswordFile())
+	return d
+}
+
+// save gives the agent another entry for its Stalwart.
+func (h Host) save(ctx context.Context, f file, server stalwartadmin.Server, next *filev1.DaemonConfig) error {
+	if err := f.noteProcess(ctx, server); err != nil {
+		return err
+	}
+	return h.withoutAgent(ctx, f, func(string) error { return f.replaceDaemon(next) })
+}
+
+func planTrust(ctx context.Context, server stalwartadmin.Server, allowed []string) ([]setup.Step, error) {
+	var balancers []netip.Addr
+	for _, text := range allowed {
+		address, err := netip.ParseAddr(text)
+		if network, invalid := netip.ParsePrefix(text); invalid == nil && network.IsSingleIP() {
+			address, err = network.Addr(), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--trust needs the address of each balancer, not the network %s: each host there could pose as any client"+
+				"\n  fix: list the addresses in --balancer", text)
+		}
+		balancers = append(balancers, address)
+	}
+	return server.PlanTrust(ctx, balancers, samehost.Own())
+}
+
+// reachable returns the settings with which a command finds the API of a daemon's running process.
+func (f file) reachable(d *filev1.DaemonConfig) *filev1.StalwartConfig {
+	section := f.resolved(d).GetStalwart()
+	if d.GetDriver() == config.DriverStalwart {
+		section.ManagementPort = 0 // it is for new processes, which have it in their environment
+	}
+	return section
+}
+
+func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwartadmin.Server, error) {
+	server, err := stalwartadmin.Connect(ctx, f.reachable(d), f.claims(d))
+	if errors.Is(err, driver.ErrRefused) {
+		return nil, fmt.Errorf("the login of %s is refused by Stalwart\n  fix: name an administrator with its domain, such as admin@example.org, and give its password",
+			d.GetStalwart().GetAdmin())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w\n  fix: Stalwart must run, and serve HTTP at a port for JMAP or at 8080; `stalwart.admin` needs the role Admin", err)
+	}
+	return server, nil
+}
+
+// markProxied sets `proxy_protocol` at the endpoints of d by Stalwart's saved settings.
+func (f file) markProxied(ctx context.Context, d *filev1.DaemonConfig) error {
+	return driver.MarkProxied(ctx, &filev1.DaemonConfig{Stalwart: f.reachable(d), Services: d.GetServices()}, f.claims(d))
+}

@@ -1,0 +1,45 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+
+	"roster/agent/daemon"
+	"roster/agent/internal/config"
+	"roster/agent/internal/decide"
+	"roster/agent/internal/formerunit"
+	"roster/agent/internal/takeover"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// warnFormerUnit is the code of the warning that the agent cannot block or unblock a daemon's former unit.
+const warnFormerUnit = "FORMER_UNIT"
+
+// beginTakeover reads what `roster agent join` has recorded about a daemon that was running.
+func (w *worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
+	if unit := config.FormerUnit(d); unit != "" {
+		w.formerUnit = formerunit.Named(unit)
+	}
+	w.withoutHeader = takeover.WithoutHeader(spec.Dir)
+	w.claimHeader()
+}
+
+// followOwner lets either the daemon's former unit or the agent restart it, never both and never none.
+func (w *worker) followOwner(ctx context.Context, goal decide.Goal) (err error) {
+	switch {
+	case w.formerUnit == nil:
+	case goal.TakesOver():
+		err = w.formerUnit.Block(ctx)
+	case goal.LetsGo():
+		err = w.formerUnit.Unblock(ctx)
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("the agent cannot tell the former unit of %s who restarts it: %w; fix: let root write to /etc/systemd/system", w.name, err)
+	}
+	return nil
+}
+
+// claimHeader keeps balancers from sending a PROXY header to a process that started before it was to expect one.
+func (w *worker) claimHeader() {
+	w.a.link.ClaimNoHeader(w.name, w.withoutHeader.PID != 0 && w.withoutHeader.Alive())
+}

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+	"github.com/spf13/cobra"
+
+	"roster/cmd/internal/ask"
+	"roster/internal/setup"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// passwordVariable has the password of Stalwart's administrator, for scripts.
+const passwordVariable = "ROSTER_STALWART_PASSWORD"
+
+// takeoverFlags has the flags with which `agent join` changes a running Stalwart.
+type takeoverFlags struct {
+	setup.Join
+	write writeFlags
+}
+
+func (f *takeoverFlags) addTo(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.TakeOver, "take-over", false, "let the agent run Stalwart instead of its unit, and place its tasks; with --start, this includes --act")
+	cmd.Flags().BoolVar(&f.Trust, "trust", false, "make Stalwart trust each --balancer as a proxy, and exempt it and this host from bans")
+	f.write.addYesTo(cmd)
+}
+
+func (f *takeoverFlags) given() bool { return f.TakeOver || f.Trust }
+
+// agreedPlan returns the changes that the flags ask for, once the operator has confirmed them.
+func (f *takeoverFlags) agreedPlan(ctx context.Context, sh *shell, path string, host *discoverFlags) (setup.Plan, error) {
+	if !f.given() {
+		return setup.Plan{}, nil
+	}
+	f.Balancers, f.Storage, f.Admin = host.Balancers, *host.answers["storage"], *host.answers["admin"]
+	if file := *host.answers["password-file"]; file != "" {
+		f.PasswordFile, _ = filepath.Abs(file) // without a working folder, the config's file stays
+	}
+	plan, err := setup.PlanJoin(ctx, path, f.Join)
+	if err != nil {
+		return plan, err
+	}
+	return plan, confirmSetup(ctx, sh, &f.write, plan)
+}
+
+// savePassword returns the usual file with Stalwart's password, beside a config. It asks for the password
+// unless that file exists.
+func savePassword(ctx context.Context, sh *shell, config string, made *newFiles) (path string, err error) {
+	path = filepath.Join(filepath.Dir(config), "stalwart-password")
+	if _, err := os.Lstat(path); err == nil {
+		sh.printLine("Using the password in %s.", path)
+		return path, nil
+	}
+	password, err := ask.Secret(ctx, sh.in, sh.err, "Password of Stalwart's administrator: ", passwordVariable)
+	if errors.Is(err, ask.ErrNoTerminal) {
+		return "", fmt.Errorf("%w, or give --password-file", err)
+	}
+	if err != nil {
+		return "", err
+	}
+	made.files = append(made.files, path)
+	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), renameio.WriteFile(path, []byte(password+"\n"), 0o600))
+}
+
+// confirmSetup shows a plan, and asks unless it has no steps.
+func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan setup.Plan) error {
+	if len(plan.Steps) == 0 {
+		return nil
+	}
+	sh.printLine("Roster will:")
+	for i, step := range plan.Steps {
+		sh.printWrapped("  %d. %s", i+1, step.Text)
+	}
+	for _, note := range plan.Notes {
+		sh.printWrapped("Note: %s", note)
+	}
+	return flags.confirm(ctx, sh, "Make these changes?", "fix: add --yes")
+}
+
+// runSetup runs the steps of a plan, and prints its advice.
+func runSetup(ctx context.Context, sh *shell, plan setup.Plan) error {
+	for i, step := range plan.Steps {
+		if err := step.Do(ctx); err != nil {
+			return fmt.Errorf("step %d: %w\n  fix: correct that, and run the same command again", i+1, err)
+		}
+		sh.printLine("Step %d of %d is done.", i+1, len(plan.Steps))
+	}
+	for _, advice := range plan.Advice {
+		sh.printWrapped("Note: %s", advice)
+	}
+	return nil
+}
+
+func newAgentGiveBack(sh *shell) *cobra.Command {
+	var path string
+	var flags writeFlags
+	cmd := &cobra.Command{
+		Use:   "give-back",
+		Short: "Let Stalwart run under its own unit again",
+		Long: `Undo "roster agent join --take-over" on this host. The command shows what it will change, and
+asks. It needs root, and no member. Removing Roster's package runs it too.
+
+The node stays in the cluster, with the driver systemd. A process that Roster has started
+first finishes its deliveries, for up to 2 minutes. Then it ends with its sessions, and the
+unit starts another one. The settings of --trust stay.`,
+	}
+	addAgentConfigFlag(cmd, &path)
+	flags.addYesTo(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		plan, err := setup.PlanGiveBack(path)
+		if err != nil {
+			return err
+		}
+		if len(plan.Steps) == 0 {
+			return sh.printResult(&filev1.WrittenFiles{}, "The agent does not run Stalwart itself. Nothing was changed.")
+		}
+		if os.Geteuid() != 0 {
+			return errors.New("this command changes a unit\n  fix: run it as root")
+		}
+		if err := confirmSetup(cmd.Context(), sh, &flags, plan); err != nil {
+			return err
+		}
+		if err := runSetup(cmd.Context(), sh, plan); err != nil {
+			return err
+		}
+		return sh.printResult(&filev1.WrittenFiles{Files: []string{path}}, "Stalwart belongs to its unit again.")
+	}
+	return cmd
+}
