@@ -33,8 +33,9 @@ func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
 		return h.withoutAgent(ctx, f, func(instance string) error { return f.giveBack(ctx, instance) })
 	})
 	plan.Notes = []string{
-		"If Roster has started the running process, the unit replaces it, and its sessions end. To avoid that, drain the node first.",
-		"The node stays in the cluster. Its Stalwart runs all tasks again, and sends pushes itself.",
+		"If Roster has started the running process, the unit replaces it, and its sessions end. Push pauses if this node sends it. " +
+			"To avoid both, drain the node first. A stopped Stalwart starts when you undrain the node.",
+		"The node stays in the cluster. Its Stalwart runs all tasks again, and sends pushes itself. The last node resets `pushShardsTotal`.",
 	}
 	if state["UnitFileState"] == "disabled" {
 		plan.Advice = []string{"The unit does not start at a boot. Run `systemctl enable " + unit + "`."}
