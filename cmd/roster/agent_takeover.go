@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -84,6 +86,9 @@ func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan setup.
 
 // runSetup runs the steps of a plan, and prints its advice.
 func runSetup(ctx context.Context, sh *shell, plan setup.Plan) error {
+	// After a lost SSH session, a step must still start the units that it has stopped.
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	defer stop()
 	for i, step := range plan.Steps {
 		if err := step.Do(ctx); err != nil {
 			return fmt.Errorf("step %d: %w\n  fix: correct that, and run the same command again", i+1, err)

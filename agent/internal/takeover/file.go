@@ -87,10 +87,12 @@ func (f file) replaceDaemon(next *filev1.DaemonConfig) error {
 	return f.Replace(content)
 }
 
-// withoutAgent calls do while no agent uses the data folder, with the id of that folder. If the agent's
-// unit runs, it is stopped meanwhile. Daemons continue.
+// withoutAgent calls do while no agent uses the data folder, with the id of that folder. The agent's
+// unit is stopped meanwhile. Daemons continue.
 func (h Host) withoutAgent(ctx context.Context, f file, do func(instance string) error) (err error) {
-	if f.Path == configOfTheUnit && formerunit.Systemctl(ctx, "is-active", agentUnit) == nil {
+	is := func(state string) bool { return formerunit.Systemctl(ctx, "is-"+state, agentUnit) == nil }
+	shouldRun := is("active") || is("enabled") // an attempt that was killed has left it stopped
+	if f.Path == configOfTheUnit && shouldRun {
 		defer func() { err = errors.Join(err, formerunit.Systemctl(context.WithoutCancel(ctx), "start", agentUnit)) }()
 		if err := formerunit.Systemctl(ctx, "stop", agentUnit); err != nil {
 			return err

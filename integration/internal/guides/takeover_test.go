@@ -168,6 +168,7 @@ func (s *site) repeatJoin(node string) {
 // giveBackAdopted gives back a process that the unit has started. It must continue.
 func (s *site) giveBackAdopted(node string) {
 	s.until(node, "systemctl show --property=Restart stalwart", "=no", 1)
+	s.sh(node, "systemctl stop roster-agent", "") // as an attempt that was killed leaves it
 	s.keeps(node, mainPID, "roster agent give-back --yes\n")
 	s.until(node, "systemctl show --property=Restart stalwart", "=on-failure", 1)
 	s.healthy()
