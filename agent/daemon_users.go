@@ -67,6 +67,16 @@ func (a *Agent) welcomeUsers(welcome *v1.Welcome) {
 	}
 }
 
+// userNotices returns the warnings of the keeper of a service's users.
+func (a *Agent) userNotices(service string) []*v1.Notice {
+	for _, w := range a.workers {
+		if w.watch.users != nil && slice.Find(w.watch.spec.Services, (*v1.ServiceClaim).GetName, service) != nil {
+			return w.watch.users.Notices()
+		}
+	}
+	return nil
+}
+
 func (w *daemonWatch) runUsers(ctx context.Context) {
 	if w.users != nil {
 		w.users.Run(ctx)

@@ -71,6 +71,7 @@ func (s *service) count(r *v1.ServiceReport, seen daemon.Observation) *v1.Servic
 			r.Notices = append(r.Notices, n.Notice)
 		}
 	}
+	r.Notices = append(r.Notices, s.a.userNotices(s.name)...)
 	return r
 }
 

@@ -120,6 +120,8 @@ func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	return guard
 }
 
+func (dovecot) Review(context.Context) usergroup.Review { return usergroup.Review{} }
+
 func (r dovecot) Answers(ctx context.Context, address string) (answers bool) {
 	_ = r.do(func(d *mailDaemon) error { answers = d.h.w.dovecotAt(address).greetsPeers(); return nil }) // as above
 	return answers || pause.For(ctx, time.Second) && r.Answers(ctx, address)

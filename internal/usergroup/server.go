@@ -10,7 +10,7 @@ import (
 // After a boot it owns nothing and has no routes. All methods also work while it is stopped.
 //
 // One goroutine calls Route, Own and Release, about once a second and usually with the same
-// arguments. Others call Guard and Answers.
+// arguments. Others call Guard, Review and Answers.
 type Server interface {
 	// Route replaces the routes. It returns once every new login follows them.
 	Route(ctx context.Context, routes Routes) error
@@ -24,6 +24,8 @@ type Server interface {
 	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
 	// It is called once a second, and repeats its last answer until something has changed.
 	Guard(ctx context.Context, peers []string) *v1.UserGuard
+	// Review returns what else is wrong with the config. It is called after each Guard.
+	Review(ctx context.Context) Review
 	// Answers reports whether the server of another host greets this one before ctx ends.
 	Answers(ctx context.Context, address string) bool
 	// Disconnect ends the sessions that the server has passed to a host that has since lost its power.

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,7 +32,7 @@ func (t *sentenceWriter) addDaemonVersions() {
 				s = &softwareState{versions: map[string][]string{}, restarts: map[string][]string{}}
 				all[d.GetSoftware()] = s
 			}
-			s.add(n.GetId(), d)
+			s.add(n, d)
 		}
 	}
 	var sentences []*v1.Reason
@@ -41,7 +42,8 @@ func (t *sentenceWriter) addDaemonVersions() {
 	addEach(t, sentences, itself)
 }
 
-func (s *softwareState) add(node string, d *v1.DaemonReport) {
+func (s *softwareState) add(n *v1.Node, d *v1.DaemonReport) {
+	node := n.GetId()
 	with := func(nodes []string) []string {
 		if len(nodes) > 0 && nodes[len(nodes)-1] == node {
 			return nodes // another instance on the same node
@@ -52,6 +54,10 @@ func (s *softwareState) add(node string, d *v1.DaemonReport) {
 		s.unknown = with(s.unknown)
 	} else {
 		s.versions[d.GetVersion()] = with(s.versions[d.GetVersion()])
+	}
+	warns := func(notice record.Notice) bool { return usergroup.WarnsOfReload(notice.Notice) }
+	if d.GetUsers() != nil && slices.ContainsFunc(record.Notices(n), warns) {
+		return // that notice says what to do first
 	}
 	if d.GetProgramChanged() {
 		s.restarts[d.GetDiskVersion()] = with(s.restarts[d.GetDiskVersion()])

@@ -8,7 +8,11 @@ import (
 	"roster/agent/internal/dovecot/groups"
 	"roster/agent/internal/users"
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
+
+// adviseReload is the code of a notice.
+const adviseReload = "RELOAD_REPAIRS"
 
 // Users implements mailserver.UserKeeper.
 func (s *Server) Users(c users.Config) users.Config {
@@ -24,8 +28,17 @@ func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1
 	cfg.ReadOnly = true
 	server := groups.New(cfg)
 	found.Unlisted = slices.DeleteFunc(found.GetUnlisted(), func(address string) bool { return groups.IsPeerPort(c.Address, address) })
-	found.UserGuard = server.Guard(ctx, nil)
-	if found.GetUserGuard().GetFault() != "" {
+	guard, by := server.Guard(ctx, nil), users.Grouping(c.DataDir)
+	review := server.Review(ctx)
+	found.UserGuard = review.Reported(guard, by)
+	for _, n := range review.Notices(guard, by) {
+		n.Advice = false // a script must not go on to the reload
+		found.Notices = append(found.Notices, n)
+	}
+	if review.ReloadRepairs(guard) {
+		text := "Its config on disk is right for `users`, unlike the running one. Reload Dovecot."
+		found.Notices = append(found.Notices, &v1.Notice{Code: adviseReload, Text: text, Advice: true})
+	} else if guard.GetFault() != "" {
 		found.UserLines = server.Lines(ctx)
 	}
 }

@@ -75,6 +75,7 @@ type Keeper struct {
 	hadGuard bool
 	// decided is the last state of the guard that was not unknown.
 	decided *v1.UserGuard
+	review  usergroup.Review
 }
 
 // New reads what the last agent process stored, and makes the first report.
@@ -184,19 +185,6 @@ func (k *Keeper) current() (*v1.UserTable, *v1.UserGuard) {
 	return k.newest, k.decided
 }
 
-// checkGuard begins after the first routes. The server then writes its part of the config, and an
-// operator who included that earlier would refuse all users.
-func (k *Keeper) checkGuard(ctx context.Context) {
-	if !k.begun() {
-		return
-	}
-	t, _ := k.current()
-	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool { return h != k.own(t) && !h.GetSilent() })
-	if guard := k.cfg.Server.Guard(ctx, slice.Map(peers, (*v1.UserHost).GetAddress)); ctx.Err() == nil {
-		k.update(func(r *v1.UserReport) { r.Guard = guard })
-	}
-}
-
 // publish reports the state, and the error of the last attempt to follow the table.
 func (k *Keeper) publish(err error) {
 	s := &k.state
@@ -227,7 +215,9 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
 	}
 	has := usergroup.On(k.report.GetGrouping()) && len(k.report.GetOwned()) > 0
-	k.cfg.Report(proto.CloneOf(k.report), closed, has || k.getsUsers(k.newest) || k.getsUsers(k.applied))
+	report := proto.CloneOf(k.report)
+	report.Guard = k.review.Reported(report.GetGuard(), report.GetGrouping())
+	k.cfg.Report(report, closed, has || k.getsUsers(k.newest) || k.getsUsers(k.applied))
 }
 
 // needsFiles reports whether the server may refuse or open all users until it has its routes and groups.

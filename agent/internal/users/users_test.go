@@ -23,6 +23,7 @@ type host struct {
 	set          *v1.AssignmentSet
 	owned        usergroup.Set
 	guard        *v1.UserGuard
+	review       usergroup.Review
 	last         *v1.UserReport
 	needed       bool
 	closed       error
@@ -67,6 +68,11 @@ func (*host) Release(context.Context, v1.Grouping, usergroup.Set) (usergroup.Set
 func (h *host) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	h.with(func() { guard = h.guard })
 	return guard
+}
+
+func (h *host) Review(context.Context) (review usergroup.Review) {
+	h.with(func() { review = h.review })
+	return review
 }
 
 func (h *host) Disconnect(address string) error {

@@ -2,8 +2,10 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -36,6 +38,8 @@ func userGuard(out *strings.Builder, look Look, d *filev1.DaemonCheck) {
 		return
 	case guard.GetFault() != "":
 		text = "It is not ready for a pool with `users`: " + guard.GetFault()
+	case slices.ContainsFunc(d.GetNotices(), usergroup.Warns):
+		text = "Its config needs a change for `users`."
 	case !guard.GetProven():
 		text = "Whether it is ready for a pool with `users` is unknown: " + guard.GetUnknown()
 	case guard.GetSharesMailboxes():

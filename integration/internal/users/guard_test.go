@@ -7,6 +7,8 @@ import (
 
 	"roster/integration/netns"
 	"roster/integration/require"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
 )
 
 func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
@@ -16,6 +18,7 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 		s.turnOn()
 		s.start(netns.Hub)
 		h, foreign := s.nodes[0], s.usersOn(s.nodes[1])[0]
+		s.outage("edits that must stop nothing", func() { s.editsStopNothing(h) })
 		s.outage("the guard breaks", func() {
 			h.sh("sed -i 's/^result_success/#&/' " + databasesConf + "; doveadm reload")
 			reloaded := time.Now()
@@ -53,6 +56,27 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 		})
 		s.judge()
 	})
+}
+
+// editsStopNothing makes a harmful edit without a reload, and reloads one that puts no mailbox at risk.
+func (s *site) editsStopNothing(h *host) {
+	names := func(code string) bool { return strings.Contains(s.CLI("status", "-o", "json").Stdout, code) }
+	warns := func(code string) {
+		s.await("status names "+code, func(status) bool { return names(code) && !names(reasons.NeedsReload) })
+		if out := h.sh("! roster agent check -o json 2>&1"); !strings.Contains(out, code) {
+			s.t.Errorf("agent check does not name %s:\n%s", code, out)
+		}
+		s.t.Log(s.CLI("status").Stdout)
+		s.everyUserWorks(h)
+	}
+	h.sh("sed -i 's/^result_success/#&/' " + databasesConf)
+	warns(usergroup.WarnReloadStops)
+	h.sh("sed -i 's/^#result_success/result_success/' " + databasesConf)
+	h.sh("sed -i 's/^doveadm_password/#&/' " + localConf)
+	warns(usergroup.WarnReloadAddsGap)
+	h.sh("doveadm reload")
+	warns(usergroup.WarnGap)
+	h.sh("sed -i 's/^#doveadm_password/doveadm_password/' " + localConf)
 }
 
 // refuses checks that a user gets only temporary errors through a node.

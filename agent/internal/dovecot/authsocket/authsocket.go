@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"time"
 )
@@ -33,11 +34,18 @@ const (
 
 // Answer is the answer to a request. An unknown user is not a failure.
 type Answer struct {
-	Failed bool
+	Found, Failed bool
+	// fields are those of a user who was found.
+	fields []string
 	// Reason may say why it has failed.
 	Reason string
 	// Names has the first users of a listing.
 	Names []string
+}
+
+// Has reports whether the user has a field.
+func (a *Answer) Has(key string) bool {
+	return slices.ContainsFunc(a.fields, func(field string) bool { return strings.HasPrefix(field, key+"=") })
 }
 
 // Client sends requests. It is safe for concurrent use.
@@ -48,12 +56,20 @@ func New() *Client { return &Client{make(chan struct{}, maxWaiting)} }
 
 // Lookup asks one kind of database for a user.
 func (c *Client) Lookup(ctx context.Context, socket, kind, user string) (Answer, error) {
-	return c.ask(ctx, socket, kind+"\t1\t"+user)
+	return c.ask(ctx, socket, kind+"\t1\t"+user+as("doveadm"))
 }
+
+// User asks the user databases of one protocol for a user.
+func (c *Client) User(ctx context.Context, socket, protocol, user string) (Answer, error) {
+	return c.ask(ctx, socket, UserDB+"\t1\t"+user+as(protocol))
+}
+
+// as returns the end of a request. Dovecot 2.3 reads the field service, and 2.4 the field protocol.
+func as(protocol string) string { return "\tservice=" + protocol + "\tprotocol=" + protocol }
 
 // List asks for the names of all users.
 func (c *Client) List(ctx context.Context, socket string) (Answer, error) {
-	return c.ask(ctx, socket, "LIST\t1\tuser=*")
+	return c.ask(ctx, socket, "LIST\t1\tuser=*"+as("doveadm"))
 }
 
 func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error) {
@@ -83,8 +99,7 @@ func exchange(socket, request string, answer *Answer) error {
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(time.Now().Add(greetsWithin))
-	// Dovecot 2.3 reads the field service, and 2.4 the field protocol.
-	if _, err := fmt.Fprintf(conn, "VERSION\t1\t0\n%s\tservice=doveadm\tprotocol=doveadm\n", request); err != nil {
+	if _, err := fmt.Fprintf(conn, "VERSION\t1\t0\n%s\n", request); err != nil {
 		return err
 	}
 	lines := bufio.NewScanner(conn)
@@ -100,7 +115,10 @@ func exchange(socket, request string, answer *Answer) error {
 // add reads the fields of one line, and reports whether that was the last.
 func (a *Answer) add(fields []string) (last bool) {
 	switch fields[0] {
-	case UserDB, PassDB, "NOTFOUND", "DONE":
+	case UserDB, PassDB:
+		a.Found, a.fields = true, fields
+		return true
+	case "NOTFOUND", "DONE":
 		return true
 	case "LIST":
 		if len(fields) > 2 && len(a.Names) < maxNames {

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/memo"
@@ -100,6 +101,12 @@ func (r *Reader) Stamp(ctx context.Context) string {
 		config = installed.DefaultConfig
 	}
 	return ProgramStamp() + r.includes.stamp(config)
+}
+
+// Edited returns when a file of the config was last changed, added or removed, or a later time.
+func (r *Reader) Edited(ctx context.Context) time.Time {
+	r.Stamp(ctx) // it finds the files
+	return r.includes.edited()
 }
 
 // ProgramStamp returns a text that changes when another Dovecot is installed.

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/memo"
 )
@@ -46,6 +49,30 @@ func (in *includes) stamp(config string) string {
 	}
 	in.files = seen
 	return all.String()
+}
+
+// edited returns the last change of the files that stamp has found.
+func (in *includes) edited() (last time.Time) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	var paths []string
+	for path, file := range in.files {
+		paths = append(paths, path)
+		for _, pattern := range file.patterns {
+			if _, isFile := in.files[pattern]; !isFile {
+				paths = append(paths, filepath.Dir(pattern)) // only its folder shows that a file was removed
+			}
+		}
+	}
+	for _, path := range paths {
+		for _, stat := range []func(string, *unix.Stat_t) error{unix.Stat, unix.Lstat} {
+			var st unix.Stat_t
+			if stat(path, &st) == nil && time.Unix(st.Ctim.Unix()).After(last) {
+				last = time.Unix(st.Ctim.Unix())
+			}
+		}
+	}
+	return last
 }
 
 var includeLine = regexp.MustCompile(`(?m)^\s*!include(?:_try)?\s+"?([^\s"]+)`)

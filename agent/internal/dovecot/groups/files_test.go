@@ -220,7 +220,7 @@ func TestAliasesMasterUsersAndCachesFollowTheGroups(t *testing.T) {
 func TestOnlyTheRightPasswordIsAccepted(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
-	n := owner(t, "auth_mechanisms = plain cram-md5\nservice anvil {\nunix_listener anvil-auth-penalty {\nmode = 0\n}\n}\n")
+	n := newNode(t, correct()+"auth_mechanisms = plain cram-md5\nservice anvil {\nunix_listener anvil-auth-penalty {\nmode = 0\n}\n}\n").start().own(all)
 	for range 2 {
 		for _, password := range []string{"pw", "", "wrong"} {
 			c := n.dial("pop3").say("").say("AUTH CRAM-MD5")

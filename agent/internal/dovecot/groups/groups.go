@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/dovecot/authsocket"
 	"roster/agent/internal/dovecot/doveconf"
 	"roster/internal/usergroup"
 	filev1 "roster/proto/roster/file/v1"
@@ -39,6 +40,7 @@ type Config struct {
 // Server is the Dovecot of this host.
 type Server struct {
 	cfg     Config
+	auth    *authsocket.Client
 	finder  finder
 	guard   guard
 	files   files
@@ -53,5 +55,5 @@ var _ usergroup.Server = (*Server)(nil)
 func New(cfg Config) *Server {
 	cfg.Runner.Within = 10 * time.Second
 	cfg.Runner.Spec.Dir = "/" // the daemon's folder may not exist yet
-	return &Server{cfg: cfg, release: release{finishWithin: 20 * time.Second, goodbyeWithin: 4 * time.Second}}
+	return &Server{cfg: cfg, auth: authsocket.New(), release: release{finishWithin: 20 * time.Second, goodbyeWithin: 4 * time.Second}}
 }

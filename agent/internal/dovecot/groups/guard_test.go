@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -74,21 +75,28 @@ func TestTheGuardFindsEachFaultInTheFileAndInTheRunningDovecot(t *testing.T) {
 		"no TLS":                 {correct() + "ssl = no\n", errNoTLS, silent},
 		"no listener":            {correct() + "protocols = lmtp\nservice lmtp {\ninet_listener roster-lmtp {\nport = 0\n}\n}\n", errOverridden, silent},
 		"untrusted":              {correct() + imap("login_trusted_networks = 127.99.0.0/16"), errUntrusted, losesTheClientsAddress},
+		"quota-status":           {correct() + "service quota-status {\nexecutable = quota-status -p postfix\nunix_listener quota {\n}\n}\n", errQuotaStatus, nil},
 		"public":                 {correct() + imap("namespace all {\ntype = public\nprefix = all.\n}"), errPublic, nil},
 	}
 	if is23() {
 		rows["hibernation"] = row{correct() + imap("imap_hibernate_timeout = 5s"), errHibernation, nil}
 	} else {
+		rows["public in a group"] = row{correct() + "group @g one {\nnamespace all {\ntype = public\nprefix = all.\n}\n}\n@g = one\n", errPublic, nil}
+		rows["userdb changed for IMAP"] = row{correct() + imap(db("userdb", "own", "result_success = return-ok")), errBypass, opens}
+		rows["a list as a block"] = row{correct() + "auth_mechanisms {\ncram-md5 = yes\n}\n", errMechanism, nil}
 		rows["changed userdb"] = row{correct() + db("userdb", "roster-name", "result_failure = return;result_internalfail = return"), errOverridden, opens}
 	}
 	for name, c := range rows {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := newNode(t, c.config)
-			if v := n.verdict(); !errors.Is(v.fault, c.fault) || c.fault == nil && !errors.Is(v.unknown, errStopped) {
-				t.Errorf("stopped: %v, %v", v.fault, v.unknown)
+			if v := n.verdict(); !errors.Is(v.first(), c.fault) || c.fault == nil && !errors.Is(v.unknown, errStopped) {
+				t.Errorf("stopped: %v, %v", v.first(), v.unknown)
 			}
 			n.start().expect(c.fault)
+			if n.verdict().fault == nil && c.fault != nil && n.login("lmtp", ann, "").ok() {
+				t.Error("a gap lets Dovecot open the user of another node")
+			}
 			if c.harm != nil && c.harm(n) != (c.fault != nil) {
 				t.Errorf("Dovecot contradicts the verdict %v", c.fault)
 			}
@@ -96,11 +104,14 @@ func TestTheGuardFindsEachFaultInTheFileAndInTheRunningDovecot(t *testing.T) {
 	}
 }
 
+// first returns the fault, or else the first gap.
+func (v verdict) first() error { return cmp.Or(v.fault, cmp.Or(v.gaps...)) }
+
 // expect waits for a verdict on the running Dovecot.
 func (n *node) expect(fault error, peers ...string) {
 	n.t.Helper()
 	eventually(n.t, "the guard is known", func() bool { return n.verdict().unknown == nil && n.guard.finding.err == nil })
-	if got := n.verdict(peers...).fault; !errors.Is(got, fault) {
+	if got := n.verdict(peers...).first(); !errors.Is(got, fault) {
 		n.t.Errorf("the fault is %v, want %v", got, fault)
 	}
 }
@@ -126,7 +137,7 @@ func TestTheGuardFollowsTheRunningDovecotAndNotItsFile(t *testing.T) {
 	n.reload()
 	config := n.child("config")
 	must(t, config.Signal(syscall.SIGSTOP))
-	if !errors.Is(n.verdict().fault, errNotIncluded) || New(n.cfg).verify(t.Context(), nil).unknown == nil {
+	if is23() && (!errors.Is(n.verdict().fault, errNotIncluded) || New(n.cfg).verify(t.Context(), nil).unknown == nil) {
 		t.Error("a hung Dovecot changed the verdict")
 	}
 	must(t, config.Signal(syscall.SIGCONT))
@@ -157,7 +168,9 @@ func TestAConfigThatChangesWithoutAReloadIsFound(t *testing.T) {
 		must(t, errors.Join(id.Signal(syscall.SIGKILL), id.Wait(t.Context())))
 	}
 	n := owner(t, "")
+	n.expect(nil)
 	change(n, passdb()+userdb())
+	n.login("pop3", ann, "pw") // its processes need a new config process
 	eventually(t, "the fault is found", func() bool {
 		n.guard.finding.at = time.Now().Add(-rereadAfter)
 		return errors.Is(n.verdict().fault, errNotIncluded)

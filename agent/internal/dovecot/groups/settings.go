@@ -10,6 +10,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"roster/agent/internal/dovecot/doveconf"
 )
 
 // settings are those of one protocol that differ from the defaults. The keys are as in
@@ -19,25 +21,39 @@ type settings map[string]string
 // views are the protocols whose settings matter.
 var views = []string{"imap", "pop3", "sieve", "submission", "lmtp", "doveadm", "lda", "indexer-worker"}
 
-// readSettings returns the settings of each view, for a session between nodes. They are those of the
-// running Dovecot, or else those of its files.
-func (s *Server) readSettings(ctx context.Context, in instance, own netip.Addr) (map[string]settings, error) {
-	if in.series != series23 {
-		return s.readBinary(ctx, in, own)
+// readSettings returns the settings of each view in Dovecot's files, for a session between nodes.
+func (s *Server) readSettings(ctx context.Context, series string, own netip.Addr) (map[string]settings, error) {
+	if series == series23 {
+		return parseViews(func(view string) ([]string, error) {
+			text, err := s.dump(ctx, "-nSP", "-f", "service="+view, "-f", "local="+own.String(), "-f", "remote="+own.String())
+			return strings.Split(text, "\n"), err
+		})
 	}
+	text, err := s.dump(ctx, "-nP")
+	if err != nil {
+		return nil, err
+	}
+	root, all := doveconf.Parse(text), make(map[string]settings)
+	for _, view := range views {
+		all[view] = flatten(root, view, own)
+	}
+	return all, nil
+}
+
+// askSettings is like readSettings, for a running Dovecot 2.3.
+func askSettings(in instance, own netip.Addr) (map[string]settings, error) {
+	return parseViews(func(view string) ([]string, error) {
+		// Never ask for module=master: Dovecot would read its files again.
+		request := fmt.Sprintf("VERSION\tconfig\t2\t0\nREQ\tservice=%s\tlip=%s\trip=%[2]s\n", view, own)
+		return ask(in.base+"/config", request, askWithin, func(line string) bool { return line == "" })
+	})
+}
+
+// parseViews reads the lines `key=value` of each view.
+func parseViews(linesOf func(view string) ([]string, error)) (map[string]settings, error) {
 	all := make(map[string]settings)
 	for _, view := range views {
-		var lines []string
-		var err error
-		if in.running() {
-			// Never ask for module=master: Dovecot would read its files again.
-			request := fmt.Sprintf("VERSION\tconfig\t2\t0\nREQ\tservice=%s\tlip=%s\trip=%[2]s\n", view, own)
-			lines, err = ask(in.base+"/config", request, askWithin, func(line string) bool { return line == "" })
-		} else {
-			var text string
-			text, err = s.dump(ctx, "-nSP", "-f", "service="+view, "-f", "local="+own.String(), "-f", "remote="+own.String())
-			lines = strings.Split(text, "\n")
-		}
+		lines, err := linesOf(view)
 		if err != nil {
 			return nil, err
 		}

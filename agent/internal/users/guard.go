@@ -1,0 +1,32 @@
+package users
+
+import (
+	"context"
+
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// checkGuard begins after the first routes. The server then writes its part of the config, and an
+// operator who included that earlier would refuse all users.
+func (k *Keeper) checkGuard(ctx context.Context) {
+	if !k.begun() {
+		return
+	}
+	t, _ := k.current()
+	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool { return h != k.own(t) && !h.GetSilent() })
+	guard := k.cfg.Server.Guard(ctx, slice.Map(peers, (*v1.UserHost).GetAddress))
+	if guard.GetFault() != "" && ctx.Err() == nil {
+		k.update(func(r *v1.UserReport) { r.Guard = guard }) // a fault does not wait for the review
+	}
+	if review := k.cfg.Server.Review(ctx); ctx.Err() == nil {
+		k.update(func(r *v1.UserReport) { r.Guard, k.review = guard, review })
+	}
+}
+
+// Notices returns the warnings about the server's config.
+func (k *Keeper) Notices() []*v1.Notice {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.review.Notices(k.report.GetGuard(), k.report.GetGrouping())
+}

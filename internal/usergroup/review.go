@@ -1,0 +1,92 @@
+package usergroup
+
+import (
+	"cmp"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// The codes of the notices about a server's config.
+const (
+	// WarnGap: some clients fail, unless they reach the node of their user.
+	WarnGap = "USERS_NOT_PASSED_ON"
+	// WarnReloadStops: after a reload, two hosts could open one mailbox, so the agent would stop the server.
+	WarnReloadStops = "RELOAD_BREAKS_GUARD"
+	// WarnReloadAddsGap: a reload would cause WarnGap.
+	WarnReloadAddsGap = "RELOAD_BREAKS_ROUTES"
+	// WarnReloadFails: the server cannot read its files.
+	WarnReloadFails = "RELOAD_FAILS"
+)
+
+// maxGaps leaves room for other notices in the report of a service.
+const maxGaps = 3
+
+// Review has the faults of a server's config that put no mailbox at risk now. None of them stops it.
+type Review struct {
+	// Gaps are the ways into the server that do not reach the user's node, each with its fix.
+	Gaps []string
+	// Disk and DiskGaps are what a reload would bring. Disk is nil if that is unknown, or the server is stopped.
+	Disk     *v1.UserGuard
+	DiskGaps []string
+	// Invalid says why the server would refuse its files.
+	Invalid string
+}
+
+// Notices returns the warnings for a server whose groups are on.
+func (r Review) Notices(guard *v1.UserGuard, by v1.Grouping) (all []*v1.Notice) {
+	if !On(by) || Fault(guard, by) != "" {
+		return nil
+	}
+	for _, gap := range r.Gaps[:min(len(r.Gaps), maxGaps)] {
+		all = append(all, &v1.Notice{Code: WarnGap, Text: "some clients fail, because " + gap})
+	}
+	if code, effect := r.reload(by); code != "" {
+		all = append(all, &v1.Notice{Code: code, Text: "do not reload or restart Dovecot: " + effect, Advice: true})
+	}
+	return all
+}
+
+// reload returns the harm that a reload would do, or "".
+func (r Review) reload(by v1.Grouping) (code, effect string) {
+	if r.Invalid != "" {
+		return WarnReloadFails, "it would fail, because " + r.Invalid
+	}
+	if fault := Fault(r.Disk, by); fault != "" {
+		return WarnReloadStops, "the agent would stop it, because " + fault
+	}
+	for _, gap := range r.DiskGaps {
+		if !slices.Contains(r.Gaps, gap) {
+			return WarnReloadAddsGap, "some clients would fail, because " + gap
+		}
+	}
+	return "", ""
+}
+
+// ReloadRepairs reports whether the running server has a fault or a gap, and its files have neither.
+func (r Review) ReloadRepairs(guard *v1.UserGuard) bool {
+	harmed := guard.GetFault() != "" || len(r.Gaps) > 0
+	return harmed && r.Disk.GetProven() && len(r.DiskGaps) == 0
+}
+
+// Reported returns the guard for members and operators. While the groups are off, a fault stops nothing,
+// and only keeps them off. So everything in the review then counts as one.
+func (r Review) Reported(guard *v1.UserGuard, by v1.Grouping) *v1.UserGuard {
+	if On(by) || guard == nil {
+		return guard
+	}
+	guard = proto.CloneOf(guard)
+	guard.Fault = cmp.Or(guard.GetFault(), cmp.Or(r.Gaps...), r.Invalid, r.Disk.GetFault(), cmp.Or(r.DiskGaps...))
+	guard.SharesMailboxes = guard.GetSharesMailboxes() || r.Disk.GetSharesMailboxes()
+	return guard
+}
+
+// WarnsOfReload reports whether a notice says that a reload or a restart would do harm.
+func WarnsOfReload(n *v1.Notice) bool {
+	return slices.Contains([]string{WarnReloadStops, WarnReloadAddsGap, WarnReloadFails}, n.GetCode())
+}
+
+// Warns reports whether a notice is from a review.
+func Warns(n *v1.Notice) bool { return n.GetCode() == WarnGap || WarnsOfReload(n) }
