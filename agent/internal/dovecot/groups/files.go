@@ -19,6 +19,9 @@ import (
 
 const routesFile, ownedFile = "routes", "owned"
 
+// noPassword is a hash for which nobody knows a password.
+const noPassword = "{SHA256}AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
+
 // seenWithin is how long Dovecot may use the old version of a file. It looks once in each second.
 const seenWithin = 1050 * time.Millisecond
 
@@ -80,6 +83,8 @@ func (s *Server) routesText(routes usergroup.Routes, owned string) string {
 				if i < lmtp { // the others always count as clients
 					line(p.name+".peer.self", peer)
 					line(p.name+".peer", s.fromOthers(routes.By, peer))
+				} else if client != "" { // never on the owner, where a static userdb may ask the passdbs who exists
+					fmt.Fprintf(&text, "%s.%s.away:%s\n", name, p.name, noPassword)
 				}
 			}
 		}

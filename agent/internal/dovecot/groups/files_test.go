@@ -103,10 +103,10 @@ func TestAfterABootUsersAreRefusedOnlyTemporarily(t *testing.T) {
 				t.Errorf("%s at %s: %q", protocol, n.ip, c.answer)
 			}
 		}
+		booted.routeTo(booted, none)
 		if c := n.login("lmtp", "nobody@example.org", ""); !strings.HasPrefix(c.answer, "550") {
 			t.Errorf("an unknown recipient: %q", c.answer)
 		}
-		booted.routeTo(booted, none)
 	}
 }
 

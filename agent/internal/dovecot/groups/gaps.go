@@ -19,6 +19,7 @@ var (
 	errNoTLS       = errors.New("sessions between nodes need TLS")
 	errNoPassword  = errors.New("doveadm cannot reach other nodes without a password")
 	errCheckLogsIn = errors.New("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
+	errLocks       = errors.New("keeps mail for locked accounts from reaching their node")
 	errMechanism   = errors.New("cannot be passed to another node")
 	errQuotaStatus = errors.New("defers all mail for the users of other nodes")
 )
@@ -29,6 +30,7 @@ func (s *Server) gaps(series string, all map[string]settings, own netip.AddrPort
 		func(set settings, _ string) error { return s.judgeChain(set, "passdb", s.databases(series, own)) },
 		func(set settings, view string) error { return judgeListener(set, view, own) },
 		func(set settings, view string) error { return judgeProxy(set, view, series) },
+		judgeLocks,
 		judgeMechanisms,
 		judgeQuotaStatus,
 	}
@@ -65,6 +67,18 @@ func judgeProxy(set settings, view, series string) error {
 	return nil
 }
 
+// judgeLocks checks that a list of denied users lets the lookups of LMTP reach Roster's passdbs.
+func judgeLocks(set settings, view string) error {
+	for _, db := range set.databases("passdb") {
+		filter := slices.Concat(db.Settings.list("mechanisms"), db.Settings.list("mechanisms_filter"))
+		seesLookups := len(filter) == 0 || slices.Contains(filter, "none") || slices.Contains(filter, "lookup")
+		if view == "lmtp" && seesLookups && db.Settings.on("deny") {
+			return fmt.Errorf("the passdb %.60s of Dovecot %w; fix: beside its `deny`, set `mechanisms_filter = plain login` (`mechanisms` in 2.3)", db.Name, errLocks)
+		}
+	}
+	return nil
+}
+
 // judgeMechanisms checks that each login has a password, with which the first node logs in at the owner.
 func judgeMechanisms(set settings, _ string) error {
 	for _, mechanism := range set.list("auth_mechanisms") {
@@ -79,7 +93,7 @@ func judgeMechanisms(set settings, _ string) error {
 func judgeQuotaStatus(set settings, _ string) error {
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		if strings.HasSuffix(key, "/executable") && strings.Contains(set[key], "quota-status") {
-			return fmt.Errorf("the service quota-status of Dovecot %w; fix: remove it", errQuotaStatus)
+			return fmt.Errorf("the service quota-status of Dovecot %w; fix: replace it as `roster agent quota-policy --help` shows", errQuotaStatus)
 		}
 	}
 	return nil
@@ -106,7 +120,8 @@ func judgeListener(set settings, view string, own netip.AddrPort) error {
 // looksUp reports whether a passdb of the operator may find a user without a password.
 func (db database) looksUp() bool {
 	set := db.Settings
-	return set["skip"] != "unauthenticated" && !set.on("master") && !set.on("deny") &&
+	isOurs := set["skip"] == "unauthenticated" || db.findsAway()
+	return !isOurs && !set.on("master") && !set.on("deny") &&
 		!slices.Contains([]string{"pam", "bsdauth", "imap", "oauth2"}, cmp.Or(set["driver"], db.Name))
 }
 

@@ -20,7 +20,8 @@ func TestMain(m *testing.M) {
 func TestEverythingHoldsWithDovecot24(t *testing.T) {
 	require.Long(t)
 	require.Debian(t)
-	root := systemd.Install(t, "trixie", "dovecot-submissiond,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved")
+	root := systemd.Install(t, "trixie", "dovecot-submissiond,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,"+
+		"dovecot-sqlite,dovecot-ldap,sqlite3,slapd")
 	self, err := os.Executable()
 	must(t, err)
 	const script = `ip link set lo up; mount --bind "$0" "$0"; mount -t proc proc "$0/proc"; mount -t tmpfs shm "$0/dev/shm"

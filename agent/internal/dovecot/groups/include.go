@@ -21,13 +21,18 @@ var includeTemplate = template.Must(template.New("").Parse(includeText))
 // refusal is the reason in the answer for a user of another node. The preset's check knows it too.
 const refusal = "roster-user-is-on-another-node"
 
+// awayPrefix begins the names of the passdbs that find a user of another node by the name alone.
+const awayPrefix = "roster-away-"
+
 // database is a passdb or a userdb.
 type database struct {
 	Kind, Name string
 	Settings   settings
 }
 
-// databases returns Roster's passdbs and userdbs. None of them can accept a password or a user that
+func (db database) findsAway() bool { return strings.HasPrefix(db.Name, awayPrefix) }
+
+// databases returns Roster's passdbs and userdbs. None of them can accept a login, or open a user, that
 // the operator's databases have not accepted.
 func (s *Server) databases(series string, own netip.AddrPort) []database {
 	p := own.Port()
@@ -36,7 +41,9 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 	entry := ".%{protocol}.%{real_local_port | if('~', '^" + peerPorts + "$', 'peer', 'client')}" +
 		"%{real_local_port | concat('/', real_remote_ip) | if('~', '^" + peerPorts + "/" + own.Addr().String() + "$', '.self', '')}"
 	refuse := settings{"static_allow_all_users": "yes", "userdb_fields/tempfail": "yes", "userdb_fields/reason": refusal}
+	protocol := "%{protocol}"
 	if series == series23 {
+		protocol = "%s"
 		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;^"+peerPorts+"$;%{if;%{real_rip};eq;%{real_lip};peer.self;peer};client}"
 		refuse = settings{"args": "tempfail allow_all_users=yes reason=" + refusal}
 	}
@@ -57,10 +64,25 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 		}
 		return database{kind, name, all}
 	}
+	// An account that cannot log in still gets mail. These passdbs find each name whose group is on another
+	// node, so that the later ones route it. They never see a login, or the names of the agent's checks.
+	away := func(grouping, group string) database {
+		set := lookup(routesFile, grouping+"-"+group+"."+protocol+".away")
+		set["skip"], set["result_success"] = "authenticated", "continue-ok"
+		set["username_filter"] = "!" + inventedUser + "* !roster-name-* !roster-domain-*"
+		if series == series23 {
+			set["mechanisms"] = "none,none" // a single "none" would exclude lookups too
+		} else {
+			set["mechanisms_filter"] = "lookup"
+		}
+		return db("passdb", awayPrefix+grouping, set)
+	}
 	all := []database{
 		db("userdb", "roster-name", lookup(ownedFile, "roster-name-"+name)),
 		db("userdb", "roster-domain", lookup(ownedFile, "roster-domain-"+domain)),
 		db("userdb", "roster-refuse", refuse),
+		away("name", name),
+		away("domain", domain),
 		db("passdb", "roster-name", lookup(routesFile, "name-"+name+entry)),
 		db("passdb", "roster-domain", lookup(routesFile, "domain-"+domain+entry)),
 	}

@@ -52,6 +52,9 @@ func enabled(all map[string]settings) []string {
 func (s *Server) judgeChain(set settings, kind string, ours []database) error {
 	ours = slices.DeleteFunc(slices.Clone(ours), func(db database) bool { return db.Kind != kind })
 	chain := set.databases(kind)
+	if !slices.ContainsFunc(chain, database.findsAway) { // Dovecot was last reloaded under Roster 0.3.0
+		ours = slices.DeleteFunc(ours, database.findsAway)
+	}
 	first := slices.IndexFunc(chain, func(db database) bool { return db.Name == ours[0].Name })
 	if first < 0 {
 		return fmt.Errorf("the config of Dovecot %w; fix: add `!include %s` at its end", errNotIncluded, s.cfg.Include)
