@@ -30,14 +30,26 @@ the mailboxes later, and corrupts them. It is safe to boot the host again at any
 	})
 }
 
-// explainUser prints where a user is served. Dovecot turns names into lower case by default.
+// explainUser prints where a user is served.
 func explainUser(sh *shell, stale bool) action {
 	return func(ctx context.Context, link *connect.Link, args []string) error {
-		name := strings.ToLower(args[1])
+		name := loginName(args[1])
 		response, err := call(ctx, sh, v1.NewUserGroupServiceClient(link).ExplainUser, &v1.ExplainUserRequest{User: name, Stale: stale})
 		if err != nil {
 			return explainUnsupported(err)
 		}
 		return sh.print(response, func(look view.Look) string { return view.UserPlaces(look, name, response.GetPlaces()) })
 	}
+}
+
+// loginName returns the user of an address, as with Dovecot's defaults: in lower case, and without a +tag.
+func loginName(address string) string {
+	local, domain, hasDomain := strings.Cut(strings.ToLower(address), "@")
+	if user, _, _ := strings.Cut(local, "+"); user != "" {
+		local = user
+	}
+	if !hasDomain {
+		return local
+	}
+	return local + "@" + domain
 }
