@@ -40,7 +40,10 @@ func takeover() guide {
 		}},
 		{page: running, section: "2.", then: func(s *site) {
 			s.repeatJoin("mail-2")
+			before := s.hosts["mail-5"].Run("sh", "-c", mainPID)
 			s.crash("mail-5", `^[1-9]`)
+			s.until("mail-1", "roster node get -o json mail-5", `"pid":\s*"?`+before+`\b`, 0)
+			s.until("mail-1", "roster topology import --tasks", "Warning", 0)
 			s.healthy()
 		}},
 		{page: running, section: "3."},
