@@ -40,7 +40,7 @@ daemons() {
   timeout 60 roster agent check -o json 2>/dev/null | awk -F '"' '
     /^      "name":/ {name = $4; unit = "-"; software = "-"}
     /^        "driver":/ {driver = $4}
-    /^          "unit":/ {unit = $4}
+    /^          "unit": "[^"]/ {unit = $4}
     /^        "stalwart": [{]/ {software = $2}
     /^      "running":/ {print name, driver, unit, software, ($3 ~ /true/ ? "runs" : "stopped")}'
 }

@@ -75,7 +75,9 @@ func takeover() guide {
 			s.reboot("mail-5", `^[1-9]`)
 			s.healthy()
 			s.sh("mail-1", "roster status\n", "")
-			s.t.Log(s.hosts["mail-4"].Run("apt-get", "purge", "roster"))
+			if out := s.hosts["mail-4"].Run("apt-get", "purge", "roster"); strings.Contains(out, "systemctl") {
+				s.t.Errorf("the purge leaves work for the operator:\n%s", out)
+			}
 			s.runsUnder("mail-4", `^[1-9]`)
 			s.crash("mail-4", `^[1-9]`)
 			s.reboot("mail-4", `^[1-9]`)
