@@ -148,7 +148,11 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 	w.prober.Forget()
 	overlapped := w.mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || is.pid == w.successor
 	for _, s := range w.services {
-		s.resetProbes(s.probes.Answered && (is.continues(was, overlapped) || !was.seen && s.health.KeepsProcess(is.pid)))
+		goesOn := is.continues(was, overlapped)
+		if s.probes.Answered && !was.seen { // the answer is from the last agent process
+			goesOn = s.health.KeepsProcess(is.pid)
+		}
+		s.resetProbes(s.probes.Answered && goesOn)
 	}
 }
 

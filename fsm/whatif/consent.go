@@ -33,7 +33,7 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	}
 	// Shortages are slots that the current nodes cannot fill, and unregistered nodes that the
 	// topology names. An operator may apply the topology before the first node registers.
-	if len(c.Nodes) > 0 && (len(placement.Unknown(effective, c.Nodes)) > 0 || len(target.Shortages) > 0 && !c.filledByActivation(effective, target)) {
+	if len(c.Nodes) > 0 && c.lacksNodes(effective, target) {
 		needs = append(needs, NeedAllowShortage)
 	}
 	if c.StopsMuch(effective, target) || c.abandonsWithoutConsent(effective, target) {
@@ -43,6 +43,14 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 		needs = append(needs, NeedAllowBelowFloor)
 	}
 	return needs
+}
+
+// lacksNodes reports whether a topology names unregistered nodes, or has slots that will stay empty.
+func (c *Cluster) lacksNodes(effective *v1.Topology, target *placement.Target) bool {
+	if len(placement.Unknown(effective, c.Nodes)) > 0 {
+		return true
+	}
+	return len(target.Shortages) > 0 && !c.filledByActivation(effective, target)
 }
 
 // filledByActivation reports whether a topology has no shortage once the nodes that wait for it are activated.
