@@ -146,6 +146,10 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 		return nil
 	}
 	r.Address, r.Error, r.FenceError = clip(r.GetAddress()), clip(r.GetError()), clip(r.GetFenceError())
+	r.FenceTestError = clip(r.GetFenceTestError())
+	if r.GetFenceTimeout().CheckValid() != nil {
+		r.FenceTimeout = nil
+	}
 	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
 	if g := r.GetGuard(); g != nil {
 		g.Fault, g.Unknown, g.Untrusted = clip(g.GetFault()), clip(g.GetUnknown()), cleanTexts(g.GetUntrusted(), maxPeers, MaxText)

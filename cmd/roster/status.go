@@ -40,7 +40,8 @@ for monitoring:
     3  UNKNOWN                     no member answered
 
 Without a leader, the command still works, but the answer may be out of date. Without
---check, the exit code is then 4.`,
+--check, the exit code is then 4. If a pool has "users", reboot no node while there is no
+leader: the users of that node would stay offline.`,
 	}
 	cmd.Flags().BoolVarP(&all, "all", "a", false, "show every finding, and the tables of nodes and members")
 	cmd.Flags().BoolVar(&check, "check", false, "print one line that begins with the state, and use the exit codes for monitoring")

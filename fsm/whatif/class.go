@@ -48,11 +48,13 @@ type rules struct {
 	now       time.Time
 	preferred map[string]string // by node id: the pools that the node returns to after an abort
 	servers   map[string][]int  // see serversByNode
+	unfenced  []string          // see failedFenceTests
 }
 
 func (c *Cluster) rules() *rules {
 	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
 	r.servers, r.domains = serversByNode(floor.FindShared(c.Nodes)), record.SenderDomains(c.Topology)
+	r.unfenced = failedFenceTests(c.Nodes)
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
@@ -146,6 +148,10 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	}
 	if u := record.Users(n); u != nil {
 		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), record.GuardFault(n, v1.Grouping_GROUPING_BY_NAME), n.GetHostMembers())
+		for _, id := range r.unfenced {
+			passed, tested := u.GetFenceTests()[id]
+			fmt.Fprint(b, id == n.GetId(), passed, tested)
+		}
 	}
 	fmt.Fprint(b, n.GetUserGroups() > 0)
 	if len(r.domains) > 0 {

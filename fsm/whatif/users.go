@@ -61,10 +61,24 @@ func (c *Cluster) stranded(lost []*v1.Node, members ...string) []*v1.Reason {
 	return c.Users().Stranded(lost, halted)
 }
 
-// assumesFence returns a note if a pool has `users`, and no agent says whether it can fence.
+// assumesFence returns a note if a pool has `users`, and no agent says whether it can fence, or whether
+// its fence works.
 func (c *Cluster) assumesFence() []*v1.Reason {
 	if len(c.UserTables) > 0 || !record.AsksForUsers(c.Topology) {
-		return nil
+		return c.Users().UntestedFences()
 	}
 	return []*v1.Reason{reasons.New(reasons.FenceAssumed)}
+}
+
+// failedFenceTests returns the nodes for which some agent's test of the fence fails, sorted.
+func failedFenceTests(nodes []*v1.Node) (ids []string) {
+	for _, n := range nodes {
+		for id, passed := range record.Users(n).GetFenceTests() {
+			if !passed {
+				ids = append(ids, id)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }

@@ -53,6 +53,14 @@ func TestSurviveKnowsWhetherAgentsCanFence(t *testing.T) {
 			t.Errorf("with fence %v, the fatal losses are %v", can, fatal)
 		}
 	}
+	for _, id := range []string{"a", "b"} {
+		report := func(string) *v1.UserReport {
+			return &v1.UserReport{Store: "nfs", CanFence: true, FenceTests: map[string]bool{id: false}}
+		}
+		if fatal := survive(dovecots(t, report)).GetFatal(); len(fatal) != 1 || fatal[0].GetLost()[0] != id {
+			t.Errorf("with a failed test for %s, the fatal losses are %v", id, fatal)
+		}
+	}
 	if notes := reasons.Keys(survive(dovecots(t, nil)).GetLeftOut()); !slices.Contains(notes, reasons.FenceAssumed) {
 		t.Errorf("for the nodes of a file, the notes are %v", notes)
 	}

@@ -15,8 +15,20 @@ import (
 // Count is the number of groups.
 const Count = 256
 
-// FenceWithin is the time limit of the command that powers a host off.
-const FenceWithin = time.Minute
+// The default and the range of the time limit for the command that powers a host off.
+const (
+	FenceWithin   = time.Minute
+	ShortestFence = 10 * time.Second
+	LongestFence  = 15 * time.Minute
+)
+
+// FenceLimit returns that time limit for the agent of a report.
+func FenceLimit(r *v1.UserReport) time.Duration {
+	if r.GetFenceTimeout() == nil {
+		return FenceWithin
+	}
+	return min(max(r.GetFenceTimeout().AsDuration(), ShortestFence), LongestFence)
+}
 
 // On reports whether a grouping keeps each user on one node.
 func On(by v1.Grouping) bool { return by > v1.Grouping_GROUPING_OFF }

@@ -37,7 +37,7 @@ var findingTexts = map[string]string{
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
 	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,
-	EffectUnknown:    `unknown; nodes keep serving without Roster`,
+	EffectUnknown:    `unknown; Roster cannot see which nodes serve`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} cannot be delivered{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
 

@@ -98,7 +98,8 @@ var statusTexts = map[string]string{
 	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are silent or fail a check, or when the silent nodes are exactly those of one zone or region`,
 	SafeModeLimits:  `in safe mode Roster restores floors{{if .until}} only; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
 
-	NoLeader:      `the members have no leader, so nothing can be changed or repaired; nodes keep serving`,
+	NoLeader: `the members have no leader, so nothing can be changed or repaired; nodes keep serving` +
+		`{{if .users}}, but reboot no node: its users would stay offline until there is a leader{{end}}`,
 	StatusOld:     `this is what member {{.member}} knew last, and may be old`,
 	MemberStarted: `member {{.member}} has not found a leader since it started, so it does not know the nodes yet`,
 	MemberSilent: `member {{.member}}{{with .address}} at {{.}}{{end}}{{if .without_vote}}, which has no vote yet,{{end}} has not answered{{with .duration}} for {{.}}{{end}}` +

@@ -26,6 +26,8 @@ const (
 	FenceAssumed      = "FENCE_ASSUMED"
 	NoFence           = "NO_FENCE"
 	FenceFailed       = "FENCE_FAILED"
+	FenceUntested     = "FENCE_UNTESTED"
+	FenceTestFails    = "FENCE_TEST_FAILS"
 	HostNotOff        = "HOST_NOT_OFF"
 )
 
@@ -64,10 +66,14 @@ var userTexts = map[string]string{
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
 	UserReportIgnored: `its agent reports {{with .node}}for the host of {{.}}{{else}}a table that cannot exist{{end}}; ` +
 		`fix: reboot its host, and revoke its certificate if that does not help`,
-	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes, unless its host is overloaded`,
+	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}, which is overloaded or behind a firewall; ` +
+		`fix: let the other nodes reach its peer ports, which begin at {{.address}}`,
 	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
 	FenceAssumed:  "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
 	FenceFailed:   "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",
+	FenceUntested: "the fence for {{list .nodes}} is untested; fix: add `fence_test` to the config of each agent",
+	FenceTestFails: `the fence for {{list .peers}} fails its test on {{list .nodes}}{{with .details}} ({{join . "; "}}){{end}}; ` +
+		"fix: repair the fence until `roster agent check` passes there",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
 		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
 }

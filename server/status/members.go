@@ -72,7 +72,7 @@ func (t *sentenceWriter) addUnreachable() {
 func (t *sentenceWriter) addMembers() {
 	silent := slices.DeleteFunc(membersIn(t.s, v1.MemberState_MEMBER_STATE_SILENT), (*v1.StatusMember).GetPlannedOutage)
 	if t.in.Leader == "" {
-		t.addNew(reasons.NoLeader)
+		t.addNew(reasons.NoLeader, "users", reasons.Flag(t.f.users.BootNeedsLeader))
 	}
 	if t.in.Leader == "" || t.in.Stale {
 		t.addNew(reasons.StatusOld, "member", nameOf(t.s, t.in.AnsweredBy))

@@ -100,6 +100,7 @@ func Advice(err error) string {
 		return ""
 	}
 	return "\n  nodes keep serving without the members" +
+		"\n  if a pool has `users`, reboot no node: its users would stay offline until the members are back" +
 		"\n  fix: try each member with --member; if one does not run, `systemctl start roster-server` there"
 }
 

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// fenceGivenUp is how long the leader waits for the result of a fence. The command has ended by then.
-	fenceGivenUp = usergroup.FenceWithin + 15*time.Second
+	// resultWithin is how long the leader waits for the result of a fence after the command's time limit.
+	resultWithin = 15 * time.Second
 	// A failed fence is tried again after fenceRetry for each failure, and at least every minute.
 	fenceRetry = 5 * time.Second
 )
@@ -38,7 +38,7 @@ func (t *table) endFence(f Fencing) {
 	h := slice.Find(t.hosts, (*host).GetTicket, order.GetTicket())
 	r := record.Users(slice.Find(t.nodes, (*v1.Node).GetId, order.GetRunner()))
 	ended := r.GetEpoch() == t.GetEpoch() && r.GetFenceId() == order.GetId()
-	if !ended && f.Age < fenceGivenUp {
+	if !ended && f.Age < usergroup.FenceLimit(r)+resultWithin {
 		order.Cancelled = order.GetCancelled() || h == nil || !t.lost(h) || t.forbidsFence(h, f) != nil
 		return
 	}
@@ -60,7 +60,7 @@ func (h *host) powerOff() {
 }
 
 // beginFence orders the fence of one lost host, and notes why others get none. Each failure passes
-// the order to the next agent.
+// the order to the next agent. Those whose test has passed come first.
 func (t *table) beginFence(f Fencing) {
 	busy := slices.ContainsFunc(t.c.Tables, func(other *v1.UserTable) bool { return other.GetFence() != nil })
 	byFailures := func(a, b *host) int { return cmp.Compare(a.GetFenceFailures(), b.GetFenceFailures()) }
@@ -72,6 +72,9 @@ func (t *table) beginFence(f Fencing) {
 			h.WasLost = true
 		}
 		by := slice.Filter(t.fencers(), func(o *host) bool { _, tested := o.report.GetAnswers()[h.GetTicket()]; return tested })
+		slices.SortStableFunc(by, func(a, b *host) int {
+			return cmp.Compare(fenceTest(a.node, h.GetNode()), fenceTest(b.node, h.GetNode()))
+		})
 		failures := int(h.GetFenceFailures())
 		if h.NotFenced = t.forbidsFence(h, f); h.GetNotFenced() == nil && !busy && len(by) > 0 && f.Age >= min(time.Duration(failures)*fenceRetry, time.Minute) {
 			t.Fence, busy = &v1.Fence{Id: t.next, Node: h.GetNode(), Ticket: h.GetTicket(), Runner: by[failures%len(by)].GetNode()}, true

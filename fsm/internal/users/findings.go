@@ -23,17 +23,21 @@ type Findings struct {
 	Outages []*v1.Reason
 	// Faults need an operator. Moves are under way or wait. Notes are neither.
 	Faults, Moves, Notes []*v1.Reason
+	// BootNeedsLeader is true if some Dovecot refuses all users after a boot, until a leader confirms its host.
+	BootNeedsLeader bool
 }
 
 // Findings returns the findings.
 func (c Cluster) Findings() (f Findings) {
+	f.BootNeedsLeader = record.AsksForUsers(c.Topology) || slices.ContainsFunc(c.Nodes, hasGuard)
 	for _, t := range c.inUse() {
 		outages := t.outages()
 		for _, o := range outages {
 			f.Offline += o.groups.Len()
 			f.Outages = append(f.Outages, reasons.With(t.share(reasons.UsersOffline, o.groups), o.why))
 		}
-		f.Faults = append(f.Faults, t.faults(outages)...)
+		f.Faults = slices.Concat(f.Faults, t.faults(outages), t.failedTests())
+		f.Notes = append(f.Notes, t.untestedFences()...)
 		switch why := t.progress(); {
 		case why == nil, len(outages) > 0:
 		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !record.Live(h.node) }):
@@ -46,6 +50,13 @@ func (c Cluster) Findings() (f Findings) {
 		}
 	}
 	return f
+}
+
+// hasGuard reports whether the Dovecot of a node needs its agent's files. With the guard in its config, it also
+// needs them while the groups are off.
+func hasGuard(n *v1.Node) bool {
+	r := record.Users(n)
+	return usergroup.On(r.GetGrouping()) || r.GetGuard().GetProven()
 }
 
 // inUse returns the tables of the topology's stores, unless their groups are off and stay so.

@@ -88,8 +88,10 @@ func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason)
 		fences := func(o *v1.Node) bool {
 			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
 		}
+		runners := slice.Filter(c.Nodes, fences)
+		broken := failedTest(runners, n.GetId())
 		switch t := slice.Find(c.Tables, (*v1.UserTable).GetStore, store); {
-		case !slices.ContainsFunc(c.Nodes, fences):
+		case len(runners) == 0:
 			why = reasons.New(reasons.NoFence, "cause", "no_command")
 		case c.Topology.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
 			why = reasons.New(reasons.NoFence, "cause", "policy")
@@ -97,6 +99,8 @@ func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason)
 			why = reasons.New(reasons.OwnersUnknown, "store", store)
 		case slices.ContainsFunc(t.GetHosts(), failed):
 			why = reasons.New(reasons.FenceFailed)
+		case broken != nil:
+			why = broken
 		case halted == nil:
 			continue
 		}

@@ -47,6 +47,7 @@ func newSite(by v1.Grouping) *site {
 			}},
 		})
 		s.report(i).Reaches = map[string]bool{"n0": true, "n1": true, "n2": true, "n3": true}
+		s.report(i).FenceTests = map[string]bool{"n0": true, "n1": true, "n2": true, "n3": true}
 	}
 	s.settle()
 	return s

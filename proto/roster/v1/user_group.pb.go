@@ -13,6 +13,7 @@ package rosterv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -507,7 +508,13 @@ type UserReport struct {
 	Reaches map[string]bool `protobuf:"bytes,16,rep,name=reaches,proto3" json:"reaches,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// It has users and no ready service, and it does not greet or its check fails.
 	// The reports of services that drain or start do not show that.
-	Fails         bool `protobuf:"varint,17,opt,name=fails,proto3" json:"fails,omitempty"`
+	Fails bool `protobuf:"varint,17,opt,name=fails,proto3" json:"fails,omitempty"`
+	// Whether `fence_test` passes, by the node that it has tested.
+	FenceTests map[string]bool `protobuf:"bytes,18,rep,name=fence_tests,json=fenceTests,proto3" json:"fence_tests,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The error of the first node for which it fails.
+	FenceTestError string `protobuf:"bytes,19,opt,name=fence_test_error,json=fenceTestError,proto3" json:"fence_test_error,omitempty"`
+	// The agent's `fence_timeout`. Null means one minute.
+	FenceTimeout  *durationpb.Duration `protobuf:"bytes,20,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -659,6 +666,27 @@ func (x *UserReport) GetFails() bool {
 		return x.Fails
 	}
 	return false
+}
+
+func (x *UserReport) GetFenceTests() map[string]bool {
+	if x != nil {
+		return x.FenceTests
+	}
+	return nil
+}
+
+func (x *UserReport) GetFenceTestError() string {
+	if x != nil {
+		return x.FenceTestError
+	}
+	return ""
+}
+
+func (x *UserReport) GetFenceTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.FenceTimeout
+	}
+	return nil
 }
 
 // UserGuard says whether a Dovecot refuses the users of other nodes.
@@ -1041,7 +1069,7 @@ var File_roster_v1_user_group_proto protoreflect.FileDescriptor
 
 const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/v1/user_group.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xad\x03\n" +
+	"\x1aroster/v1/user_group.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xad\x03\n" +
 	"\tUserTable\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -1082,7 +1110,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x9a\x05\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x8b\a\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1103,11 +1131,18 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\vfence_error\x18\x0f \x01(\tR\n" +
 	"fenceError\x12<\n" +
 	"\areaches\x18\x10 \x03(\v2\".roster.v1.UserReport.ReachesEntryR\areaches\x12\x14\n" +
-	"\x05fails\x18\x11 \x01(\bR\x05fails\x1a:\n" +
+	"\x05fails\x18\x11 \x01(\bR\x05fails\x12F\n" +
+	"\vfence_tests\x18\x12 \x03(\v2%.roster.v1.UserReport.FenceTestsEntryR\n" +
+	"fenceTests\x12(\n" +
+	"\x10fence_test_error\x18\x13 \x01(\tR\x0efenceTestError\x12>\n" +
+	"\rfence_timeout\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +
 	"\fReachesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a=\n" +
+	"\x0fFenceTestsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x9c\x01\n" +
 	"\tUserGuard\x12\x16\n" +
@@ -1157,7 +1192,7 @@ func file_roster_v1_user_group_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_user_group_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_user_group_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_roster_v1_user_group_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_roster_v1_user_group_proto_goTypes = []any{
 	(Grouping)(0),                 // 0: roster.v1.Grouping
 	(*UserTable)(nil),             // 1: roster.v1.UserTable
@@ -1172,32 +1207,36 @@ var file_roster_v1_user_group_proto_goTypes = []any{
 	(*ConfirmFencedResponse)(nil), // 10: roster.v1.ConfirmFencedResponse
 	nil,                           // 11: roster.v1.UserReport.AnswersEntry
 	nil,                           // 12: roster.v1.UserReport.ReachesEntry
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
-	(*Reason)(nil),                // 14: roster.v1.Reason
+	nil,                           // 13: roster.v1.UserReport.FenceTestsEntry
+	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*Reason)(nil),                // 15: roster.v1.Reason
+	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
 }
 var file_roster_v1_user_group_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.UserTable.grouping:type_name -> roster.v1.Grouping
 	2,  // 1: roster.v1.UserTable.hosts:type_name -> roster.v1.UserHost
-	13, // 2: roster.v1.UserTable.move_time:type_name -> google.protobuf.Timestamp
+	14, // 2: roster.v1.UserTable.move_time:type_name -> google.protobuf.Timestamp
 	3,  // 3: roster.v1.UserTable.fence:type_name -> roster.v1.Fence
 	0,  // 4: roster.v1.UserTable.next_grouping:type_name -> roster.v1.Grouping
-	14, // 5: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
+	15, // 5: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
 	0,  // 6: roster.v1.UserReport.grouping:type_name -> roster.v1.Grouping
 	5,  // 7: roster.v1.UserReport.guard:type_name -> roster.v1.UserGuard
 	11, // 8: roster.v1.UserReport.answers:type_name -> roster.v1.UserReport.AnswersEntry
 	12, // 9: roster.v1.UserReport.reaches:type_name -> roster.v1.UserReport.ReachesEntry
-	8,  // 10: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
-	0,  // 11: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
-	14, // 12: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
-	6,  // 13: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
-	9,  // 14: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
-	7,  // 15: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
-	10, // 16: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
-	15, // [15:17] is the sub-list for method output_type
-	13, // [13:15] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	13, // 10: roster.v1.UserReport.fence_tests:type_name -> roster.v1.UserReport.FenceTestsEntry
+	16, // 11: roster.v1.UserReport.fence_timeout:type_name -> google.protobuf.Duration
+	8,  // 12: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
+	0,  // 13: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
+	15, // 14: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
+	6,  // 15: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
+	9,  // 16: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
+	7,  // 17: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
+	10, // 18: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
+	17, // [17:19] is the sub-list for method output_type
+	15, // [15:17] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_user_group_proto_init() }
@@ -1212,7 +1251,7 @@ func file_roster_v1_user_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_user_group_proto_rawDesc), len(file_roster_v1_user_group_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -85,6 +85,7 @@ var kinds = map[string]kind{
 	reasons.CertificateEnds:              {effect: reasons.EffectNone, command: "roster ca status"},
 	reasons.CertificateEnded:             {effect: reasons.EffectNone, command: "roster ca status"},
 	reasons.MailCertificateFile:          {effect: reasons.EffectNone, command: agentCheck},
+	reasons.FenceTestFails:               {effect: reasons.EffectNone, command: agentCheck},
 	reasons.PeerUntrusted:                {effect: reasons.EffectNone, command: agentCheck},
 	reasons.NodeAhead:                    {effect: reasons.EffectNone, fix: reasons.FixAdoptNode},
 	reasons.NodeFrozenByHost:             {effect: reasons.EffectNone, fix: reasons.FixFreezeFile, command: agentCheck},

@@ -58,9 +58,17 @@ type AgentConfig struct {
 	Balancer *BalancerConfig `protobuf:"bytes,15,opt,name=balancer,proto3" json:"balancer,omitempty"`
 	// Powers another host off, and exits with 0 only once it is off. {node} stands
 	// for the id of its node. Only pools with `users` need it.
-	Fence         []string `protobuf:"bytes,16,rep,name=fence,proto3" json:"fence,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Fence []string `protobuf:"bytes,16,rep,name=fence,proto3" json:"fence,omitempty"`
+	// Exits with 0 if `fence` could power the host of {node} off, and changes
+	// nothing. The agent runs it regularly for each other node of its store.
+	FenceTest []string `protobuf:"bytes,17,rep,name=fence_test,json=fenceTest,proto3" json:"fence_test,omitempty"`
+	// The time limit of `fence` and of `fence_test`, from 10s to 15m. Default 1m.
+	FenceTimeout *durationpb.Duration `protobuf:"bytes,18,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
+	// Admits only the nodes of the store to the ports of `peer_address`, with
+	// nftables.
+	ProtectPeerPorts bool `protobuf:"varint,19,opt,name=protect_peer_ports,json=protectPeerPorts,proto3" json:"protect_peer_ports,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *AgentConfig) Reset() {
@@ -203,6 +211,27 @@ func (x *AgentConfig) GetFence() []string {
 		return x.Fence
 	}
 	return nil
+}
+
+func (x *AgentConfig) GetFenceTest() []string {
+	if x != nil {
+		return x.FenceTest
+	}
+	return nil
+}
+
+func (x *AgentConfig) GetFenceTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.FenceTimeout
+	}
+	return nil
+}
+
+func (x *AgentConfig) GetProtectPeerPorts() bool {
+	if x != nil {
+		return x.ProtectPeerPorts
+	}
+	return false
 }
 
 // BalancerConfig opens a port for HAProxy's agent-check and for
@@ -1551,7 +1580,7 @@ var File_roster_file_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xb4\x05\n" +
+	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xc1\x06\n" +
 	"\vAgentConfig\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\tR\x03dir\x12\x18\n" +
@@ -1571,7 +1600,11 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"freezeFile\x126\n" +
 	"\adaemons\x18\x0e \x03(\v2\x1c.roster.file.v1.DaemonConfigR\adaemons\x12:\n" +
 	"\bbalancer\x18\x0f \x01(\v2\x1e.roster.file.v1.BalancerConfigR\bbalancer\x12\x14\n" +
-	"\x05fence\x18\x10 \x03(\tR\x05fence\x1a9\n" +
+	"\x05fence\x18\x10 \x03(\tR\x05fence\x12\x1d\n" +
+	"\n" +
+	"fence_test\x18\x11 \x03(\tR\tfenceTest\x12>\n" +
+	"\rfence_timeout\x18\x12 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x12,\n" +
+	"\x12protect_peer_ports\x18\x13 \x01(\bR\x10protectPeerPorts\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
@@ -1759,34 +1792,35 @@ var file_roster_file_v1_agent_proto_depIdxs = []int32{
 	21, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
 	2,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
 	1,  // 6: roster.file.v1.AgentConfig.balancer:type_name -> roster.file.v1.BalancerConfig
-	22, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
-	8,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
-	4,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
-	11, // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
-	5,  // 11: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
-	14, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
-	6,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
-	3,  // 14: roster.file.v1.DaemonConfig.sender:type_name -> roster.file.v1.SenderConfig
-	20, // 15: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
-	16, // 16: roster.file.v1.CheckConfig.parts:type_name -> roster.file.v1.CheckConfig.PartsEntry
-	17, // 17: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
-	10, // 18: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
-	9,  // 19: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
-	23, // 20: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
-	24, // 21: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	18, // 22: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
-	12, // 23: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
-	20, // 24: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
-	13, // 25: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
-	19, // 26: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
-	20, // 27: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
-	20, // 28: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
-	20, // 29: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	20, // 7: roster.file.v1.AgentConfig.fence_timeout:type_name -> google.protobuf.Duration
+	22, // 8: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
+	8,  // 9: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
+	4,  // 10: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
+	11, // 11: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
+	5,  // 12: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
+	14, // 13: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
+	6,  // 14: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
+	3,  // 15: roster.file.v1.DaemonConfig.sender:type_name -> roster.file.v1.SenderConfig
+	20, // 16: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
+	16, // 17: roster.file.v1.CheckConfig.parts:type_name -> roster.file.v1.CheckConfig.PartsEntry
+	17, // 18: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
+	10, // 19: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
+	9,  // 20: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
+	23, // 21: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
+	24, // 22: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	18, // 23: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
+	12, // 24: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
+	20, // 25: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
+	13, // 26: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
+	19, // 27: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
+	20, // 28: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
+	20, // 29: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
+	20, // 30: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_agent_proto_init() }
