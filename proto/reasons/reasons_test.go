@@ -51,7 +51,7 @@ var samples = map[string]string{
 
 	"granted": "mail-3", "waiting": "mail-5", "drained": "m2", "done": "2", "total": "5", "reason": "kernel", "run": "412", "assignments": "2", "capability": "3", "failing": "3", "sick": "2",
 	"addresses": "10.0.0.1:7401,10.0.0.2:7401", "MEMBERS_SILENT members": "m1,m2", "daemons": "dovecot", "command": "systemctl start roster-agent",
-	"capacity": "5000", "usual": "100", "counted": "400", "cause": "no_command", "HOST_NOT_OFF cause": "heard", "grouping": "by-name", "peer": "mail-1", "peers": "mail-1,mail-2",
+	"capacity": "5000", "usual": "100", "counted": "400", "cause": "no_command", "HOST_NOT_OFF cause": "heard", "grouping": "by-name", "peer": "mail-1", "NO_LEADER users": "true", "peers": "mail-1,mail-2",
 	"delay": "5s", "drain_delay": "5s", "ttl": "30s", "error": "connection refused", "serial": "41", "ours": "42", "region": "eu", "why": "proxy",
 	"DNS_TOO_MANY_ADDRESSES addresses": "300", "published": "200", "DNS_DRAIN_DELAY needed": "35s", "QUEUE_STAYS why": "held", "ids": "4F2A1C",
 	"keys": "scale", "old": "mail-3", "unlisted": "mail-4", "unknown": "mail-4", "processes": "2", "shard": "1", "shards": "1", "PUSH_MISSING total": "2",
