@@ -26,7 +26,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode", "balancer_address"},
 	"ServiceClaim":  {"local_queue", "task", "user_proxy", "endpoints", "driver"},
 	"NodeSettings":  {"region", "zone", "labels", "capacity", "cordon_reason", "activated"},
-	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons", "outlasts_maintenance"},
+	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons", "keep_queue", "outlasts_maintenance"},
 	"SetVersion":    {"epoch", "generation"},
 	"Assignment":    {"node", "reason", "retry_time", "drain_idle", "awaited_zone"},
 	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "daemon_stopped", "certificate", "signals", "unplaced", "standby", "unchecked"},
@@ -44,7 +44,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		}}},
 		Settings: &v1.NodeSettings{
 			Region: proto.String("a"), Zone: proto.String("a1"), Labels: labels, Capacity: proto.Uint32(100), Cordoned: true, CordonReason: why,
-			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true, OutlastsMaintenance: true, AllowStop: new(true)}, Activated: true,
+			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true, KeepQueue: true, OutlastsMaintenance: true, AllowStop: new(true)}, Activated: true,
 		},
 		Assignments: []*v1.Assignment{{
 			Service: "imap", Node: "node-1", Wanted: v1.Wanted_WANTED_SERVING, Pool: "imap", Reason: why, ChangeTime: at, DrainTimeout: durationpb.New(1),
@@ -53,7 +53,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		}},
 		Reports: []*v1.ServiceReport{{
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,
-			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true, Gone: true, Unplaced: true, Standby: true,
+			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true, QueueKept: true, Gone: true, Unplaced: true, Standby: true,
 			Certificate: v1.Validity_VALIDITY_EXPIRED, Unchecked: true, CheckFailedLong: true, Signals: []*v1.Signal{{}},
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},

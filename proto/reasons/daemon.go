@@ -17,6 +17,9 @@ const (
 	QueueRelayRefused = "QUEUE_RELAY_REFUSED"
 	QueueStays        = "QUEUE_STAYS"
 	QueueMayMove      = "QUEUE_MAY_MOVE"
+	QueueKept         = "QUEUE_KEPT"
+	QueueWillMove     = "QUEUE_WILL_MOVE"
+	QueueHoldsWork    = "QUEUE_HOLDS_WORK"
 )
 
 var daemonTexts = map[string]string{
@@ -44,6 +47,12 @@ var daemonTexts = map[string]string{
 	QueueMoving:      `the queue of {{.node}} moves to {{.to}}{{with .messages}}, {{plural . "message"}} left{{end}}`,
 	QueueRelayRefused: `{{.to}} refuses to relay mail for {{.node}}{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: let {{.to}} relay for the address of {{.node}}, in Postfix with mynetworks, and move the queue again`,
+	QueueKept:     `{{.node}} keeps {{left "" "" .messages}} on its disk during the work`,
+	QueueWillMove: `{{.node}} has {{left "" "" .messages}}, and hands its queue to another node first`,
+	QueueHoldsWork: `{{.node}} has {{left "" "" .messages}}, and the maintenance stops unless its queue is empty after {{.limit}} of its drain; fix: ` +
+		"{{if eq .why \"agent\"}}upgrade its agent, which does not know --queue, or use `roster queue move` during the drain" +
+		`{{else if eq .why "target"}}use --queue keep, since this queue can move to no other node` +
+		`{{else}}add --queue keep, or --queue move if the work erases the disk{{end}}`,
 	QueueMayMove: "to hand the queue of {{.node}} to another node, run `roster queue move {{.node}} --to NODE`",
 	QueueStays:   `{{plural .messages "message"}}{{with .ids}} ({{list .}}){{end}} cannot move from {{.node}}: ` + staysBecause,
 }
@@ -54,6 +63,8 @@ const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filt
 	`{{else if eq .why "mailbox"}}the mail for {{.detail}} is delivered on this host, and the target does not have the same store; ` +
 	`fix: repair the delivery, or choose a target with the same storage` +
 	`{{else if eq .why "route"}}the target would deliver the mail for {{.detail}} to another place; fix: choose a target with the same domains and transports` +
+	`{{else if eq .why "transport"}}the target's transport is not known to be the same for {{.detail}}; fix: make that equal on both nodes, or choose another target` +
+	`{{else if eq .why "tls"}}the target's TLS policy is not known to be the same for {{.detail}}; fix: make that equal on both nodes, or choose another target` +
 	`{{else if eq .why "requiretls"}}the sender asked for REQUIRETLS, which a move would drop; fix: let this node deliver the mail` +
 	`{{else if eq .why "option"}}the mail has a property that a move would drop ({{.detail}}); fix: let this node deliver the mail` +
 	`{{else if eq .why "pickup"}}Postfix has not taken the mail from sendmail yet; fix: repair the milter in non_smtpd_milters, or see the log of pickup` +

@@ -585,7 +585,10 @@ type AssignmentSet struct {
 	PlacedTasks []string `protobuf:"bytes,62,rep,name=placed_tasks,json=placedTasks,proto3" json:"placed_tasks,omitempty"`
 	// The assigned tasks that must do no work now, because only one node of a
 	// store may run them, and another one does.
-	StandbyTasks  []string `protobuf:"bytes,63,rep,name=standby_tasks,json=standbyTasks,proto3" json:"standby_tasks,omitempty"`
+	StandbyTasks []string `protobuf:"bytes,63,rep,name=standby_tasks,json=standbyTasks,proto3" json:"standby_tasks,omitempty"`
+	// A maintenance leaves queued mail on the disk. So a drain waits only for the
+	// deliveries that have begun. Only agents with capability 4 get it.
+	KeepQueue     bool `protobuf:"varint,64,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -695,6 +698,13 @@ func (x *AssignmentSet) GetStandbyTasks() []string {
 		return x.StandbyTasks
 	}
 	return nil
+}
+
+func (x *AssignmentSet) GetKeepQueue() bool {
+	if x != nil {
+		return x.KeepQueue
+	}
+	return false
 }
 
 // FrozenServices are the services of a node that a freeze covers. The agent
@@ -1168,7 +1178,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0euser_groupings\x18\a \x03(\v2%.roster.v1.Welcome.UserGroupingsEntryR\ruserGroupings\x1aU\n" +
 	"\x12UserGroupingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x13.roster.v1.GroupingR\x05value:\x028\x01\"\xa4\x03\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x13.roster.v1.GroupingR\x05value:\x028\x01\"\xc3\x03\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -1185,7 +1195,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"needs_pool\x18= \x01(\bR\tneedsPool\x12!\n" +
 	"\fplaced_tasks\x18> \x03(\tR\vplacedTasks\x12#\n" +
-	"\rstandby_tasks\x18? \x03(\tR\fstandbyTasks\"\x80\x02\n" +
+	"\rstandby_tasks\x18? \x03(\tR\fstandbyTasks\x12\x1d\n" +
+	"\n" +
+	"keep_queue\x18@ \x01(\bR\tkeepQueue\"\x80\x02\n" +
 	"\x0eFrozenServices\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

@@ -443,7 +443,9 @@ type ServiceReport struct {
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
 	// What the agent has tried beside the probe, also for a service that is stopped.
 	// GetNodeResponse.health has all signals.
-	Signals       []*Signal `protobuf:"bytes,61,rep,name=signals,proto3" json:"signals,omitempty"`
+	Signals []*Signal `protobuf:"bytes,61,rep,name=signals,proto3" json:"signals,omitempty"`
+	// The set has keep_queue, and the agent leaves mail in the queue.
+	QueueKept     bool `protobuf:"varint,62,opt,name=queue_kept,json=queueKept,proto3" json:"queue_kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,6 +618,13 @@ func (x *ServiceReport) GetSignals() []*Signal {
 		return x.Signals
 	}
 	return nil
+}
+
+func (x *ServiceReport) GetQueueKept() bool {
+	if x != nil {
+		return x.QueueKept
+	}
+	return false
 }
 
 // Notice is an observation that is unknown, or a warning about a daemon.
@@ -1092,7 +1101,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xa3\x06\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xc2\x06\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1117,7 +1126,9 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\tunchecked\x18\x11 \x01(\bR\tunchecked\x12*\n" +
 	"\x11check_failed_long\x18\x12 \x01(\bR\x0fcheckFailedLong\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStopped\x12+\n" +
-	"\asignals\x18= \x03(\v2\x11.roster.v1.SignalR\asignalsB\v\n" +
+	"\asignals\x18= \x03(\v2\x11.roster.v1.SignalR\asignals\x12\x1d\n" +
+	"\n" +
+	"queue_kept\x18> \x01(\bR\tqueueKeptB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
 	"\x06Notice\x12-\n" +

@@ -264,6 +264,63 @@ func (MaintenanceOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_roster_v1_maintenance_proto_rawDescGZIP(), []int{3}
 }
 
+// MaintenanceQueue says what happens to the mail that waits on a node's disk.
+type MaintenanceQueue int32
+
+const (
+	// The same as wait. Answers have this value for both.
+	MaintenanceQueue_MAINTENANCE_QUEUE_UNSPECIFIED MaintenanceQueue = 0
+	// The work waits until the queue is empty.
+	MaintenanceQueue_MAINTENANCE_QUEUE_WAIT MaintenanceQueue = 1
+	// The mail stays on the disk during the work, and is delivered afterwards.
+	MaintenanceQueue_MAINTENANCE_QUEUE_KEEP MaintenanceQueue = 2
+	// The mail moves to other nodes. The work waits for messages that cannot move.
+	MaintenanceQueue_MAINTENANCE_QUEUE_MOVE MaintenanceQueue = 3
+)
+
+// Enum value maps for MaintenanceQueue.
+var (
+	MaintenanceQueue_name = map[int32]string{
+		0: "MAINTENANCE_QUEUE_UNSPECIFIED",
+		1: "MAINTENANCE_QUEUE_WAIT",
+		2: "MAINTENANCE_QUEUE_KEEP",
+		3: "MAINTENANCE_QUEUE_MOVE",
+	}
+	MaintenanceQueue_value = map[string]int32{
+		"MAINTENANCE_QUEUE_UNSPECIFIED": 0,
+		"MAINTENANCE_QUEUE_WAIT":        1,
+		"MAINTENANCE_QUEUE_KEEP":        2,
+		"MAINTENANCE_QUEUE_MOVE":        3,
+	}
+)
+
+func (x MaintenanceQueue) Enum() *MaintenanceQueue {
+	p := new(MaintenanceQueue)
+	*p = x
+	return p
+}
+
+func (x MaintenanceQueue) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MaintenanceQueue) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_maintenance_proto_enumTypes[4].Descriptor()
+}
+
+func (MaintenanceQueue) Type() protoreflect.EnumType {
+	return &file_roster_v1_maintenance_proto_enumTypes[4]
+}
+
+func (x MaintenanceQueue) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MaintenanceQueue.Descriptor instead.
+func (MaintenanceQueue) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_maintenance_proto_rawDescGZIP(), []int{4}
+}
+
 // MaintenanceSettings are the operator's choices.
 type MaintenanceSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -280,7 +337,9 @@ type MaintenanceSettings struct {
 	AllowStop bool `protobuf:"varint,6,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	// Only for a reboot: the exit code with which the command says that its host
 	// needs none. The command line then reports no_reboot. 0: there is none.
-	NoRebootCode  uint32 `protobuf:"varint,7,opt,name=no_reboot_code,json=noRebootCode,proto3" json:"no_reboot_code,omitempty"`
+	NoRebootCode uint32 `protobuf:"varint,7,opt,name=no_reboot_code,json=noRebootCode,proto3" json:"no_reboot_code,omitempty"`
+	// Nodes whose agents have a capability below 4 always wait.
+	Queue         MaintenanceQueue `protobuf:"varint,8,opt,name=queue,proto3,enum=roster.v1.MaintenanceQueue" json:"queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,6 +421,13 @@ func (x *MaintenanceSettings) GetNoRebootCode() uint32 {
 		return x.NoRebootCode
 	}
 	return 0
+}
+
+func (x *MaintenanceSettings) GetQueue() MaintenanceQueue {
+	if x != nil {
+		return x.Queue
+	}
+	return MaintenanceQueue_MAINTENANCE_QUEUE_UNSPECIFIED
 }
 
 // MaintenanceNode is one node of a maintenance.
@@ -768,7 +834,7 @@ type PlanMaintenanceResponse struct {
 	// Why it cannot start. Empty: it can.
 	Obstacles []*Reason `protobuf:"bytes,4,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
 	// The members on the hosts of the nodes, what holds the maintenance now,
-	// outages, and warnings about load.
+	// outages, queues, and warnings about load.
 	Notices []*Reason `protobuf:"bytes,5,rep,name=notices,proto3" json:"notices,omitempty"`
 	Index   uint64    `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
 	// The nodes whose users have an outage, which allow_stop accepts.
@@ -1545,7 +1611,7 @@ var File_roster_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\xe9\x02\n" +
+	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\x9c\x03\n" +
 	"\x13MaintenanceSettings\x12.\n" +
 	"\x04work\x18\x01 \x01(\x0e2\x1a.roster.v1.MaintenanceWorkR\x04work\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12>\n" +
@@ -1554,7 +1620,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
-	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xa6\x06\n" +
+	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\x121\n" +
+	"\x05queue\x18\b \x01(\x0e2\x1b.roster.v1.MaintenanceQueueR\x05queue\"\xa6\x06\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1673,7 +1740,12 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x1fMAINTENANCE_OUTCOME_UNSPECIFIED\x10\x00\x12!\n" +
 	"\x1dMAINTENANCE_OUTCOME_SUCCEEDED\x10\x01\x12\x1e\n" +
 	"\x1aMAINTENANCE_OUTCOME_FAILED\x10\x02\x12$\n" +
-	" MAINTENANCE_OUTCOME_DISCONNECTED\x10\x032\xc3\x05\n" +
+	" MAINTENANCE_OUTCOME_DISCONNECTED\x10\x03*\x89\x01\n" +
+	"\x10MaintenanceQueue\x12!\n" +
+	"\x1dMAINTENANCE_QUEUE_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16MAINTENANCE_QUEUE_WAIT\x10\x01\x12\x1a\n" +
+	"\x16MAINTENANCE_QUEUE_KEEP\x10\x02\x12\x1a\n" +
+	"\x16MAINTENANCE_QUEUE_MOVE\x10\x032\xc3\x05\n" +
 	"\x12MaintenanceService\x12]\n" +
 	"\x0fPlanMaintenance\x12!.roster.v1.PlanMaintenanceRequest\x1a\".roster.v1.PlanMaintenanceResponse\"\x03\x90\x02\x01\x12[\n" +
 	"\x10StartMaintenance\x12\".roster.v1.StartMaintenanceRequest\x1a#.roster.v1.StartMaintenanceResponse\x12Z\n" +
@@ -1695,86 +1767,88 @@ func file_roster_v1_maintenance_proto_rawDescGZIP() []byte {
 	return file_roster_v1_maintenance_proto_rawDescData
 }
 
-var file_roster_v1_maintenance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_roster_v1_maintenance_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
 var file_roster_v1_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_roster_v1_maintenance_proto_goTypes = []any{
 	(MaintenanceWork)(0),                  // 0: roster.v1.MaintenanceWork
 	(MaintenanceState)(0),                 // 1: roster.v1.MaintenanceState
 	(MaintenancePhase)(0),                 // 2: roster.v1.MaintenancePhase
 	(MaintenanceOutcome)(0),               // 3: roster.v1.MaintenanceOutcome
-	(*MaintenanceSettings)(nil),           // 4: roster.v1.MaintenanceSettings
-	(*MaintenanceNode)(nil),               // 5: roster.v1.MaintenanceNode
-	(*Maintenance)(nil),                   // 6: roster.v1.Maintenance
-	(*PlanMaintenanceRequest)(nil),        // 7: roster.v1.PlanMaintenanceRequest
-	(*PlanMaintenanceResponse)(nil),       // 8: roster.v1.PlanMaintenanceResponse
-	(*StartMaintenanceRequest)(nil),       // 9: roster.v1.StartMaintenanceRequest
-	(*StartMaintenanceResponse)(nil),      // 10: roster.v1.StartMaintenanceResponse
-	(*GetMaintenanceRequest)(nil),         // 11: roster.v1.GetMaintenanceRequest
-	(*GetMaintenanceResponse)(nil),        // 12: roster.v1.GetMaintenanceResponse
-	(*NextMaintenanceNodesRequest)(nil),   // 13: roster.v1.NextMaintenanceNodesRequest
-	(*NextMaintenanceNodesResponse)(nil),  // 14: roster.v1.NextMaintenanceNodesResponse
-	(*ReportMaintenanceNodeRequest)(nil),  // 15: roster.v1.ReportMaintenanceNodeRequest
-	(*ReportMaintenanceNodeResponse)(nil), // 16: roster.v1.ReportMaintenanceNodeResponse
-	(*ResumeMaintenanceRequest)(nil),      // 17: roster.v1.ResumeMaintenanceRequest
-	(*ResumeMaintenanceResponse)(nil),     // 18: roster.v1.ResumeMaintenanceResponse
-	(*AbortMaintenanceRequest)(nil),       // 19: roster.v1.AbortMaintenanceRequest
-	(*AbortMaintenanceResponse)(nil),      // 20: roster.v1.AbortMaintenanceResponse
-	nil,                                   // 21: roster.v1.MaintenanceNode.AcceptedGradesEntry
-	(*durationpb.Duration)(nil),           // 22: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),         // 23: google.protobuf.Timestamp
-	(*Reason)(nil),                        // 24: roster.v1.Reason
-	(Grade)(0),                            // 25: roster.v1.Grade
+	(MaintenanceQueue)(0),                 // 4: roster.v1.MaintenanceQueue
+	(*MaintenanceSettings)(nil),           // 5: roster.v1.MaintenanceSettings
+	(*MaintenanceNode)(nil),               // 6: roster.v1.MaintenanceNode
+	(*Maintenance)(nil),                   // 7: roster.v1.Maintenance
+	(*PlanMaintenanceRequest)(nil),        // 8: roster.v1.PlanMaintenanceRequest
+	(*PlanMaintenanceResponse)(nil),       // 9: roster.v1.PlanMaintenanceResponse
+	(*StartMaintenanceRequest)(nil),       // 10: roster.v1.StartMaintenanceRequest
+	(*StartMaintenanceResponse)(nil),      // 11: roster.v1.StartMaintenanceResponse
+	(*GetMaintenanceRequest)(nil),         // 12: roster.v1.GetMaintenanceRequest
+	(*GetMaintenanceResponse)(nil),        // 13: roster.v1.GetMaintenanceResponse
+	(*NextMaintenanceNodesRequest)(nil),   // 14: roster.v1.NextMaintenanceNodesRequest
+	(*NextMaintenanceNodesResponse)(nil),  // 15: roster.v1.NextMaintenanceNodesResponse
+	(*ReportMaintenanceNodeRequest)(nil),  // 16: roster.v1.ReportMaintenanceNodeRequest
+	(*ReportMaintenanceNodeResponse)(nil), // 17: roster.v1.ReportMaintenanceNodeResponse
+	(*ResumeMaintenanceRequest)(nil),      // 18: roster.v1.ResumeMaintenanceRequest
+	(*ResumeMaintenanceResponse)(nil),     // 19: roster.v1.ResumeMaintenanceResponse
+	(*AbortMaintenanceRequest)(nil),       // 20: roster.v1.AbortMaintenanceRequest
+	(*AbortMaintenanceResponse)(nil),      // 21: roster.v1.AbortMaintenanceResponse
+	nil,                                   // 22: roster.v1.MaintenanceNode.AcceptedGradesEntry
+	(*durationpb.Duration)(nil),           // 23: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),         // 24: google.protobuf.Timestamp
+	(*Reason)(nil),                        // 25: roster.v1.Reason
+	(Grade)(0),                            // 26: roster.v1.Grade
 }
 var file_roster_v1_maintenance_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.MaintenanceSettings.work:type_name -> roster.v1.MaintenanceWork
-	22, // 1: roster.v1.MaintenanceSettings.bake_duration:type_name -> google.protobuf.Duration
-	22, // 2: roster.v1.MaintenanceSettings.drain_timeout:type_name -> google.protobuf.Duration
-	22, // 3: roster.v1.MaintenanceSettings.return_timeout:type_name -> google.protobuf.Duration
-	2,  // 4: roster.v1.MaintenanceNode.phase:type_name -> roster.v1.MaintenancePhase
-	23, // 5: roster.v1.MaintenanceNode.change_time:type_name -> google.protobuf.Timestamp
-	23, // 6: roster.v1.MaintenanceNode.deadline_time:type_name -> google.protobuf.Timestamp
-	23, // 7: roster.v1.MaintenanceNode.ready_time:type_name -> google.protobuf.Timestamp
-	24, // 8: roster.v1.MaintenanceNode.failure:type_name -> roster.v1.Reason
-	24, // 9: roster.v1.MaintenanceNode.waiting:type_name -> roster.v1.Reason
-	3,  // 10: roster.v1.MaintenanceNode.outcome:type_name -> roster.v1.MaintenanceOutcome
-	21, // 11: roster.v1.MaintenanceNode.accepted_grades:type_name -> roster.v1.MaintenanceNode.AcceptedGradesEntry
-	1,  // 12: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
-	4,  // 13: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	5,  // 14: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
-	24, // 15: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
-	23, // 16: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
-	23, // 17: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
-	23, // 18: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
-	4,  // 19: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	4,  // 20: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
-	22, // 21: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
-	24, // 22: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
-	24, // 23: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
-	22, // 24: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
-	4,  // 25: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	6,  // 26: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
-	6,  // 27: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
-	3,  // 28: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
-	25, // 29: roster.v1.MaintenanceNode.AcceptedGradesEntry.value:type_name -> roster.v1.Grade
-	7,  // 30: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
-	9,  // 31: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
-	11, // 32: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
-	13, // 33: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
-	15, // 34: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
-	17, // 35: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
-	19, // 36: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
-	8,  // 37: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
-	10, // 38: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
-	12, // 39: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
-	14, // 40: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
-	16, // 41: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
-	18, // 42: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
-	20, // 43: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
-	37, // [37:44] is the sub-list for method output_type
-	30, // [30:37] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	23, // 1: roster.v1.MaintenanceSettings.bake_duration:type_name -> google.protobuf.Duration
+	23, // 2: roster.v1.MaintenanceSettings.drain_timeout:type_name -> google.protobuf.Duration
+	23, // 3: roster.v1.MaintenanceSettings.return_timeout:type_name -> google.protobuf.Duration
+	4,  // 4: roster.v1.MaintenanceSettings.queue:type_name -> roster.v1.MaintenanceQueue
+	2,  // 5: roster.v1.MaintenanceNode.phase:type_name -> roster.v1.MaintenancePhase
+	24, // 6: roster.v1.MaintenanceNode.change_time:type_name -> google.protobuf.Timestamp
+	24, // 7: roster.v1.MaintenanceNode.deadline_time:type_name -> google.protobuf.Timestamp
+	24, // 8: roster.v1.MaintenanceNode.ready_time:type_name -> google.protobuf.Timestamp
+	25, // 9: roster.v1.MaintenanceNode.failure:type_name -> roster.v1.Reason
+	25, // 10: roster.v1.MaintenanceNode.waiting:type_name -> roster.v1.Reason
+	3,  // 11: roster.v1.MaintenanceNode.outcome:type_name -> roster.v1.MaintenanceOutcome
+	22, // 12: roster.v1.MaintenanceNode.accepted_grades:type_name -> roster.v1.MaintenanceNode.AcceptedGradesEntry
+	1,  // 13: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
+	5,  // 14: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	6,  // 15: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
+	25, // 16: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
+	24, // 17: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
+	24, // 18: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
+	24, // 19: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
+	5,  // 20: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	5,  // 21: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
+	23, // 22: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
+	25, // 23: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
+	25, // 24: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
+	23, // 25: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
+	5,  // 26: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	7,  // 27: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
+	7,  // 28: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
+	3,  // 29: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
+	26, // 30: roster.v1.MaintenanceNode.AcceptedGradesEntry.value:type_name -> roster.v1.Grade
+	8,  // 31: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
+	10, // 32: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
+	12, // 33: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
+	14, // 34: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
+	16, // 35: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
+	18, // 36: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
+	20, // 37: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
+	9,  // 38: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
+	11, // 39: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
+	13, // 40: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
+	15, // 41: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
+	17, // 42: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
+	19, // 43: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
+	21, // 44: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
+	38, // [38:45] is the sub-list for method output_type
+	31, // [31:38] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_maintenance_proto_init() }
@@ -1789,7 +1863,7 @@ func file_roster_v1_maintenance_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_maintenance_proto_rawDesc), len(file_roster_v1_maintenance_proto_rawDesc)),
-			NumEnums:      4,
+			NumEnums:      5,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,

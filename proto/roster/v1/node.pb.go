@@ -458,8 +458,10 @@ type NodeDrain struct {
 	// An operator has drained the node too, so it stays drained after the
 	// maintenance.
 	OutlastsMaintenance bool `protobuf:"varint,63,opt,name=outlasts_maintenance,json=outlastsMaintenance,proto3" json:"outlasts_maintenance,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// See AssignmentSet.keep_queue.
+	KeepQueue     bool `protobuf:"varint,64,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeDrain) Reset() {
@@ -544,6 +546,13 @@ func (x *NodeDrain) GetAllowStop() bool {
 func (x *NodeDrain) GetOutlastsMaintenance() bool {
 	if x != nil {
 		return x.OutlastsMaintenance
+	}
+	return false
+}
+
+func (x *NodeDrain) GetKeepQueue() bool {
+	if x != nil {
+		return x.KeepQueue
 	}
 	return false
 }
@@ -3060,7 +3069,9 @@ type CheckStopRequest struct {
 	// Answer for a stop after a drain, as DrainNode and a maintenance do. Other
 	// nodes then start the services first, and other drained hosts count as
 	// stopped.
-	Drain         bool `protobuf:"varint,5,opt,name=drain,proto3" json:"drain,omitempty"`
+	Drain bool `protobuf:"varint,5,opt,name=drain,proto3" json:"drain,omitempty"`
+	// Allow it even if mail is queued on these nodes, because they will return.
+	KeepQueue     bool `protobuf:"varint,6,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3126,6 +3137,13 @@ func (x *CheckStopRequest) GetAllowStop() bool {
 func (x *CheckStopRequest) GetDrain() bool {
 	if x != nil {
 		return x.Drain
+	}
+	return false
+}
+
+func (x *CheckStopRequest) GetKeepQueue() bool {
+	if x != nil {
+		return x.KeepQueue
 	}
 	return false
 }
@@ -3368,7 +3386,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x10balancer_address\x18\a \x01(\tR\x0fbalancerAddress\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf5\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x94\x03\n" +
 	"\tNodeDrain\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12?\n" +
@@ -3379,7 +3397,9 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\fstop_daemons\x18= \x01(\bR\vstopDaemons\x12\"\n" +
 	"\n" +
 	"allow_stop\x18> \x01(\bH\x00R\tallowStop\x88\x01\x01\x121\n" +
-	"\x14outlasts_maintenance\x18? \x01(\bR\x13outlastsMaintenanceB\r\n" +
+	"\x14outlasts_maintenance\x18? \x01(\bR\x13outlastsMaintenance\x12\x1d\n" +
+	"\n" +
+	"keep_queue\x18@ \x01(\bR\tkeepQueueB\r\n" +
 	"\v_allow_stop\"\xb2\x01\n" +
 	"\aBackoff\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1a\n" +
@@ -3635,14 +3655,16 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\x8d\x01\n" +
+	"generation\"\xac\x01\n" +
 	"\x10CheckStopRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12\x18\n" +
 	"\amembers\x18\x02 \x03(\tR\amembers\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x04 \x01(\bR\tallowStop\x12\x14\n" +
-	"\x05drain\x18\x05 \x01(\bR\x05drain\"\xa8\x02\n" +
+	"\x05drain\x18\x05 \x01(\bR\x05drain\x12\x1d\n" +
+	"\n" +
+	"keep_queue\x18\x06 \x01(\bR\tkeepQueue\"\xa8\x02\n" +
 	"\x11CheckStopResponse\x12\x0e\n" +
 	"\x02ok\x18\x01 \x01(\bR\x02ok\x12+\n" +
 	"\areasons\x18\x02 \x03(\v2\x11.roster.v1.ReasonR\areasons\x12=\n" +

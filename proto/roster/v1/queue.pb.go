@@ -636,8 +636,9 @@ func (x *QueueSource) GetHost() string {
 // QueueStay counts the messages that cannot move unchanged for one cause.
 type QueueStay struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `filter`, `mailbox`, `route`, `requiretls`, `option`, `pickup`, `held`,
-	// `expanded`, `refused` or `unconfirmed`. The manual describes them.
+	// `filter`, `mailbox`, `route`, `transport`, `tls`, `requiretls`, `option`,
+	// `pickup`, `held`, `expanded`, `refused` or `unconfirmed`. The manual describes
+	// them.
 	Cause    string `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
 	Messages uint32 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
 	// The queue ids of up to five of them.
@@ -729,7 +730,10 @@ type QueueMoveProgress struct {
 	Held uint32 `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
 	// The target's agent did not answer, so the move went on at
 	// QueueMove.fallback_port.
-	UsedFallback  bool `protobuf:"varint,10,opt,name=used_fallback,json=usedFallback,proto3" json:"used_fallback,omitempty"`
+	UsedFallback bool `protobuf:"varint,10,opt,name=used_fallback,json=usedFallback,proto3" json:"used_fallback,omitempty"`
+	// The target has compared the transport and the TLS policy of each message
+	// with its own.
+	Compared      bool `protobuf:"varint,11,opt,name=compared,proto3" json:"compared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -830,6 +834,13 @@ func (x *QueueMoveProgress) GetHeld() uint32 {
 func (x *QueueMoveProgress) GetUsedFallback() bool {
 	if x != nil {
 		return x.UsedFallback
+	}
+	return false
+}
+
+func (x *QueueMoveProgress) GetCompared() bool {
+	if x != nil {
+		return x.Compared
 	}
 	return false
 }
@@ -1337,7 +1348,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x10\n" +
 	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"\xc3\x02\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"\xdf\x02\n" +
 	"\x11QueueMoveProgress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.roster.v1.QueueMoveStateR\x05state\x12\x14\n" +
@@ -1350,7 +1361,8 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x05stays\x18\b \x03(\v2\x14.roster.v1.QueueStayR\x05stays\x12\x12\n" +
 	"\x04held\x18\t \x01(\rR\x04held\x12#\n" +
 	"\rused_fallback\x18\n" +
-	" \x01(\bR\fusedFallback\"\xa9\x01\n" +
+	" \x01(\bR\fusedFallback\x12\x1a\n" +
+	"\bcompared\x18\v \x01(\bR\bcompared\"\xa9\x01\n" +
 	"\x10MoveQueueRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +

@@ -12,8 +12,8 @@ func (x Validity) Accepted() bool { return x != Validity_VALIDITY_UNSPECIFIED &&
 
 // SameState reports whether two reports differ at most in their texts, notices, counts and times.
 func (x *ServiceReport) SameState(y *ServiceReport) bool {
-	flags := func(r *ServiceReport) [8]bool {
-		return [...]bool{r.GetDaemonStopped(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked()}
+	flags := func(r *ServiceReport) [9]bool {
+		return [...]bool{r.GetDaemonStopped(), r.GetQueueKept(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked()}
 	}
 	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y) &&
 		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult)

@@ -5067,7 +5067,9 @@ type AdvanceMaintenance struct {
 	Facts *MemberFacts `protobuf:"bytes,9,opt,name=facts,proto3" json:"facts,omitempty"`
 	// Undrain a node on which no work has begun, because users need it. It waits
 	// for its turn again, and waiting says why.
-	GiveBack      bool `protobuf:"varint,10,opt,name=give_back,json=giveBack,proto3" json:"give_back,omitempty"`
+	GiveBack bool `protobuf:"varint,10,opt,name=give_back,json=giveBack,proto3" json:"give_back,omitempty"`
+	// Move a queue of the draining node. Its entry does not change.
+	MoveQueue     *MoveQueue `protobuf:"bytes,11,opt,name=move_queue,json=moveQueue,proto3" json:"move_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5170,6 +5172,13 @@ func (x *AdvanceMaintenance) GetGiveBack() bool {
 		return x.GiveBack
 	}
 	return false
+}
+
+func (x *AdvanceMaintenance) GetMoveQueue() *MoveQueue {
+	if x != nil {
+		return x.MoveQueue
+	}
+	return nil
 }
 
 // MemberFacts is what the leader knows about the members and the state does not.
@@ -5910,7 +5919,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0faccepted_grades\x18\x05 \x03(\v2\x17.roster.v1.ServiceGradeR\x0eacceptedGrades\"8\n" +
 	"\x0eAskMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
-	"\x05leave\x18\x02 \x01(\bR\x05leave\"\xd0\x03\n" +
+	"\x05leave\x18\x02 \x01(\bR\x05leave\"\x8b\x04\n" +
 	"\x12AdvanceMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x121\n" +
@@ -5924,7 +5933,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\afailure\x18\b \x01(\v2\x11.roster.v1.ReasonR\afailure\x122\n" +
 	"\x05facts\x18\t \x01(\v2\x1c.roster.store.v1.MemberFactsR\x05facts\x12\x1b\n" +
 	"\tgive_back\x18\n" +
-	" \x01(\bR\bgiveBack\"\x7f\n" +
+	" \x01(\bR\bgiveBack\x129\n" +
+	"\n" +
+	"move_queue\x18\v \x01(\v2\x1a.roster.store.v1.MoveQueueR\tmoveQueue\"\x7f\n" +
 	"\vMemberFacts\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12 \n" +
 	"\vunavailable\x18\x02 \x03(\tR\vunavailable\x12\x17\n" +
@@ -6186,14 +6197,15 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	86,  // 117: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
 	86,  // 118: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
 	65,  // 119: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	100, // 120: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	101, // 121: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	102, // 122: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	123, // [123:123] is the sub-list for method output_type
-	123, // [123:123] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	27,  // 120: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	100, // 121: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	101, // 122: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	102, // 123: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	124, // [124:124] is the sub-list for method output_type
+	124, // [124:124] is the sub-list for method input_type
+	124, // [124:124] is the sub-list for extension type_name
+	124, // [124:124] is the sub-list for extension extendee
+	0,   // [0:124] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
