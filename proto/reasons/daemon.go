@@ -49,7 +49,7 @@ var daemonTexts = map[string]string{
 		`fix: let {{.to}} relay for the address of {{.node}}, in Postfix with mynetworks, and move the queue again`,
 	QueueKept:     `{{.node}} keeps {{left "" "" .messages}} on its disk during the work`,
 	QueueWillMove: `{{.node}} has {{left "" "" .messages}}, and hands its queue to another node first`,
-	QueueHoldsWork: `{{.node}} has {{left "" "" .messages}}, and the maintenance stops unless its queue is empty after {{.limit}} of its drain; fix: ` +
+	QueueHoldsWork: `{{.node}} has {{left "" "" .messages}}, and the maintenance stops unless its queue is empty after {{.delay}} of its drain; fix: ` +
 		"{{if eq .why \"agent\"}}upgrade its agent, which does not know --queue, or use `roster queue move` during the drain" +
 		`{{else if eq .why "target"}}use --queue keep, since this queue can move to no other node` +
 		`{{else}}add --queue keep, or --queue move if the work erases the disk{{end}}`,
