@@ -149,6 +149,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	a.refreshFreeze()
 	a.link.Load()
+	a.forgetPeerPorts(ctx)
 	table, err := a.openGate(ctx)
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)

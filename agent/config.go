@@ -72,6 +72,9 @@ type Config struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Host is nil in production.
 	Host *SimulatedHost
+
+	// peers has keys that only LoadConfig sets.
+	peers config.Peers
 }
 
 // SimulatedHost replaces the kernel in tests where agents run in virtual time. With it, only
@@ -94,7 +97,7 @@ func (c Config) settings() config.Config {
 		Node: c.Node, Dir: c.Dir, FreezeFile: c.FreezeFile, Members: c.Members,
 		NeverStop: c.NeverStop, Fence: c.Fence, TLS: c.TLS, Claims: c.Claims,
 		Daemons: c.Daemons, Balancer: c.Balancer, ProbeInterval: c.ProbeInterval, Heartbeat: c.Heartbeat,
-		Drivers: c.Drivers,
+		Drivers: c.Drivers, Peers: c.peers,
 	}
 }
 

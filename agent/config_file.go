@@ -37,6 +37,7 @@ func LoadConfig(path string) (Config, error) {
 		Node: c.Node, Dir: c.Dir, FreezeFile: c.FreezeFile, Members: c.Members,
 		NeverStop: c.NeverStop, Fence: c.Fence, TLS: c.TLS, Claims: c.Claims,
 		Daemons: c.Daemons, Balancer: c.Balancer, ProbeInterval: c.ProbeInterval, Heartbeat: c.Heartbeat,
+		peers: c.Peers,
 	}, err
 }
 

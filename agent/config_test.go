@@ -78,7 +78,7 @@ func TestOnlyAnInspectionThatPassesEndsTheWaitAfterARefusedLogin(t *testing.T) {
 func TestEveryKeyOfAFileReachesTheAgent(t *testing.T) {
 	cfg, err := load(t, `{node: n, dir: data, freeze_file: f, members: ["127.0.0.1:1"], never_stop: [imap], fence: ["true", "{node}"],
   tls: {ca: a, cert: c, key: k}, probe_interval: 1s, heartbeat: 1s, balancer: {listen: ":7410", allow: [127.0.0.1]},
-  daemons: [{driver: builtin, services: [{name: imap}]}]}`)
+  fence_timeout: 5m, daemons: [{driver: builtin, services: [{name: imap}]}]}`)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
@@ -32,7 +30,7 @@ const defaultPeerPort = 7430
 func (a *Agent) usersPlace(d *filev1.DaemonConfig, spec daemon.Spec) users.Config {
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
 	return users.Config{
-		Node: a.cfg.Node, Store: d.GetStorage(), DataDir: dir, BootID: a.cfg.bootID(),
+		Node: a.cfg.Node, Store: d.GetStorage(), DataDir: dir, BootID: a.cfg.bootID(), FenceTimeout: a.cfg.peers.FenceTimeout,
 		RunDir:  filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
 		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
 	}
@@ -48,7 +46,8 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, server mailserver.Serve
 	c := a.usersPlace(d, w.spec)
 	c.Set, c.Acts = a.held.Newest, a.held.MayEndUsers
 	c.Unprobed, c.CheckFails = w.health.HasUnprobedUsers, w.health.FailsWhileUsersLeave
-	c.Fence, c.Report, c.Logger = w.fence, w.putUsers, a.log.With("daemon", w.spec.Name)
+	c.Report, c.Logger = w.putUsers, a.log.With("daemon", w.spec.Name)
+	c.Fence, c.TestFence = fenceCommand(c, w.spec, a.cfg.Fence), fenceCommand(c, w.spec, a.cfg.peers.FenceTest)
 	c = own.Users(c)
 	if c.Server == nil {
 		return
@@ -56,6 +55,7 @@ func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, server mailserver.Serve
 	if len(a.cfg.Fence) == 0 {
 		c.Fence = nil
 	}
+	c.Admit = a.admitPeers(c)
 	w.users = users.New(c)
 }
 
@@ -83,12 +83,6 @@ func (w *daemonWatch) runUsers(ctx context.Context) {
 	}
 }
 
-func (w *daemonWatch) fence(ctx context.Context, node string) error {
-	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, config.FencedNode, node) })
-	_, err := command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Output(ctx, argv) // Run would write to the daemon's log
-	return err
-}
-
 // putUsers takes a report of the keeper.
 func (w *daemonWatch) putUsers(r *v1.UserReport, closed error, needed bool) {
 	var block report.Block
@@ -112,17 +106,34 @@ func (d *daemonState) unsafe() string {
 	return ""
 }
 
+const unconfirmedHost = "its users are offline, because no member has confirmed this host since its boot; " +
+	"fix: start the agent and a majority of the members, and reboot no node until `roster status` shows a leader"
+
+// advise adds a notice that does not change the exit code of `roster agent check`.
+func advise(c *filev1.DaemonCheck, code, text string) {
+	c.Notices = append(c.Notices, &v1.Notice{Code: code, Text: text, Advice: true})
+}
+
 // inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.
 func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, server mailserver.Server) {
 	by := v1.Grouping_GROUPING_OFF
 	if own, can := mailserver.As[mailserver.UserInspector](server); can && config.KeepsUsers(a.cfg.settings(), c.GetConfig()) {
 		by = users.Grouping(a.cfg.Dir)
-		own.InspectUsers(ctx, a.usersPlace(c.GetConfig(), spec), c)
+		place := a.usersPlace(c.GetConfig(), spec)
+		own.InspectUsers(ctx, place, c)
+		if usergroup.On(by) || c.GetUserGuard().GetProven() {
+			a.inspectPeerPorts(ctx, c, place)
+		}
+		stored := users.ReadStored(place)
+		a.inspectFence(ctx, c, place, spec, stored.Others)
+		if stored.Unconfirmed {
+			c.Faults = append(c.Faults, unconfirmedHost)
+		}
 	}
 	if fault := usergroup.Fault(c.GetUserGuard(), by); fault != "" {
 		c.Faults = append(c.Faults, fault)
 	}
 	if why := MixesUsers(c.GetConfig()); why != nil && !usergroup.On(by) {
-		c.Notices = append(c.Notices, &v1.Notice{Code: why.GetCode(), Text: "Warning: " + reasons.Text(why), Advice: true})
+		advise(c, why.GetCode(), "Warning: "+reasons.Text(why))
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/dpkg"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
@@ -33,6 +35,8 @@ type daemonWatch struct {
 	spec     daemon.Spec
 	health   *monitor.Daemon
 	versions *versions.Watch
+	// packages is nil without a call of begin.
+	packages *dpkg.Hold
 	// ports finds the process if the driver does not know it.
 	ports    pidwatch.Search
 	listener procfs.ID
@@ -62,6 +66,7 @@ func runnerOf(d *filev1.DaemonConfig, spec daemon.Spec) command.Runner {
 // begin prepares the reports.
 func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software, server mailserver.Server) {
 	w.versions = versions.New(versionsConfig(d, software, server, runnerOf(d, w.spec)))
+	w.beginPackages(d.GetSystemd().GetUnit())
 	w.writesConfig, w.configSeries = len(config.Commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
 	if software.NeedsPermit && (software.Own || d.GetStorage() != config.LocalStorage) {
 		store := ""
@@ -142,6 +147,11 @@ func versionsConfig(d *filev1.DaemonConfig, software daemon.Software, server mai
 
 // mayStart implements daemon.Spec.MayStart.
 func (w *daemonWatch) mayStart(ctx context.Context, replaces bool) error {
+	if w.packages != nil {
+		if err := w.packages.Check(ctx, time.Now()); err != nil {
+			return err
+		}
+	}
 	if w.permit == nil {
 		return nil
 	}

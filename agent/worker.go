@@ -181,6 +181,9 @@ func (w *worker) run(ctx context.Context) {
 		if goal.WantsNothing() && hasLocalQueue(w.watch.spec) || w.watch.permit != nil && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
+		if w.watch.packages.Began() && !w.process.runs {
+			pause = min(pause, lookAtStoppedEvery)
+		}
 		// The driver may say that the daemon runs although its process has ended: systemd needs
 		// a moment to stop or restart the unit.
 		if since := time.Since(w.endTime); w.process.runs && since < followEndFor {

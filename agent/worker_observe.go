@@ -45,6 +45,9 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 		if w.watch.look(ctx, seen) && w.retry.Why != "" {
 			w.retry.reset() // the start was refused for lack of a permit
 		}
+		if w.watch.installed(ctx) {
+			w.retry.reset()
+		}
 		seen.AddStartFault(w.watch.otherSeries)
 	}
 	d := decide.Daemon{

@@ -39,6 +39,8 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.FailSender:    (*world).failSender,
 	story.BreakGuard:    onHosts(unguarded),
 	story.FailFence:     (*world).failFence,
+	story.BreakFence:    func(w *world, s story.Step) { w.hiddenFault(s, fenceFault("exit")) },
+	story.SlowFence:     func(w *world, s story.Step) { w.hiddenFault(s, fenceFault("slow")) },
 	story.ConfirmOff:    eachHost((*world).confirmOff),
 
 	story.FailUnseen:   (*world).failUnseen,

@@ -18,6 +18,8 @@ import (
 
 const (
 	unguarded fault = "guard is missing"
+	// slowFence is how long a cloud needs to stop a host.
+	slowFence = 150 * time.Second
 	// bootsAfter is how long a fenced host stays off.
 	bootsAfter = 20 * time.Second
 	// replacementIsHeard is how long the power switch of a node still belongs to its old machine. An
@@ -86,13 +88,34 @@ func (h *host) mustOwnNoUsers() {
 
 var errFence = errors.New("the power switch does not answer")
 
+// FenceKeys sets the keys only in stories that are long enough for them.
+func (r dovecot) FenceKeys() (func(context.Context, string) error, time.Duration) {
+	if s := r.d.h.w.story; s.Has(story.BreakFence) || s.Has(story.SlowFence) {
+		return r.testFence, 2 * slowFence
+	}
+	return nil, 0
+}
+
+func (r dovecot) testFence(_ context.Context, node string) error {
+	return r.do(func(*mailDaemon) error {
+		if r.d.h.w.host(node).has(fenceFault("exit")) {
+			return errFence
+		}
+		return nil
+	})
+}
+
 // Fence powers a host off. With the fault `late`, the host has booted again before the command ends.
 func (r dovecot) Fence(ctx context.Context, node string) error {
 	w, h := r.d.h.w, r.d.h.w.host(node)
 	var exits, hangs, late, killed, hitsOld bool
+	takes := 2 * time.Second
 	if err := r.do(func(*mailDaemon) error {
 		exits, hangs, late = h.has(fenceFault("exit")), h.has(fenceFault("hang")), h.has(fenceFault("late"))
 		killed = h.has(fenceFault("killed"))
+		if h.has(fenceFault("slow")) {
+			takes = slowFence
+		}
 		h.fencedBy, hitsOld = append(h.fencedBy, r.d.h), h.old.disk == h.disks || time.Since(h.old.replaced) < replacementIsHeard
 		return nil
 	}); err != nil {
@@ -104,7 +127,7 @@ func (r dovecot) Fence(ctx context.Context, node string) error {
 	if hangs {
 		<-ctx.Done()
 	}
-	if !pause.For(ctx, 2*time.Second) || exits {
+	if !pause.For(ctx, takes) || exits {
 		return errFence
 	}
 	if hitsOld {

@@ -24,7 +24,7 @@ for table in $(nft list tables inet 2>/dev/null | awk '$3 ~ /^roster_gate/ {prin
     echo "roster: mail ports may still be closed; fix: nft delete table inet $table"
   fi
 done
-rm -f /var/lib/roster/agent/gate.nft
+rm -f /var/lib/roster/agent/gate.nft /var/lib/roster/agent/peers.nft
 for file in /etc/nftables.conf /etc/sysconfig/nftables.conf; do
   if grep -qs roster_gate "$file"; then
     echo "roster: $file closes mail ports at each boot; fix: delete the table roster_gate from it"
@@ -33,6 +33,7 @@ done
 if grep -rqs '^[^#]*include.*/dovecot-users.conf' /etc/dovecot; then
   echo "roster: Dovecot refuses all users after the next boot; fix: once no other host opens its mailboxes," \
     "remove the include of dovecot-users.conf from its config"
+  echo "roster: until then, only your own firewall protects Dovecot's peer ports, which accept mail without a login"
 fi
 
 # daemons prints the name, driver, unit, software and state of each daemon of the agent.

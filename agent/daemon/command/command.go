@@ -59,7 +59,7 @@ func (r Runner) OutputOf(ctx context.Context, argv []string, adjust func(*exec.C
 	cmd.Stdout, cmd.Stderr = &output, &output
 	adjust(cmd)
 	err := cmd.Run()
-	return string(output), r.outcome(ctx, argv, err, output)
+	return string(output), r.outcome(ctx, argv, err, output, "run it by hand")
 }
 
 // Stream is like Output, for long output. read gets the standard output. If it returns before the
@@ -102,7 +102,7 @@ func (r Runner) Run(ctx context.Context, argv []string, env ...string) error {
 		end, _ := log.Seek(0, io.SeekEnd) // after an error, the output is read from its beginning
 		_, _ = io.Copy(&output, io.NewSectionReader(log, max(info.Size(), end-longestOutput), longestOutput))
 	}
-	return r.outcome(ctx, argv, err, output)
+	return r.outcome(ctx, argv, err, output, "run it by hand, or see "+r.LogPath())
 }
 
 func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
@@ -118,8 +118,8 @@ func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
 }
 
 // outcome returns the error of a command, with the last line of its output, or
-// with the path of the log if there was no output.
-func (r Runner) outcome(ctx context.Context, argv []string, err error, output limitedBuffer) error {
+// with some advice if there was no output.
+func (r Runner) outcome(ctx context.Context, argv []string, err error, output limitedBuffer, advice string) error {
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) { // it succeeded, but a child still has its output open
 		return nil
 	}
@@ -129,7 +129,7 @@ func (r Runner) outcome(ctx context.Context, argv []string, err error, output li
 	if line := LastLine(output); line != "" {
 		return fmt.Errorf("command %s: %w: %s", argv[0], err, line)
 	}
-	return fmt.Errorf("command %s: %w, and it printed nothing; run it by hand, or see %s", argv[0], err, r.LogPath())
+	return fmt.Errorf("command %s: %w, and it printed nothing; %s", argv[0], err, advice)
 }
 
 // Environment returns the variables for the daemon and its commands.

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os/exec"
 	"slices"
 	"strings"
 	"text/template"
 	"time"
 
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/nft"
 )
 
 // closedAddresses maps each closed address to the daemon that it is closed for.
@@ -97,10 +97,10 @@ func (c closedAddresses) expiringRules(name string, lasts time.Duration) []byte 
 // list reads the closed addresses from the kernel. It returns nil if the table
 // is missing, or if another program changed it so that it must be replaced.
 func (t *Table) list(ctx context.Context) (closedAddresses, error) {
-	text, err := nft(ctx, nil, "-j", "list", "table", "inet", t.name)
+	text, err := nft.Run(ctx, nil, "-j", "list", "table", "inet", t.name)
 	if err != nil {
 		// nft has no exit code for a missing table, so list the tables.
-		tables, otherwise := nft(ctx, nil, "-j", "list", "tables", "inet")
+		tables, otherwise := nft.Run(ctx, nil, "-j", "list", "tables", "inet")
 		if otherwise != nil || bytes.Contains(tables, []byte(`"`+t.name+`"`)) {
 			return nil, err
 		}
@@ -169,26 +169,8 @@ func (e *element) UnmarshalJSON(text []byte) error {
 // else the reason with a fix. It changes nothing.
 func Works(ctx context.Context) error {
 	// With --check, the kernel validates the rules but does not apply them.
-	if _, err := nft(ctx, make(closedAddresses).rules(usualName+"_check"), "--check", "-f", "-"); err != nil {
+	if _, err := nft.Run(ctx, make(closedAddresses).rules(nft.UsualName+"_check"), "--check", "-f", "-"); err != nil {
 		return fmt.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
 	}
 	return sockets.CanDestroy()
-}
-
-func nft(ctx context.Context, input []byte, arguments ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, "nft", arguments...)
-	cmd.Stdin = bytes.NewReader(input)
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	switch {
-	case err == nil:
-		return out, nil
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case errors.Is(err, exec.ErrNotFound):
-		return nil, errors.New("nft is not installed; fix: install the package nftables")
-	}
-	first, _, _ := strings.Cut(stderr.String(), "\n")
-	return nil, fmt.Errorf("nft %s: %w: %s", strings.Join(arguments, " "), err, first)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"maps"
 	"os"
@@ -20,12 +19,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/nft"
 	v1 "roster/proto/roster/v1"
-)
-
-const (
-	usualDir  = "/var/lib/roster/agent"
-	usualName = "roster_gate"
 )
 
 // Table is the agent's nftables table. It has the closed addresses of each daemon.
@@ -52,7 +47,7 @@ type Table struct {
 // daemons that use the table. Open changes nothing. The next change of the table removes
 // the addresses of all other daemons.
 func Open(dir string, daemons []string) *Table {
-	return &Table{name: tableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
+	return &Table{name: nft.TableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
 }
 
 func (t *Table) addServices(services []*v1.ServiceClaim) {
@@ -66,15 +61,6 @@ func (t *Table) allServices() []*v1.ServiceClaim {
 		return *all
 	}
 	return nil
-}
-
-// tableName returns a different name for each data folder, because agents in
-// tests may share a network namespace.
-func tableName(dir string) string {
-	if filepath.Clean(dir) == usualDir {
-		return usualName
-	}
-	return fmt.Sprintf("%s_%08x", usualName, crc32.ChecksumIEEE([]byte(filepath.Clean(dir))))
 }
 
 // set replaces the closed addresses of a daemon in one transaction. If the table was
@@ -91,7 +77,7 @@ func (t *Table) set(ctx context.Context, name string, closed []address) error {
 	}
 	if have == nil {
 		// The file may be missing or damaged. It is written again below.
-		_, _ = nft(ctx, nil, "-f", t.file)
+		_, _ = nft.Run(ctx, nil, "-f", t.file)
 		if have, err = t.closed(ctx); err != nil {
 			return err
 		}
@@ -134,7 +120,7 @@ func (t *Table) Forget(ctx context.Context, services []*v1.ServiceClaim) error {
 func (t *Table) replace(ctx context.Context, have, want closedAddresses) error {
 	text := want.rules(t.name)
 	if have == nil || !maps.Equal(have, want) {
-		if _, err := nft(ctx, text, "-f", "-"); err != nil {
+		if _, err := nft.Run(ctx, text, "-f", "-"); err != nil {
 			return err
 		}
 	}
@@ -160,17 +146,10 @@ func Remove(ctx context.Context, dir string) error {
 	if _, err := os.Stat(t.file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := deleteTable(ctx, t.name); err != nil {
+	if err := nft.DeleteTable(ctx, t.name); err != nil {
 		return err
 	}
 	return os.Remove(t.file)
-}
-
-func deleteTable(ctx context.Context, name string) error {
-	// The first line creates the table if it is missing. Otherwise the second
-	// line would fail.
-	_, err := nft(ctx, fmt.Appendf(nil, "table inet %s\ndelete table inet %[1]s\n", name), "-f", "-")
-	return err
 }
 
 // Restored is the code of the warning that the table was lost or changed, and is restored.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/nft"
 	"roster/integration/netns"
 	"roster/integration/require"
 )
@@ -166,7 +167,7 @@ func TestTheUnitLoadsTheTableOfTheUsualFolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if table := Open(usualDir+"/", nil); table.name != usualName || !strings.Contains(string(unit), "nft -f "+table.file+"\n") {
+	if table := Open("/var/lib/roster/agent"+"/", nil); table.name != nft.UsualName || !strings.Contains(string(unit), "nft -f "+table.file+"\n") {
 		t.Errorf("the unit does not load %s, with the table %s", table.file, table.name)
 	}
 }

@@ -22,6 +22,7 @@ type Config struct {
 	Daemons                   []*filev1.DaemonConfig
 	Balancer                  *filev1.BalancerConfig
 	ProbeInterval, Heartbeat  time.Duration
+	Peers                     Peers
 
 	Drivers map[string]daemon.Driver
 }

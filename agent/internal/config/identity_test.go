@@ -19,6 +19,13 @@ func TestANewConfigNamesTheKeyOfEachMistake(t *testing.T) {
 		daemon + "reload_certificate: true}]":          "daemons.0.reload_certificate",
 		daemon + "sender: {addresses: [10.0.0.0/8]}}]": "daemons.0.sender.addresses.0",
 		daemon + "sender: {helo: a b}}]":               "daemons.0.sender.helo",
+
+		"fence_test: [x, '{node}']":                               "fence_test",
+		"fence: [x, '{node}']\nfence_test: [y]":                   "fence_test",
+		"fence: [x, '{node}']\nfence_test: [x, '{node}', status]": "fence_test",
+		"fence: [x, '{node}']\nfence_timeout: 1h":                 "fence_timeout",
+		"fence_timeout: 5m":                                       "fence_timeout",
+		"protect_peer_ports: true":                                "protect_peer_ports",
 	} {
 		raw := &filev1.AgentConfig{}
 		configFile.Read("agent.yaml", []byte("node: n\n"+text), raw)

@@ -90,6 +90,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		ProbeInterval: raw.GetProbeInterval().AsDuration(), Heartbeat: raw.GetHeartbeat().AsDuration(),
 		Claims:  &v1.NodeClaims{Region: raw.GetRegion(), Zone: raw.GetZone(), Labels: raw.GetLabels(), Capacity: raw.GetCapacity(), Mode: raw.GetMode()},
 		Daemons: raw.GetDaemons(), NeverStop: raw.GetNeverStop(), Balancer: raw.GetBalancer(), Fence: raw.GetFence(),
+		Peers: Peers{FenceTest: raw.GetFenceTest(), FenceTimeout: raw.GetFenceTimeout().AsDuration(), ProtectPorts: raw.GetProtectPeerPorts()},
 	}
 	for _, d := range cfg.Daemons {
 		preset.Apply(d, systemd.Booted(), configFile) // findings reports an unknown preset

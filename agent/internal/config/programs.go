@@ -31,6 +31,7 @@ func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml
 		}
 	}
 	find(c.Fence, strictyaml.Path{"fence", "0"})
+	find(c.Peers.FenceTest, strictyaml.Path{"fence_test", "0"})
 	for i, d := range c.Daemons {
 		at := strictyaml.Path{"daemons"}.Item(i)
 		check := func(argv []string, keys ...string) { find(argv, slices.Concat(at, keys, strictyaml.Path{"0"})) }

@@ -17,7 +17,7 @@ const adviseReload = "RELOAD_REPAIRS"
 // Users implements mailserver.UserKeeper.
 func (s *Server) Users(c users.Config) users.Config {
 	if s.daemon.KeepsUsers {
-		c.Server = groups.New(s.groupsConfig(c))
+		c.Server, c.Ports = groups.New(s.groupsConfig(c)), groups.PeerPorts()
 	}
 	return c
 }
@@ -34,6 +34,9 @@ func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1
 	for _, n := range review.Notices(guard, by) {
 		n.Advice = false // a script must not go on to the reload
 		found.Notices = append(found.Notices, n)
+	}
+	if guard.GetFault() == "" || review.Disk.GetProven() { // otherwise these settings may have nothing to do with `users`
+		found.Notices = append(found.Notices, server.Exposures(ctx, users.ReadStored(c).Addresses)...)
 	}
 	if review.ReloadRepairs(guard) {
 		text := "Its config on disk is right for `users`, unlike the running one. Reload Dovecot."

@@ -65,6 +65,8 @@ func (withQueue) StopSampling() {}
 type userDriver interface {
 	usergroup.Server
 	Fence(ctx context.Context, node string) error
+	// FenceKeys returns `fence_test` and `fence_timeout`. Both may be zero.
+	FenceKeys() (test func(ctx context.Context, node string) error, timeout time.Duration)
 }
 
 type withUsers struct {
@@ -74,5 +76,6 @@ type withUsers struct {
 
 func (s withUsers) Users(c users.Config) users.Config {
 	c.Server, c.Fence, c.RunDir = s.driver, s.driver.Fence, s.dir
+	c.TestFence, c.FenceTimeout = s.driver.FenceKeys()
 	return c
 }

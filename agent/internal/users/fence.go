@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"roster/internal/slice"
-	"roster/internal/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -65,7 +64,7 @@ func (k *Keeper) powerOff(ctx context.Context, t *v1.UserTable) error {
 	}
 	var watch sync.WaitGroup
 	defer watch.Wait()
-	ctx, cancel := context.WithTimeout(ctx, usergroup.FenceWithin)
+	ctx, cancel := context.WithTimeout(ctx, k.cfg.FenceLimit())
 	defer cancel()
 	watch.Go(func() {
 		for pause.For(ctx, closingEvery) {

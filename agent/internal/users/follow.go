@@ -26,6 +26,7 @@ func (k *Keeper) follow(ctx context.Context) (err error) {
 		s.Table = s.Newest
 		s.Open = s.Open.Or(usergroup.From(k.own(s.Table).GetOwned()))
 	}
+	s.Addresses = addressesAfter(s.Addresses, s.Newest)
 	s.HadGuard = s.HadGuard || s.Guard.GetProven()
 	if err := s.save(k.cfg); err != nil {
 		return err

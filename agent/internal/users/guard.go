@@ -24,9 +24,13 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 	}
 }
 
-// Notices returns the warnings about the server's config.
+// Notices returns the warnings about the server's config and its ports.
 func (k *Keeper) Notices() []*v1.Notice {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.review.Notices(k.report.GetGuard(), k.report.GetGrouping())
+	all := k.review.Notices(k.report.GetGuard(), k.report.GetGrouping())
+	if k.notAdmitted != nil {
+		all = append(all, &v1.Notice{Code: WarnPortsOpen, Text: "`protect_peer_ports` fails: " + k.notAdmitted.Error(), Advice: true})
+	}
+	return all
 }

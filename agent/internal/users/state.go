@@ -23,6 +23,8 @@ const (
 type memory struct {
 	Grouping v1.Grouping
 	Peers    []string
+	// Addresses are those of the hosts in the newest table, also with the groups off.
+	Addresses []string `json:",omitempty"`
 	// HadGuard is true once the guard was proven. Such a server needs its files also with the groups off.
 	HadGuard bool
 }

@@ -1,5 +1,5 @@
 // Package users makes a mail server follow the table of users, and reports what it has open. It also
-// tests peers, tests its own server in a drain, and runs the fences that the leader orders.
+// tests peers, tests its own server in a drain, tests its fence, and runs the fences that the leader orders.
 //
 // The package must not know Dovecot, or how owners are chosen. Begin reading at [Keeper.Run]. All
 // methods are safe for concurrent use.
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/internal/tick"
 	"roster/internal/slice"
@@ -37,6 +38,14 @@ type Config struct {
 	Server          usergroup.Server
 	// Fence powers the host of a node off. It may be nil.
 	Fence func(ctx context.Context, node string) error
+	// TestFence returns nil if Fence would work, and changes nothing. It may be nil.
+	TestFence func(ctx context.Context, node string) error
+	// FenceTimeout limits both. Zero means the default.
+	FenceTimeout time.Duration
+	// Ports is the number of the server's ports for peers, which begin at Address.
+	Ports int
+	// Admit lets only the hosts with some addresses reach them. It is called once a second, and may be nil.
+	Admit func(ctx context.Context, addresses []string) error
 	// Set returns the agent's newest set, or nil.
 	Set func() *v1.AssignmentSet
 	// Acts reports whether the agent may end processes, and run fences.
@@ -49,6 +58,9 @@ type Config struct {
 	Report func(r *v1.UserReport, closed error, needed bool)
 	Logger *slog.Logger
 }
+
+// FenceLimit returns the time limit of Fence and TestFence.
+func (c Config) FenceLimit() time.Duration { return cmp.Or(c.FenceTimeout, usergroup.FenceWithin) }
 
 // ErrNotYet means that the server is closed until something happens that needs no operator.
 var ErrNotYet = errors.New("it takes no clients")
@@ -76,6 +88,9 @@ type Keeper struct {
 	// decided is the last state of the guard that was not unknown.
 	decided *v1.UserGuard
 	review  usergroup.Review
+	// addresses are those in the state. notAdmitted is the last error of Admit.
+	addresses   []string
+	notAdmitted error
 }
 
 // New reads what the last agent process stored, and makes the first report.
@@ -83,6 +98,9 @@ func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), state: load(cfg)}
 	k.newest, k.hadGuard = k.state.Newest, k.state.HadGuard
 	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil}
+	if cfg.FenceTimeout != 0 {
+		k.report.FenceTimeout = durationpb.New(cfg.FenceTimeout)
+	}
 	k.report.Guard = cmp.Or(k.state.Guard, &v1.UserGuard{Unknown: "its agent has not verified the guard yet"})
 	k.publish(k.state.save(cfg))
 	return k
@@ -155,7 +173,14 @@ func (k *Keeper) own(t *v1.UserTable) *v1.UserHost {
 func (k *Keeper) Run(ctx context.Context) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
-	for _, look := range []func(context.Context){k.checkGuard, k.testSilent, (&ownTest{Keeper: k}).run, (&links{Keeper: k}).test, k.fence} {
+	looks := []func(context.Context){k.checkGuard, k.testSilent, (&ownTest{Keeper: k}).run, (&links{Keeper: k}).test, k.fence}
+	if k.cfg.TestFence != nil {
+		looks = append(looks, (&fenceTests{Keeper: k, results: map[string]fenceResult{}}).run)
+	}
+	if k.cfg.Admit != nil {
+		looks = append(looks, k.admit)
+	}
+	for _, look := range looks {
 		wait.Go(func() {
 			for look(ctx); tick.Wait(ctx, lookEvery); {
 				look(ctx)
@@ -190,6 +215,7 @@ func (k *Keeper) publish(err error) {
 	s := &k.state
 	k.update(func(r *v1.UserReport) {
 		k.confirmed, k.applied = s.Confirmed, s.Table
+		k.addresses = s.Addresses
 		r.Epoch, r.Version, r.Grouping, r.Peers = s.Epoch, s.Version, s.Grouping, s.Peers
 		if r.Owned, r.Open, r.Error = s.Owned.Bytes(), s.Open.Bytes(), ""; err != nil {
 			r.Error = err.Error()

@@ -28,6 +28,7 @@ type host struct {
 	needed       bool
 	closed       error
 	disconnected []string
+	admitted     []string
 	fences       int
 	hangs        bool
 	// routing is how long Route takes.
@@ -88,6 +89,10 @@ func start(t *testing.T, dir, boot string) *host {
 		Set: func() *v1.AssignmentSet { h.Lock(); defer h.Unlock(); return h.set },
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
+		},
+		Admit: func(_ context.Context, addresses []string) error {
+			h.with(func() { h.admitted = addresses })
+			return nil
 		},
 		Fence: func(ctx context.Context, _ string) error {
 			h.with(func() { h.fences++ })

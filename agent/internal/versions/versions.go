@@ -187,6 +187,19 @@ func (w *Watch) begin(p procfs.ID, exe string) {
 	w.load(began)
 }
 
+// Programs returns the known files of the daemon's program, also before its first process.
+func (w *Watch) Programs() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.programs()
+	for _, word := range append([]string{w.c.FirstProgram}, w.c.Scripts...) {
+		if path := lookPath(word); path != "" {
+			all = append(all, path)
+		}
+	}
+	return all
+}
+
 // programs returns the files that a start would run.
 func (w *Watch) programs() []string {
 	all := []string{lookPath(w.c.Program)}

@@ -125,9 +125,11 @@ func (s *Server) Lines(context.Context) []string {
 		"result_success = continue-ok",
 		"# With several, add skip = authenticated to the later passdbs, and skip = found to the later userdbs.",
 		"# In unix_listener auth-userdb of service auth, set user to the owner of the mail, such as vmail.",
-		"# At the end of dovecot.conf, with the network of the nodes, and one secret for all nodes:",
-		"login_trusted_networks = NETWORK",
+		"# In a new file doveadm-password.conf of mode 0600, with one secret for all nodes:",
 		"doveadm_password = SECRET",
+		"# At the end of dovecot.conf, with the address of each node:",
+		"login_trusted_networks = ADDRESSES",
+		"!include_try doveadm-password.conf",
 		"!include " + s.cfg.Include,
 	}
 }

@@ -17,7 +17,7 @@ var (
 	errNotIncluded = errors.New("lacks Roster's part")
 	errMisplaced   = errors.New("must come before Roster's part of Dovecot's config")
 	errOverridden  = errors.New("differs from Roster's part of Dovecot's config")
-	errBypass      = errors.New("can end a lookup before Roster's part")
+	errBypass      = errors.New("answers without asking which node has the user")
 	errPublic      = errors.New("is public, so several nodes would open its mailboxes")
 	errHibernation = errors.New("hibernated sessions of Dovecot 2.3 cannot be ended for one user")
 )

@@ -50,11 +50,13 @@ var outsideVerbs = []Verb{FailUnseen, BanBalancer, StopVerifier}
 
 // Steps that only stories have. They need minutes, which is longer than a schedule.
 const (
-	Deafen Verb = "deafen"
-	Idle   Verb = "idle"
+	Deafen     Verb = "deafen"
+	Idle       Verb = "idle"
+	BreakFence Verb = "break-fence"
+	SlowFence  Verb = "slow-fence"
 )
 
-var storyVerbs = []Verb{Deafen, Idle}
+var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence}
 
 // Orders of the operator.
 const (
@@ -146,8 +148,10 @@ var (
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
-		Deafen: {targets: hosts, ways: []string{"running", "also-new"}},
-		Idle:   {targets: hosts},
+		BreakFence: {targets: hosts},
+		SlowFence:  {targets: hosts},
+		Deafen:     {targets: hosts, ways: []string{"running", "also-new"}},
+		Idle:       {targets: hosts},
 
 		FailUnseen:   {targets: hosts, most: 3, ways: []string{"now", "by-work"}},
 		BanBalancer:  {targets: hosts, most: 3},
