@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/usergroup"
 	"roster/proto/pause"
@@ -120,7 +121,28 @@ func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	return guard
 }
 
-func (dovecot) Review(context.Context) usergroup.Review { return usergroup.Review{} }
+const typo fault = "config has a typo"
+
+// editConfig does not harm a running Dovecot, but a new one exits.
+func (w *world) editConfig(s story.Step) {
+	w.during(func() { w.lasts(s) }, func(n int) {
+		w.addFault(s.Targets, typo, n)
+		w.addFault(s.Targets, exits("imap"), n)
+		if n < 0 {
+			w.disturb(s.Targets, 0)
+		}
+	})
+}
+
+func (r dovecot) Review(context.Context) (review usergroup.Review) {
+	_ = r.do(func(d *mailDaemon) error { // as above
+		if d.up && d.h.has(typo) {
+			review.Invalid = "a setting is unknown"
+		}
+		return nil
+	})
+	return review
+}
 
 func (r dovecot) Answers(ctx context.Context, address string) (answers bool) {
 	_ = r.do(func(d *mailDaemon) error { answers = d.h.w.dovecotAt(address).greetsPeers(); return nil }) // as above

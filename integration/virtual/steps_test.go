@@ -38,6 +38,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Expire:        (*world).expire,
 	story.FailSender:    (*world).failSender,
 	story.BreakGuard:    onHosts(unguarded),
+	story.EditConfig:    (*world).editConfig,
 	story.FailFence:     (*world).failFence,
 	story.BreakFence:    func(w *world, s story.Step) { w.hiddenFault(s, fenceFault("exit")) },
 	story.SlowFence:     func(w *world, s story.Step) { w.hiddenFault(s, fenceFault("slow")) },

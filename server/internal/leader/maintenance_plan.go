@@ -18,6 +18,7 @@ import (
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/internal/taskreload"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/scale"
@@ -150,7 +151,7 @@ func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 // obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop or
 // the topology accepts.
 func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
-	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
+	if why := cmp.Or(unreachable(n), v.unsuited(n), harmfulRestart(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
 		return []*v1.Reason{why}, nil
 	}
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: v.hostsStay(), AllowStop: allowStop}) // n is registered
@@ -173,6 +174,17 @@ func unreachable(n *v1.Node) *v1.Reason {
 		return nil
 	}
 	return eligible.NodeReason(code, n)
+}
+
+// harmfulRestart returns the warning of an agent that Dovecot must not read its config again, or nil.
+// Each drain stops Dovecot, whatever the work is.
+func harmfulRestart(n *v1.Node) *v1.Reason {
+	for _, notice := range record.Notices(n) {
+		if usergroup.WarnsOfReload(notice.Notice) {
+			return notice.Reason()
+		}
+	}
+	return nil
 }
 
 // externalDriver is the driver of a daemon that its agent never starts or stops.

@@ -46,6 +46,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Users != "" && s.Cluster.Combined {
 		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
 	}
+	if s.Has(EditConfig) && s.Cluster.Users == "" {
+		return errors.New("only Dovecot has a config; fix: add `users=manual` to the line `cluster`")
+	}
 	if s.Has(Deafen) && !s.Cluster.Combined {
 		return errors.New("only a combined daemon hears other nodes; fix: add `combined=yes` to the line `cluster`")
 	}

@@ -42,6 +42,9 @@ func Draw(seed uint64) Story {
 		d.add(pick(d, d.on), d.seconds(1, 75))
 	}
 	d.drawOutside()
+	if d.Cluster.Users != "" && d.oneIn(3) {
+		d.add(EditConfig, d.seconds(1, 75))
+	}
 	if d.task {
 		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}

@@ -48,6 +48,9 @@ const (
 
 var outsideVerbs = []Verb{FailUnseen, BanBalancer, StopVerifier}
 
+// EditConfig is a fault for a cluster with `users`. It is in no pair either.
+const EditConfig Verb = "edit-config"
+
 // Steps that only stories have. They need minutes, which is longer than a schedule.
 const (
 	Deafen     Verb = "deafen"
@@ -144,6 +147,7 @@ var (
 		Expire:        {targets: hosts, most: 6, ways: []string{"date", "chain"}},
 		FailSender:    {targets: hosts, most: 5, ways: []string{"ptr", "spf", "ptr-and-dns"}},
 		BreakGuard:    {targets: hosts, most: 2},
+		EditConfig:    {targets: hosts, most: 2},
 		FailFence:     {targets: hosts, most: 2, ways: []string{"exit", "hang", "late", "killed"}},
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
@@ -184,7 +188,8 @@ var (
 func Verbs() []Verb { return slices.Sorted(maps.Keys(kinds)) }
 
 func pairedVerbs() []Verb {
-	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(storyVerbs, v) || slices.Contains(outsideVerbs, v) })
+	unpaired := slices.Concat(storyVerbs, outsideVerbs, []Verb{EditConfig})
+	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(unpaired, v) })
 }
 
 // How returns the option `how` of a step, or its default.
