@@ -3,9 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"roster/agent/daemon"
@@ -31,7 +29,7 @@ func (a *Agent) usersPlace(d *filev1.DaemonConfig, spec daemon.Spec) users.Confi
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
 	return users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), DataDir: dir, BootID: a.cfg.bootID(), FenceTimeout: a.cfg.peers.FenceTimeout,
-		RunDir:  filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
+		RunDir: usergroup.RunDir(dir), Calls: a.callsOfHost(),
 		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
 	}
 }

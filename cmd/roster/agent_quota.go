@@ -1,37 +1,47 @@
 package main
 
 import (
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"roster/agent"
 	"roster/internal/quotapolicy"
+	"roster/internal/usergroup"
 )
 
+// quotaWithin is as long as a login waits for a move. Postfix waits 100 s by default.
+const quotaWithin = 30 * time.Second
+
 func newAgentQuotaPolicy(sh *shell) *cobra.Command {
-	var lmtp quotapolicy.LMTP
 	cmd := &cobra.Command{
 		Use:   "quota-policy",
-		Short: "Tell Postfix whether a mailbox is full, on whichever node it is",
-		Long: `Tell Postfix whether a mailbox is full, on whichever node it is. Postfix starts this command.
+		Short: "Pass Postfix's quota check to the user's node",
+		Long: `Pass Postfix's quota check to the user's node. Postfix starts this command.
 
-It replaces Dovecot's quota-status, which cannot answer for the users of other nodes. It asks
-the local Dovecot by LMTP, and needs neither an agent nor a member. Without an answer, Postfix
-logs a warning and accepts the mail.
+In a pool with users, Dovecot's quota-status answers only for the users of its own node. This
+command asks the right one, at the seventh port from peer_address (7436). Open that port between
+the nodes. On all nodes, add this line at the end of Dovecot's config, and reload Dovecot:
 
-Set lmtp_rcpt_check_quota = yes in Dovecot on all nodes. Add this to Postfix's master.cf:
+    !include /var/lib/roster/agent/dovecot-quota.conf
+
+Then add this to Postfix's master.cf:
 
     roster-quota unix - n n - 0 spawn user=nobody argv=/usr/bin/roster agent quota-policy
 
 In main.cf, set roster-quota_time_limit = 3600, and change the check_policy_service of
-quota-status to unix:private/roster-quota. Then remove Dovecot's service quota-status.`,
+quota-status to unix:private/roster-quota.`,
 		Example: `  printf 'protocol_state=RCPT\nrecipient=ann@example.org\n\n' | roster agent quota-policy`,
 	}
-	cmd.Flags().StringVar(&lmtp.Socket, "socket", "/run/dovecot/lmtp", "the `path` of Dovecot's LMTP socket")
-	// The default is short, so that a lost node does not stall the checks of the other nodes' Postfix.
-	cmd.Flags().DurationVar(&lmtp.Within, "within", 2*time.Second, "how long to wait for Dovecot's answer")
+	data := cmd.Flags().String("data", agent.DefaultDir, "the agent's data `folder`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return quotapolicy.Serve(cmd.Context(), sh.in, sh.out, lmtp)
+		dir, err := filepath.Abs(*data)
+		if err != nil {
+			return err
+		}
+		service := quotapolicy.Service{Dir: usergroup.RunDir(dir), Within: quotaWithin}
+		return service.Serve(cmd.Context(), sh.in, sh.out)
 	}
 	return cmd
 }

@@ -1,106 +1,147 @@
-// Package quotapolicy is a policy service for Postfix that refuses mail for full mailboxes. It names
-// each recipient to an LMTP server, and sends no message. Unlike Dovecot's quota-status, LMTP passes
-// that question to the user's node.
+// Package quotapolicy is a policy service for Postfix. It passes each request to the quota-status of
+// the recipient's node, and returns that answer unchanged.
 //
-// The package must not know users' groups or nodes. It holds no state. Begin reading at [Serve].
+// The package must not know how owners are chosen. It only guesses the node: the guard of each other
+// node refuses the user. It holds no state. Begin reading at [Service.Serve].
 package quotapolicy
 
 import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"net/textproto"
 	"strings"
 	"time"
-	"unicode"
+
+	"roster/proto/pause"
 )
 
-// LMTP is the server that knows the quotas.
-type LMTP struct {
-	// Socket is the path of its Unix socket.
-	Socket string
-	// Within limits how long a lost node delays a sender.
+const (
+	// refusal is the answer of quota-status after a failed lookup, as for the user of another node.
+	refusal = "action=DEFER_IF_PERMIT Temporary internal error\n\n"
+	// noRoutes is the answer before the agent has written its file.
+	noRoutes = "action=DEFER_IF_PERMIT The nodes of the users are not known yet\n\n"
+
+	// aloneFor is short, so that a hung node does not delay unknown names, such as those of Postfix's check.
+	aloneFor = time.Second
+	// connectWithin limits how long a lost node delays a sender.
+	connectWithin = 2 * time.Second
+	// moveTakes is how long after a new route its node may still refuse the group.
+	moveTakes = 30 * time.Second
+	// maxMessage limits a request or an answer, in bytes.
+	maxMessage = 64 << 10
+)
+
+var errTooLong = errors.New("the input is not in Postfix's policy protocol; fix: end each request with an empty line")
+
+// Service answers for one node.
+type Service struct {
+	// Dir is the folder with RoutesFile.
+	Dir string
+	// Within limits the time for one request.
 	Within time.Duration
 }
 
-// undecided makes Postfix go on with its next restriction.
-const undecided = "DUNNO"
-
 // Serve answers Postfix's requests until in ends.
-func Serve(ctx context.Context, in io.Reader, out io.Writer, server LMTP) error {
-	var state, recipient string
+func (s Service) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	lines := bufio.NewScanner(in)
-	for lines.Scan() {
-		switch key, value, _ := strings.Cut(lines.Text(), "="); key {
-		case "protocol_state":
-			state = value
-		case "recipient":
-			recipient = value
-		case "":
-			action := undecided
-			if isAsked(state, recipient) {
-				action = actionFor(server.offer(ctx, recipient))
-			}
-			if _, err := fmt.Fprintf(out, "action=%s\n\n", action); err != nil {
-				return err
-			}
-			state, recipient = "", ""
+	for {
+		request, err := readMessage(lines)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if _, err := io.WriteString(out, s.answer(ctx, request)); err != nil {
+			return err
 		}
 	}
-	return lines.Err()
 }
 
-// isAsked reports whether a request needs the LMTP server.
-func isAsked(state, recipient string) bool {
-	isAddress := recipient != "" && !strings.ContainsFunc(recipient, unicode.IsControl)
-	return state == "RCPT" && isAddress
-}
-
-// actionFor refuses only a full mailbox. An unknown name may be an alias, and mail for a node that
-// is away can wait in the queue. Postfix logs a WARN, and goes on.
-func actionFor(err error) string {
-	if err == nil {
-		return undecided
-	}
-	if reply, is := errors.AsType[*textproto.Error](err); is {
-		switch status, _, _ := strings.Cut(reply.Msg, " "); {
-		case status == "5.2.2", status == "4.2.2":
-			return fmt.Sprintf("%d %s Mailbox is full", reply.Code, status)
-		case strings.HasPrefix(status, "5.1."):
-			return undecided
+// answer returns the answer of the user's node. While users move, it waits as a login does.
+func (s Service) answer(ctx context.Context, request string) string {
+	ctx, cancel := context.WithTimeout(ctx, s.Within)
+	defer cancel()
+	for {
+		routes, changed, err := readRoutes(s.Dir)
+		if err != nil {
+			return noRoutes
+		}
+		likely, others := routes.nodesFor(recipientOf(request))
+		answer := askAll(ctx, request, likely, others)
+		mayMove := answer == refusal && time.Since(changed) < moveTakes
+		if !mayMove || !pause.For(ctx, time.Second) {
+			return answer
 		}
 	}
-	return "WARN the quota is unknown: " + strings.Join(strings.Fields(err.Error()), " ")
 }
 
-// offer names a recipient to the LMTP server, and returns its refusal.
-func (l LMTP) offer(ctx context.Context, recipient string) error {
-	dialer := net.Dialer{Deadline: time.Now().Add(l.Within)}
-	conn, err := dialer.DialContext(ctx, "unix", l.Socket)
+func recipientOf(request string) string {
+	_, rest, _ := strings.Cut("\n"+request, "\nrecipient=")
+	recipient, _, _ := strings.Cut(rest, "\n")
+	return recipient
+}
+
+// askAll returns the first answer that is not the refusal, or else the refusal. It asks the others
+// once the likely node has refused, or is slow.
+func askAll(ctx context.Context, request, likely string, others []string) string {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	alone, endAlone := context.WithTimeout(ctx, aloneFor)
+	defer endAlone()
+	answers := make(chan string)
+	go func() { answers <- ask(ctx, likely, request) }()
+	for _, address := range others {
+		go func() {
+			<-alone.Done()
+			answers <- ask(ctx, address, request)
+		}()
+	}
+	first := refusal
+	for range 1 + len(others) {
+		if answer := <-answers; first == refusal && answer != refusal {
+			first = answer
+			cancel()
+		}
+		endAlone()
+	}
+	return first
+}
+
+// ask returns the answer of one node, or the refusal. Each request has its own connection, because
+// an open one holds a move of that node's users.
+func ask(ctx context.Context, address, request string) string {
+	dialer := net.Dialer{Timeout: connectWithin}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
-		return err
+		return refusal
 	}
-	_ = conn.SetDeadline(dialer.Deadline)
-	session := textproto.NewConn(conn)
-	defer func() {
-		if session.PrintfLine("QUIT") == nil {
-			_, _ = session.ReadLine()
-		}
-		_ = session.Close()
-	}()
-	if _, _, err := session.ReadResponse(2); err != nil {
-		return err
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	_, _ = io.WriteString(conn, request) // after an error, reading fails too
+	answer, err := readMessage(bufio.NewScanner(conn))
+	if err != nil || !strings.HasPrefix(answer, "action=") {
+		return refusal
 	}
-	for _, command := range []string{"LHLO localhost", "MAIL FROM:<>", "RCPT TO:<" + recipient + ">"} {
-		if err := session.PrintfLine("%s", command); err != nil {
-			return err
+	return answer
+}
+
+// readMessage returns a request or an answer, with the empty line at its end.
+func readMessage(lines *bufio.Scanner) (string, error) {
+	var text strings.Builder
+	for lines.Scan() {
+		text.WriteString(lines.Text() + "\n")
+		if text.Len() > maxMessage {
+			return "", errTooLong
 		}
-		if _, _, err := session.ReadResponse(2); err != nil {
-			return err
+		if lines.Text() == "" {
+			return text.String(), nil
 		}
 	}
-	return nil
+	if lines.Err() != nil {
+		return "", lines.Err()
+	}
+	return "", io.EOF
 }

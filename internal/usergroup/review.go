@@ -13,9 +13,11 @@ import (
 const (
 	// WarnGap: some clients fail, unless they reach the node of their user.
 	WarnGap = "USERS_NOT_PASSED_ON"
+	// WarnDoubt: WarnGap applies if an account or a client uses some part of the config. Status stays OK.
+	WarnDoubt = "USERS_MAY_NOT_BE_PASSED_ON"
 	// WarnReloadStops: after a reload, two hosts could open one mailbox, so the agent would stop the server.
 	WarnReloadStops = "RELOAD_BREAKS_GUARD"
-	// WarnReloadAddsGap: a reload would cause WarnGap.
+	// WarnReloadAddsGap: a reload would cause WarnGap or WarnDoubt.
 	WarnReloadAddsGap = "RELOAD_BREAKS_ROUTES"
 	// WarnReloadFails: the server cannot read its files.
 	WarnReloadFails = "RELOAD_FAILS"
@@ -28,9 +30,11 @@ const maxGaps = 3
 type Review struct {
 	// Gaps are the ways into the server that do not reach the user's node, each with its fix.
 	Gaps []string
-	// Disk and DiskGaps are what a reload would bring. Disk is nil if that is unknown, or the server is stopped.
-	Disk     *v1.UserGuard
-	DiskGaps []string
+	// Doubts are like gaps, but nothing shows that a client uses them.
+	Doubts []string
+	// Disk, DiskGaps and DiskDoubts are what a reload would bring. Disk is nil if that is unknown, or the server is stopped.
+	Disk                 *v1.UserGuard
+	DiskGaps, DiskDoubts []string
 	// Invalid says why the server would refuse its files.
 	Invalid string
 }
@@ -42,6 +46,9 @@ func (r Review) Notices(guard *v1.UserGuard, by v1.Grouping) (all []*v1.Notice) 
 	}
 	for _, gap := range r.Gaps[:min(len(r.Gaps), maxGaps)] {
 		all = append(all, &v1.Notice{Code: WarnGap, Text: "some clients fail, because " + gap})
+	}
+	for _, doubt := range r.Doubts[:min(len(r.Doubts), maxGaps-len(all))] {
+		all = append(all, &v1.Notice{Code: WarnDoubt, Text: "some clients may fail, because " + doubt, Advice: true})
 	}
 	if code, effect := r.reload(by); code != "" {
 		all = append(all, &v1.Notice{Code: code, Text: "do not reload or restart Dovecot: " + effect, Advice: true})
@@ -62,13 +69,18 @@ func (r Review) reload(by v1.Grouping) (code, effect string) {
 			return WarnReloadAddsGap, "some clients would fail, because " + gap
 		}
 	}
+	for _, doubt := range r.DiskDoubts {
+		if !slices.Contains(r.Doubts, doubt) {
+			return WarnReloadAddsGap, "some clients could fail, because " + doubt
+		}
+	}
 	return "", ""
 }
 
-// ReloadRepairs reports whether the running server has a fault or a gap, and its files have neither.
+// ReloadRepairs reports whether the running server has a fault, a gap or a doubt, and its files have none.
 func (r Review) ReloadRepairs(guard *v1.UserGuard) bool {
-	harmed := guard.GetFault() != "" || len(r.Gaps) > 0
-	return harmed && r.Disk.GetProven() && len(r.DiskGaps) == 0
+	harmed := guard.GetFault() != "" || len(r.Gaps)+len(r.Doubts) > 0
+	return harmed && r.Disk.GetProven() && len(r.DiskGaps)+len(r.DiskDoubts) == 0
 }
 
 // Reported returns the guard for members and operators. While the groups are off, a fault stops nothing,
@@ -78,7 +90,8 @@ func (r Review) Reported(guard *v1.UserGuard, by v1.Grouping) *v1.UserGuard {
 		return guard
 	}
 	guard = proto.CloneOf(guard)
-	guard.Fault = cmp.Or(guard.GetFault(), cmp.Or(r.Gaps...), r.Invalid, r.Disk.GetFault(), cmp.Or(r.DiskGaps...))
+	guard.Fault = cmp.Or(guard.GetFault(), cmp.Or(r.Gaps...), r.Invalid, r.Disk.GetFault(), cmp.Or(r.DiskGaps...),
+		cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
 	guard.SharesMailboxes = guard.GetSharesMailboxes() || r.Disk.GetSharesMailboxes()
 	return guard
 }
@@ -89,4 +102,6 @@ func WarnsOfReload(n *v1.Notice) bool {
 }
 
 // Warns reports whether a notice is from a review.
-func Warns(n *v1.Notice) bool { return n.GetCode() == WarnGap || WarnsOfReload(n) }
+func Warns(n *v1.Notice) bool {
+	return n.GetCode() == WarnGap || n.GetCode() == WarnDoubt || WarnsOfReload(n)
+}

@@ -30,9 +30,9 @@ for file in /etc/nftables.conf /etc/sysconfig/nftables.conf; do
     echo "roster: $file closes mail ports at each boot; fix: delete the table roster_gate from it"
   fi
 done
-if grep -rqs '^[^#]*include.*/dovecot-users.conf' /etc/dovecot; then
+if grep -Erqs '^[^#]*include.*/dovecot-(users|quota).conf' /etc/dovecot; then
   echo "roster: Dovecot refuses all users after the next boot; fix: once no other host opens its mailboxes," \
-    "remove the include of dovecot-users.conf from its config"
+    "remove the include of dovecot-users.conf from its config, and that of dovecot-quota.conf"
   echo "roster: until then, only your own firewall protects Dovecot's peer ports, which accept mail without a login"
 fi
 

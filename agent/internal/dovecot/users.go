@@ -7,6 +7,7 @@ import (
 
 	"roster/agent/internal/dovecot/groups"
 	"roster/agent/internal/users"
+	"roster/internal/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,7 +33,7 @@ func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1
 	review := server.Review(ctx)
 	found.UserGuard = review.Reported(guard, by)
 	for _, n := range review.Notices(guard, by) {
-		n.Advice = false // a script must not go on to the reload
+		n.Advice = n.GetAdvice() && !usergroup.WarnsOfReload(n) // a script must not go on to the reload
 		found.Notices = append(found.Notices, n)
 	}
 	if guard.GetFault() == "" || review.Disk.GetProven() { // otherwise these settings may have nothing to do with `users`
@@ -48,7 +49,7 @@ func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1
 
 func (s *Server) groupsConfig(c users.Config) groups.Config {
 	return groups.Config{
-		Daemon: s.daemon.Config, Runner: s.daemon.Runner(), Conf: s.conf(),
+		Daemon: s.daemon.Config, Runner: s.daemon.Runner(), Conf: s.conf(), Calls: c.Calls,
 		Include: filepath.Join(c.DataDir, "dovecot-users.conf"), Dir: c.RunDir, Address: c.Address,
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"roster/agent/internal/sender"
 	"roster/agent/internal/users"
 	"roster/agent/internal/versions"
+	"roster/internal/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -68,4 +69,9 @@ type UserKeeper interface {
 // UserInspector adds its guard to the findings of `roster agent check`. It writes nothing.
 type UserInspector interface {
 	InspectUsers(context.Context, users.Config, *filev1.DaemonCheck)
+}
+
+// Caller is an MTA that may reach a UserKeeper in other ways than by LMTP.
+type Caller interface {
+	Calls(context.Context) (usergroup.Calls, error)
 }

@@ -53,7 +53,7 @@ var (
 	lmtpTarget    = regexp.MustCompile(`[\s=]lmtp:(unix:|inet:)?([^\s,}]+)`)
 	// deliveryPrograms matches the programs and sockets through which Postfix reaches a daemon.
 	deliveryPrograms = map[string]*regexp.Regexp{
-		"dovecot": regexp.MustCompile(`dovecot-lda|dovecot/deliver|dovecot-lmtp|quota-status`),
+		"dovecot": regexp.MustCompile(`dovecot-lda|dovecot/deliver|dovecot-lmtp|quota-status|agent quota-policy`),
 		"cyrus":   regexp.MustCompile(`cyrdeliver|cyrus\S*/deliver|cyrus\S*/lmtp`),
 	}
 )

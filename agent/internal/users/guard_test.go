@@ -13,6 +13,7 @@ func TestAReviewKeepsTheGroupsOffAndStopsNothing(t *testing.T) {
 		usergroup.WarnGap:           {Gaps: []string{"a gap"}},
 		usergroup.WarnReloadAddsGap: {DiskGaps: []string{"a gap"}},
 		usergroup.WarnReloadStops:   {Disk: &v1.UserGuard{Fault: "a fault"}},
+		usergroup.WarnDoubt:         {Doubts: []string{"a doubt"}},
 		usergroup.WarnReloadFails:   {Invalid: "a typo"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -46,6 +46,8 @@ type Config struct {
 	Ports int
 	// Admit lets only the hosts with some addresses reach them. It is called once a second, and may be nil.
 	Admit func(ctx context.Context, addresses []string) error
+	// Calls is for the server. It returns what each MTA of the host calls.
+	Calls func(context.Context) []usergroup.Calls
 	// Set returns the agent's newest set, or nil.
 	Set func() *v1.AssignmentSet
 	// Acts reports whether the agent may end processes, and run fences.

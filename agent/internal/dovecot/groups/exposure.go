@@ -19,7 +19,7 @@ const (
 )
 
 // PeerPorts returns the number of ports for other nodes.
-func PeerPorts() int { return len(protocols) }
+func PeerPorts() int { return peerPorts }
 
 // Exposures returns those warnings for Dovecot's files. nodes has the addresses of the store's hosts, if they are known.
 func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notice) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"roster/agent/internal/memo"
+	"roster/internal/quotapolicy"
 	"roster/internal/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +29,7 @@ const seenWithin = 1050 * time.Millisecond
 var errReadOnly = errors.New("the agent only checks its config")
 
 // files has the last versions of the files that Dovecot reads.
-type files struct{ routes, owned version }
+type files struct{ routes, quota, owned version }
 
 type version struct {
 	// source has the values from which the text was made.
@@ -57,13 +58,17 @@ func (s *Server) Route(ctx context.Context, routes usergroup.Routes) error {
 		}
 	}
 	owned, _ := os.ReadFile(s.path(ownedFile)) // without it, the host owns nothing
-	render := func() string { return s.routesText(routes, string(owned)) }
-	return cmp.Or(s.publish(ctx, routesFile, &s.files.routes, [2]any{routes, string(owned)}, render), invalid)
+	renames := s.renames.Load()
+	render := func() string { return s.routesText(routes, string(owned), renames) }
+	unwritten := s.update(quotapolicy.RoutesFile, &s.files.quota, routes, func() string { return s.quotaRoutesText(routes) })
+	return cmp.Or(s.publish(ctx, routesFile, &s.files.routes, [3]any{routes, string(owned), renames}, render), unwritten, invalid)
 }
 
 // routesText has a line for each lookup, also of the other grouping and of Postfix. With
 // auth_verbose, Dovecot logs a missing line as an unknown user, and fail2ban counts that.
-func (s *Server) routesText(routes usergroup.Routes, owned string) string {
+//
+// If a userdb renames, a name that no passdb finds stays here: its user may be on this node.
+func (s *Server) routesText(routes usergroup.Routes, owned string, renames bool) string {
 	var text strings.Builder
 	text.WriteString("end:::::::nopassword=y fail=y\n")
 	for group := range usergroup.Count {
@@ -79,11 +84,15 @@ func (s *Server) routesText(routes usergroup.Routes, owned string) string {
 				if name == used {
 					client, peer = s.route(i, routes.To[group], routes.Wait.Has(group), isOwned)
 				}
-				line(p.name+".client", client)
+				if i == lmtp { // with lmtp_proxy, 2.4 would bounce mail for an account with nologin
+					line(p.name+".client", client+" nologin:remove=y")
+				} else {
+					line(p.name+".client", client)
+				}
 				if i < lmtp { // the others always count as clients
 					line(p.name+".peer.self", peer)
 					line(p.name+".peer", s.fromOthers(routes.By, peer))
-				} else if client != "" { // never on the owner, where a static userdb may ask the passdbs who exists
+				} else if client != "" && !renames { // never on the owner, where a static userdb may ask the passdbs who exists
 					fmt.Fprintf(&text, "%s.%s.away:%s\n", name, p.name, noPassword)
 				}
 			}
@@ -172,6 +181,15 @@ func (s *Server) Own(ctx context.Context, by v1.Grouping, groups usergroup.Set) 
 
 // publish writes a file if it or its source has changed, and waits until Dovecot follows it.
 func (s *Server) publish(ctx context.Context, file string, last *version, source any, render func() string) error {
+	if err := s.update(file, last, source, render); err != nil {
+		return err
+	}
+	pause.For(ctx, time.Until(last.seen))
+	return context.Cause(ctx)
+}
+
+// update is like publish, but does not wait.
+func (s *Server) update(file string, last *version, source any, render func() string) error {
 	if last.source != source || last.stamp != memo.Stamp(s.path(file)) {
 		changed, err := s.write(file, render())
 		if err != nil {
@@ -182,8 +200,7 @@ func (s *Server) publish(ctx context.Context, file string, last *version, source
 		}
 		last.source, last.stamp = source, memo.Stamp(s.path(file))
 	}
-	pause.For(ctx, time.Until(last.seen))
-	return context.Cause(ctx)
+	return nil
 }
 
 // write replaces a file in Dir. Dovecot compares only the size and the mtime in seconds, so each

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -19,32 +18,37 @@ var (
 	errNoTLS       = errors.New("sessions between nodes need TLS")
 	errNoPassword  = errors.New("doveadm cannot reach other nodes without a password")
 	errCheckLogsIn = errors.New("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
-	errLocks       = errors.New("keeps mail for locked accounts from reaching their node")
 	errMechanism   = errors.New("cannot be passed to another node")
-	errQuotaStatus = errors.New("defers all mail for the users of other nodes")
+	errClientCert  = errors.New("refuses the logins that other nodes pass on")
 )
 
 // gaps returns the first gap that each rule finds.
 func (s *Server) gaps(series string, all map[string]settings, own netip.AddrPort) []error {
-	rules := []func(set settings, view string) error{
+	found := firstOfEach(all,
 		func(set settings, _ string) error { return s.judgeChain(set, "passdb", s.databases(series, own)) },
 		func(set settings, view string) error { return judgeListener(set, view, own) },
 		func(set settings, view string) error { return judgeProxy(set, view, series) },
-		judgeLocks,
 		judgeMechanisms,
-		judgeQuotaStatus,
-	}
-	found := make([]error, len(rules))
-	for i, rule := range rules {
-		for _, view := range enabled(all) {
-			found[i] = cmp.Or(found[i], rule(all[view], view))
-		}
-	}
+		judgeClientCertificate,
+	)
 	found = append(found, judgePeer(all, s.cfg.Address))
 	if s.cfg.Daemon.GetCheck().GetUser() != "" {
 		found = append(found, errCheckLogsIn)
 	}
 	return slices.DeleteFunc(found, func(err error) bool { return err == nil })
+}
+
+// firstOfEach returns the first error that each rule finds in any view.
+func firstOfEach(all map[string]settings, rules ...func(set settings, view string) error) (found []error) {
+	for _, rule := range rules {
+		for _, view := range enabled(all) {
+			if err := rule(all[view], view); err != nil {
+				found = append(found, err)
+				break
+			}
+		}
+	}
+	return found
 }
 
 // judgeProxy checks the settings with which a protocol passes a session on.
@@ -67,18 +71,6 @@ func judgeProxy(set settings, view, series string) error {
 	return nil
 }
 
-// judgeLocks checks that a list of denied users lets the lookups of LMTP reach Roster's passdbs.
-func judgeLocks(set settings, view string) error {
-	for _, db := range set.databases("passdb") {
-		filter := slices.Concat(db.Settings.list("mechanisms"), db.Settings.list("mechanisms_filter"))
-		seesLookups := len(filter) == 0 || slices.Contains(filter, "none") || slices.Contains(filter, "lookup")
-		if view == "lmtp" && seesLookups && db.Settings.on("deny") {
-			return fmt.Errorf("the passdb %.60s of Dovecot %w; fix: beside its `deny`, set `mechanisms_filter = plain login` (`mechanisms` in 2.3)", db.Name, errLocks)
-		}
-	}
-	return nil
-}
-
 // judgeMechanisms checks that each login has a password, with which the first node logs in at the owner.
 func judgeMechanisms(set settings, _ string) error {
 	for _, mechanism := range set.list("auth_mechanisms") {
@@ -89,12 +81,11 @@ func judgeMechanisms(set settings, _ string) error {
 	return nil
 }
 
-// judgeQuotaStatus finds Dovecot's policy service for Postfix, which cannot pass a request on.
-func judgeQuotaStatus(set settings, _ string) error {
-	for _, key := range slices.Sorted(maps.Keys(set)) {
-		if strings.HasSuffix(key, "/executable") && strings.Contains(set[key], "quota-status") {
-			return fmt.Errorf("the service quota-status of Dovecot %w; fix: replace it as `roster agent quota-policy --help` shows", errQuotaStatus)
-		}
+// judgeClientCertificate checks that a node has a certificate if logins need one.
+func judgeClientCertificate(set settings, view string) error {
+	hasLogins := slices.Index(views, view) < lmtp
+	if hasLogins && set.on("auth_ssl_require_client_cert") && set.first("ssl_client_cert", "ssl_client_cert_file") == "" {
+		return fmt.Errorf("auth_ssl_require_client_cert %w; fix: remove it, or give the nodes a client certificate", errClientCert)
 	}
 	return nil
 }

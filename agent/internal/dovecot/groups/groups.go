@@ -8,6 +8,7 @@
 package groups
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -26,6 +27,8 @@ type Config struct {
 	Daemon *filev1.DaemonConfig
 	Runner command.Runner
 	Conf   *doveconf.Reader
+	// Calls returns what each MTA of the host calls. It may be nil.
+	Calls func(context.Context) []usergroup.Calls
 	// Include is the path of Roster's part of Dovecot's config.
 	Include string
 	// Dir is the folder for the routes and the owned groups. It must be on tmpfs. The server
@@ -47,6 +50,8 @@ type Server struct {
 	release release
 	// listsDeliveries is true if `doveadm who` is known to list LMTP.
 	listsDeliveries atomic.Bool
+	// renames is true if a userdb may change a name, so that the name alone does not show its group.
+	renames atomic.Bool
 }
 
 var _ usergroup.Server = (*Server)(nil)
@@ -55,5 +60,8 @@ var _ usergroup.Server = (*Server)(nil)
 func New(cfg Config) *Server {
 	cfg.Runner.Within = 10 * time.Second
 	cfg.Runner.Spec.Dir = "/" // the daemon's folder may not exist yet
+	if cfg.Calls == nil {
+		cfg.Calls = func(context.Context) []usergroup.Calls { return nil }
+	}
 	return &Server{cfg: cfg, auth: authsocket.New(), release: release{finishWithin: 20 * time.Second, goodbyeWithin: 4 * time.Second}}
 }

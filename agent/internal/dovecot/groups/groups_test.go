@@ -19,14 +19,24 @@ func TestMain(m *testing.M) {
 // The other tests use the Dovecot of this host. This one repeats them in Debian 13.
 func TestEverythingHoldsWithDovecot24(t *testing.T) {
 	require.Long(t)
+	repeatIn(t, "trixie")
+}
+
+func TestEverythingHoldsWithTheNewestDovecot(t *testing.T) {
+	require.Slow(t)
+	repeatIn(t, "trixie-backports")
+}
+
+func repeatIn(t *testing.T, release string) {
 	require.Debian(t)
-	root := systemd.Install(t, "trixie", "dovecot-submissiond,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,"+
+	root := systemd.Install(t, release, "dovecot-submissiond,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,"+
 		"dovecot-sqlite,dovecot-ldap,sqlite3,slapd")
 	self, err := os.Executable()
 	must(t, err)
 	const script = `ip link set lo up; mount --bind "$0" "$0"; mount -t proc proc "$0/proc"; mount -t tmpfs shm "$0/dev/shm"
-		cp "$1" "$0/dev/shm/test"; TMPDIR=/tmp chroot "$0" /dev/shm/test -test.v -test.timeout 15m -test.skip "$2"; exit`
-	out, err := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--kill-child", "sh", "-ec", script, root, self, t.Name()).CombinedOutput()
+		cp "$1" "$0/dev/shm/test"; chroot "$0" dovecot --version
+		TMPDIR=/tmp chroot "$0" /dev/shm/test -test.v -test.timeout 15m -test.skip "$2"; exit`
+	out, err := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--kill-child", "sh", "-ec", script, root, self, "TestEverythingHolds").CombinedOutput()
 	if t.Logf("%s", out); err != nil || strings.Contains(string(out), "\n--- SKIP") {
 		t.Errorf("a test failed or was skipped: %v", err)
 	}

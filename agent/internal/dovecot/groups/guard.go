@@ -10,13 +10,13 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/memo"
 	"roster/internal/errtext"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,7 +40,10 @@ type verdict struct {
 // finding is what one version of Dovecot's config has shown.
 type finding struct {
 	verdict
-	settings map[string]settings
+	settings       map[string]settings
+	quotaListeners []quotaListener
+	// judged tells one finding from another.
+	judged time.Time
 }
 
 type guard struct {
@@ -48,7 +51,11 @@ type guard struct {
 	// finding is for the running Dovecot, and disk for its files.
 	finding, disk kept[finding]
 	loaded        loaded
-	last          verdict
+	// last and peers are from the last Guard.
+	last   finding
+	peers  []string
+	survey survey
+	risk   risk
 }
 
 // Guard says whether Dovecot follows Route and Own. It also keeps the include file up to date.
@@ -70,25 +77,6 @@ func oneLine(err error) string {
 	return errtext.Line(strings.ReplaceAll(err.Error(), "\n", "; "), 390)
 }
 
-// Review returns the gaps that the last Guard has found, and judges the config on disk.
-func (s *Server) Review(ctx context.Context) usergroup.Review {
-	s.guard.Lock()
-	defer s.guard.Unlock()
-	r := usergroup.Review{Gaps: slice.Map(s.guard.last.gaps, oneLine)}
-	own, invalid := parseAddress(s.cfg.Address)
-	in, err := s.find(ctx)
-	if invalid != nil || err != nil || !in.running() {
-		return r // Guard has said all
-	}
-	if disk, err := s.onDisk(ctx, in, own); err == nil {
-		disk.fault = cmp.Or(disk.fault, judgeFolder(s.cfg.Dir))
-		r.Disk, r.DiskGaps = disk.report(), slice.Map(disk.gaps, oneLine)
-	} else if errors.Is(err, errInvalid) {
-		r.Invalid = oneLine(err)
-	}
-	return r
-}
-
 func (s *Server) verify(ctx context.Context, peers []string) verdict {
 	g := &s.guard
 	g.Lock()
@@ -101,13 +89,13 @@ func (s *Server) verify(ctx context.Context, peers []string) verdict {
 	if err != nil {
 		g.last.unknown = fmt.Errorf("read the config of Dovecot: %w", err) // a fault holds until it is disproved
 	} else {
-		g.last = f.verdict
+		g.last, g.peers = f, peers
 		g.last.untrusted = slice.Filter(peers, func(peer string) bool { return judgePeer(f.settings, peer) != nil })
 		if f.fault != nil {
 			g.last.fault = fmt.Errorf("%w, and reload Dovecot if it runs", f.fault)
 		}
 	}
-	v := g.last
+	v := g.last.verdict
 	if v.fault = cmp.Or(v.fault, judgeFolder(s.cfg.Dir)); v.fault != nil {
 		v.unknown = nil
 	}
@@ -146,7 +134,9 @@ func (s *Server) onDisk(ctx context.Context, in instance, own netip.AddrPort) (f
 	return m.get(in.generation+s.cfg.Conf.Stamp(ctx), retry, func() (finding, error) {
 		all, err := s.readSettings(ctx, in.series, own.Addr())
 		if err == nil {
-			return s.judge(in.series, all, own), nil
+			f := s.judge(in.series, all, own)
+			s.guard.risk.note(f, s.cfg.Conf.Edited(ctx))
+			return f, nil
 		}
 		if _, why, refused := strings.Cut(err.Error(), "Fatal: "); refused {
 			err = fmt.Errorf("%w: %s", errInvalid, why)

@@ -28,6 +28,11 @@ func stranded(protocol string) func(*node) bool {
 	}
 }
 
+func clientCertificates() string {
+	return "auth_ssl_require_client_cert = yes\n" +
+		pick("ssl_ca = <DIR/cert\nssl_verify_client_cert = yes\n", "ssl_server_ca_file = DIR/cert\nssl_server_request_client_cert = yes\n")
+}
+
 func silent(n *node) bool {
 	ctx, cancel := context.WithTimeout(n.t.Context(), 3*askWithin)
 	defer cancel()
@@ -67,7 +72,6 @@ func TestTheGuardFindsEachFaultInTheFileAndInTheRunningDovecot(t *testing.T) {
 		"correct userdb of IMAP": {correct() + imap(db("userdb", "a", "FILE/users"+goOn)), nil, opens},
 		"passdb returns":         {db("passdb", "a", "FILE/users") + correct(), errBypass, stranded("imap")},
 		"deny and master":        {db("passdb", "a", "FILE/empty"+deniesLogins()) + db("passdb", "b", "FILE/empty;master = yes;result_success = continue") + correct(), nil, stranded("imap")},
-		"deny for lookups too":   {db("passdb", "a", "FILE/users;deny = yes") + correct(), errLocks, stranded("lmtp")},
 		"no LMTP proxy":          {"protocol lmtp {\nlmtp_proxy = no\n}\n" + correct(), errOverridden, stranded("lmtp")},
 		"names of LMTP":          {correct() + "protocol lmtp {\nauth_username_format = " + pick("%Lu", "%{user | lower}") + "\n}\n", nil, stranded("lmtp")},
 		"no password":            {correct() + "doveadm_password =\n", errNoPassword, stranded("doveadm")},
@@ -76,7 +80,7 @@ func TestTheGuardFindsEachFaultInTheFileAndInTheRunningDovecot(t *testing.T) {
 		"no TLS":                 {correct() + "ssl = no\n", errNoTLS, silent},
 		"no listener":            {correct() + "protocols = lmtp\nservice lmtp {\ninet_listener roster-lmtp {\nport = 0\n}\n}\n", errOverridden, silent},
 		"untrusted":              {correct() + imap("login_trusted_networks = 127.99.0.0/16"), errUntrusted, losesTheClientsAddress},
-		"quota-status":           {correct() + "service quota-status {\nexecutable = quota-status -p postfix\nunix_listener quota {\n}\n}\n", errQuotaStatus, nil},
+		"client certificates":    {correct() + clientCertificates(), errClientCert, nil},
 		"public":                 {correct() + imap("namespace all {\ntype = public\nprefix = all.\n}"), errPublic, nil},
 	}
 	if is23() {
@@ -180,6 +184,35 @@ func TestAConfigThatChangesWithoutAReloadIsFound(t *testing.T) {
 	n = newNode(t, passdb()+userdb()).start()
 	change(n, correct())
 	n.expect(errBypass)
+}
+
+func TestAFaultIsFoundAfterAReloadThatFailsHalfway(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	public := "namespace all {\ntype = public\nprefix = all.\n" + pick("location = maildir:", "mail_path = ") + "DIR/mail/all\n}\n"
+	for _, repaired := range []bool{false, true} {
+		n := owner(t, "")
+		fault := func() error {
+			n.guard.finding.at = time.Now().Add(-rereadAfter)
+			return n.verdict().fault
+		}
+		opensPublic := func() bool {
+			return n.mustLogin("imap", ann).say("a CREATE all.news").ok() && memo.Stamp(n.dir+"/mail/all") != ""
+		}
+		n.child("config")
+		n.configure(correct() + public + "service pop3 {\nuser = no-such-account\n}\n")
+		_ = n.doveadm("user", ann).Run() // a tool that reads the files is no reload
+		if opensPublic() || fault() != nil {
+			t.Fatalf("the edit counts before the reload: %v", fault())
+		}
+		must(t, n.master.Process.Signal(syscall.SIGHUP))
+		eventually(t, "the reload fails", func() bool { return strings.Contains(n.log(), "no-such-account") })
+		eventually(t, "new sessions have the namespace", opensPublic)
+		if repaired {
+			n.configure(correct())
+		}
+		eventually(t, "the fault is found", func() bool { return errors.Is(fault(), errPublic) })
+	}
 }
 
 func TestAFolderThatOutlastsABootIsAFault(t *testing.T) {

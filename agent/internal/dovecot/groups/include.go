@@ -1,12 +1,14 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
 	"maps"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"strings"
 	"text/template"
 
@@ -32,19 +34,22 @@ type database struct {
 
 func (db database) findsAway() bool { return strings.HasPrefix(db.Name, awayPrefix) }
 
+// isNewer reports whether the include of Roster 0.3.0 may lack a database.
+func (db database) isNewer() bool { return db.findsAway() || db.Name == "roster-end" }
+
 // databases returns Roster's passdbs and userdbs. None of them can accept a login, or open a user, that
 // the operator's databases have not accepted.
 func (s *Server) databases(series string, own netip.AddrPort) []database {
 	p := own.Port()
-	peerPorts := fmt.Sprintf("(%d|%d|%d|%d)", p, p+1, p+2, p+3)
+	loginPorts := fmt.Sprintf("(%d|%d|%d|%d)", p, p+1, p+2, p+3)
 	name, domain := "%{user | md5 | hexlify(2)}", "%{user | domain | md5 | hexlify(2)}"
-	entry := ".%{protocol}.%{real_local_port | if('~', '^" + peerPorts + "$', 'peer', 'client')}" +
-		"%{real_local_port | concat('/', real_remote_ip) | if('~', '^" + peerPorts + "/" + own.Addr().String() + "$', '.self', '')}"
+	entry := ".%{protocol}.%{real_local_port | if('~', '^" + loginPorts + "$', 'peer', 'client')}" +
+		"%{real_local_port | concat('/', real_remote_ip) | if('~', '^" + loginPorts + "/" + own.Addr().String() + "$', '.self', '')}"
 	refuse := settings{"static_allow_all_users": "yes", "userdb_fields/tempfail": "yes", "userdb_fields/reason": refusal}
 	protocol := "%{protocol}"
 	if series == series23 {
 		protocol = "%s"
-		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;^"+peerPorts+"$;%{if;%{real_rip};eq;%{real_lip};peer.self;peer};client}"
+		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;^"+loginPorts+"$;%{if;%{real_rip};eq;%{real_lip};peer.self;peer};client}"
 		refuse = settings{"args": "tempfail allow_all_users=yes reason=" + refusal}
 	}
 	lookup := func(file, key string) settings {
@@ -77,7 +82,11 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 		}
 		return db("passdb", awayPrefix+grouping, set)
 	}
-	all := []database{
+	end := lookup(routesFile, "end")
+	if series != series23 {
+		end["mechanisms_filter"] = "login plain" // for CRAM-MD5, 2.4 would take its empty password as the user's
+	}
+	return []database{
 		db("userdb", "roster-name", lookup(ownedFile, "roster-name-"+name)),
 		db("userdb", "roster-domain", lookup(ownedFile, "roster-domain-"+domain)),
 		db("userdb", "roster-refuse", refuse),
@@ -85,13 +94,11 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 		away("domain", domain),
 		db("passdb", "roster-name", lookup(routesFile, "name-"+name+entry)),
 		db("passdb", "roster-domain", lookup(routesFile, "domain-"+domain+entry)),
-	}
-	if series == series23 {
-		// The last passdb of 2.3 must not return noauthenticate. This one leaves the result as it is.
+		// The last passdb must not return noauthenticate: 2.3 would fail each login, and 2.4 would report an internal
+		// error if a master user names an unknown user. This one leaves the result as it is.
 		// A static one would not: for CRAM-MD5, it replaces the password.
-		all = append(all, db("passdb", "roster-end", lookup(routesFile, "end")))
+		db("passdb", "roster-end", end),
 	}
-	return all
 }
 
 // writeInclude writes Roster's part of Dovecot's config, unless the file has it.
@@ -109,10 +116,15 @@ func (s *Server) writeInclude(series string) error {
 	if err := includeTemplate.Execute(&text, values); err != nil {
 		return err
 	}
-	if was, _ := os.ReadFile(s.cfg.Include); string(was) == text.String() {
+	quotaPath := filepath.Join(filepath.Dir(s.cfg.Include), quotaInclude)
+	return cmp.Or(writeConfig(quotaPath, quotaIncludeText(series, own)), writeConfig(s.cfg.Include, text.String()))
+}
+
+func writeConfig(path, text string) error {
+	if was, _ := os.ReadFile(path); string(was) == text {
 		return nil
 	}
-	if err := renameio.WriteFile(s.cfg.Include, []byte(text.String()), 0o644, renameio.IgnoreUmask()); err != nil {
+	if err := renameio.WriteFile(path, []byte(text), 0o644, renameio.IgnoreUmask()); err != nil {
 		return fmt.Errorf("write Roster's part of Dovecot's config: %w; fix: let the agent write to its data folder", err)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 // The faults of the guard. Each is a part of a sentence.
@@ -24,7 +25,7 @@ var (
 
 // judge returns the first fault of some settings, or else all their gaps.
 func (s *Server) judge(series string, all map[string]settings, own netip.AddrPort) finding {
-	f := finding{settings: all}
+	f := finding{settings: all, quotaListeners: all["doveadm"].quotaListeners(), judged: time.Now()}
 	for _, set := range all {
 		f.shares = f.shares || set.namespace("shared") != ""
 	}
@@ -52,9 +53,9 @@ func enabled(all map[string]settings) []string {
 func (s *Server) judgeChain(set settings, kind string, ours []database) error {
 	ours = slices.DeleteFunc(slices.Clone(ours), func(db database) bool { return db.Kind != kind })
 	chain := set.databases(kind)
-	if !slices.ContainsFunc(chain, database.findsAway) { // Dovecot was last reloaded under Roster 0.3.0
-		ours = slices.DeleteFunc(ours, database.findsAway)
-	}
+	ours = slices.DeleteFunc(ours, func(want database) bool { // Dovecot may not have been reloaded since an upgrade of Roster
+		return want.isNewer() && !slices.ContainsFunc(chain, func(db database) bool { return db.Name == want.Name })
+	})
 	first := slices.IndexFunc(chain, func(db database) bool { return db.Name == ours[0].Name })
 	if first < 0 {
 		return fmt.Errorf("the config of Dovecot %w; fix: add `!include %s` at its end", errNotIncluded, s.cfg.Include)

@@ -21,6 +21,9 @@ var protocols = []struct{ name, service string }{
 // ManageSieve logins of 2.3 sometimes hang.
 const sieve, lmtp, doveadm = 2, 4, 5
 
+// quota is the position of a further port, which only quotaInclude opens. peerPorts counts all ports between nodes.
+const quota, peerPorts = 6, 7
+
 // parseAddress returns the first port of a host. It refuses names: Dovecot does not start if it
 // cannot resolve that of a listener. It refuses zones, which may contain any character.
 func parseAddress(address string) (netip.AddrPort, error) {
@@ -65,9 +68,9 @@ func (s *Server) Disconnect(address string) error {
 	return sockets.DestroyOutgoing(func(to netip.AddrPort) bool { return IsPeerPort(address, to.String()) })
 }
 
-// IsPeerPort reports whether an address is one of the six ports that begin at another.
+// IsPeerPort reports whether an address is one of the ports for nodes that begin at another.
 func IsPeerPort(first, address string) bool {
 	from, err := parseAddress(first)
 	a, _ := netip.ParseAddrPort(address)
-	return err == nil && a.Addr().Unmap() == from.Addr() && int(a.Port()-from.Port()) < len(protocols)
+	return err == nil && a.Addr().Unmap() == from.Addr() && int(a.Port()-from.Port()) < peerPorts
 }

@@ -29,7 +29,7 @@ const (
 // kinds has the programs that open mailboxes. The kernel cuts their names at 15 bytes.
 var kinds = map[string]kind{
 	"imap": session, "pop3": session, "managesieve": session, "submission": session, "imap-hibernate": hibernator,
-	"lmtp": delivery, "quota-status": delivery, "indexer-worker": worker, "doveadm-server": worker, "imap-urlauth-wo": worker,
+	"lmtp": delivery, "quota-status": worker, "indexer-worker": worker, "doveadm-server": worker, "imap-urlauth-wo": worker,
 	"doveadm": tool, "dsync": tool, "dovecot-lda": tool, "deliver": tool, "sieve-filter": tool,
 }
 

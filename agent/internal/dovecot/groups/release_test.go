@@ -130,7 +130,13 @@ func TestEachKindOfProcessKeepsItsGroupOpenForALimitedTime(t *testing.T) {
 		"new anvil":           session("anvil", syscall.SIGKILL),
 		"doveadm":             func(n *node) procfs.ID { n.blocked(); return n.reading(n.doveadm("index", "-u", ann, "INBOX")) },
 		"dovecot-lda": func(n *node) procfs.ID {
-			return n.reading(exec.Command("/usr/lib/dovecot/dovecot-lda", "-d", bob, "-c", n.dir+"/dovecot.conf"))
+			id := n.reading(exec.Command("/usr/lib/dovecot/dovecot-lda", "-d", bob, "-c", n.dir+"/dovecot.conf"))
+			// Until it has read its config, the process is doveconf, and has asked no userdb.
+			eventually(n.t, "it has passed the userdb", func() bool {
+				status, _ := os.ReadFile(proc(id, "status"))
+				return strings.Contains(string(status), "\t65534\t")
+			})
+			return id
 		},
 		"indexer-worker": func(n *node) procfs.ID {
 			n.blocked()

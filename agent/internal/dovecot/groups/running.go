@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/google/renameio/v2"
@@ -96,12 +98,49 @@ func (s *Server) loaded(ctx context.Context, in instance, own netip.AddrPort) (l
 	if known.Generation != in.generation {
 		return loaded{in.generation, disk.settings, s.editedSinceReload(ctx, in)}, err
 	}
-	// A new config process gives the files to new processes, while old ones keep their settings.
-	risky := disk.fault != nil || disk.shares
-	if risky && versions.ChildStart(in.master, "config").After(s.cfg.Conf.Edited(ctx)) {
-		known.Settings = disk.settings
+	// New processes get what Dovecot has read since, while old ones keep their settings.
+	risk := s.guard.risk
+	if risk.wasOnDisk(versions.ChildStart(in.master, "config")) || risk.wasOnDisk(in.lastRead()) {
+		known.Settings = risk.settings
 	}
 	return known, nil
+}
+
+// risk is the last version of the files that could let two hosts open one mailbox.
+type risk struct {
+	settings map[string]settings
+	// until is zero while the files have it.
+	from, until time.Time
+}
+
+// note takes the finding for each version of the files.
+func (r *risk) note(f finding, edited time.Time) {
+	risky := f.fault != nil || f.shares
+	if risky {
+		*r = risk{settings: f.settings, from: edited}
+	} else if r.until.IsZero() {
+		r.until = edited
+	}
+}
+
+func (r *risk) wasOnDisk(at time.Time) bool {
+	repaired := !r.until.IsZero() && at.After(r.until)
+	return r.settings != nil && at.After(r.from) && !repaired
+}
+
+// lastRead returns when the master of 2.4 last got new settings, or zero. It keeps them open as a file,
+// and gives them to new processes even if the rest of that reload has failed.
+func (in instance) lastRead() (at time.Time) {
+	links, _ := filepath.Glob(proc(in.master, "fd/*")) // the pattern is valid
+	for _, link := range links {
+		if file, _ := os.Readlink(link); !strings.HasPrefix(filepath.Base(file), "dovecot.conf.binary") {
+			continue
+		}
+		if info, err := os.Stat(link); err == nil && info.ModTime().After(at) {
+			at = info.ModTime()
+		}
+	}
+	return at
 }
 
 // editedSinceReload reports whether the files may differ from those that Dovecot has read.

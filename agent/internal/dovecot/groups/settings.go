@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -102,8 +103,35 @@ func ask(socket, request string, within time.Duration, isLast func(line string) 
 }
 
 // list returns the words of a setting.
-func (set settings) list(key string) []string {
-	return strings.FieldsFunc(set[key], func(r rune) bool { return r == ' ' || r == ',' })
+func (set settings) list(key string) []string { return words(set[key]) }
+
+func words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' })
+}
+
+// first returns the value of the first key that has one.
+func (set settings) first(keys ...string) (value string) {
+	for _, key := range keys {
+		value = cmp.Or(value, set[key])
+	}
+	return value
+}
+
+// sections returns the sorted paths directly below one. All end with a slash.
+func (set settings) sections(path string) (all []string) {
+	for key := range set {
+		rest, isBelow := strings.CutPrefix(key, path)
+		if name, _, isSection := strings.Cut(rest, "/"); isBelow && isSection {
+			all = append(all, path+name+"/")
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// operators is like databases, without those of Roster.
+func (set settings) operators(kind string) []database {
+	return slices.DeleteFunc(set.databases(kind), func(db database) bool { return strings.HasPrefix(db.Name, "roster-") })
 }
 
 // databases returns the passdbs or userdbs in the order of a lookup.

@@ -67,6 +67,20 @@ func Needs(d *filev1.DaemonConfig, all []*filev1.DaemonConfig) []*filev1.DaemonC
 	})
 }
 
+// Callers returns the MTAs among a host's daemons. If there is none, it returns the usual Postfix, which
+// may run without Roster, or be missing.
+func Callers(all []*filev1.DaemonConfig) (callers []mailserver.Caller) {
+	for _, d := range all {
+		if caller, is := As[mailserver.Caller](d); is {
+			callers = append(callers, caller)
+		}
+	}
+	if len(callers) == 0 {
+		return []mailserver.Caller{postfix.New(mailserver.Daemon{})}
+	}
+	return callers
+}
+
 // SessionProcesses applies to every daemon. The names of the processes show whether it fits, so a daemon
 // says goodbye also if its config has no preset.
 func SessionProcesses() mailserver.SessionProcesses { return dovecot.Sessions }

@@ -1,0 +1,51 @@
+package quotapolicy
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+// RoutesFile is the name of the file in which the agent keeps Routes, as JSON.
+const RoutesFile = "quota-routes"
+
+// Routes has the address of the quota-status for each group.
+type Routes struct {
+	By v1.Grouping
+	To [usergroup.Count]string
+}
+
+func readRoutes(dir string) (r Routes, changed time.Time, err error) {
+	file, err := os.Open(filepath.Join(dir, RoutesFile))
+	if err != nil {
+		return r, changed, err
+	}
+	defer func() { _ = file.Close() }()
+	info, err := file.Stat()
+	if err != nil {
+		return r, changed, err
+	}
+	err = json.NewDecoder(file).Decode(&r)
+	return r, info.ModTime(), err
+}
+
+var tag = regexp.MustCompile(`\+[^@]*`)
+
+// nodesFor returns the node of a recipient under Dovecot's default rules for names, and all other nodes.
+func (r *Routes) nodesFor(recipient string) (likely string, others []string) {
+	user := strings.ToLower(tag.ReplaceAllString(recipient, ""))
+	likely = r.To[usergroup.Of(r.By, user)]
+	for _, address := range r.To {
+		if address != likely && !slices.Contains(others, address) {
+			others = append(others, address)
+		}
+	}
+	return likely, others
+}
