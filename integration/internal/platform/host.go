@@ -23,6 +23,8 @@ type Host struct {
 	p *Platform
 	// first is the id of its first process, as the test sees it.
 	first string
+	// root is Options.Root for a mail host.
+	root string
 }
 
 func (p *Platform) newHost(name string) *Host {
@@ -57,7 +59,7 @@ func (h *Host) environment() []string {
 	return []string{
 		"env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run", "LANG=C.UTF-8",
 		"NAME=" + h.Name, "ADDRESS=" + h.Net.Address, "BACKEND=" + h.p.Backend.Net.Address, "BALANCER=" + netns.Hub,
-		"SHARED=" + h.p.Shared, "ROSTER=" + h.Agent.Program,
+		"ROOT=" + h.root, "SHARED=" + h.p.Shared, "ROSTER=" + h.Agent.Program,
 		"DIRECTORY=" + string(o.Directory), fmt.Sprint("GREYLISTING=", o.Greylisting), fmt.Sprint("FAIL2BAN=", o.Fail2ban),
 	}
 }
@@ -110,7 +112,7 @@ func (h *Host) Log(program string) string {
 	return string(text)
 }
 
-var dovecotCrash = regexp.MustCompile(`.*(Panic: |killed with signal 11).*`)
+var dovecotCrash = regexp.MustCompile(`(.*\n){0,10}.*(Panic: |killed with signal 11).*`)
 
 // reportLogs fails the test if the agent or Dovecot has crashed, and prints the ends of the logs after any failure.
 func (h *Host) reportLogs() {

@@ -49,6 +49,10 @@ const (
 	LDAP Directory = "ldap"
 )
 
+// Packages are those that a mail host needs, without the options Greylisting and Fail2ban.
+const Packages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,dovecot-submissiond,dovecot-pgsql,dovecot-ldap," +
+	"postfix,postfix-pgsql,postfix-ldap,opendkim,iproute2"
+
 // Options describes a platform.
 type Options struct {
 	// Hosts is the number of mail hosts. 0: two.
@@ -59,6 +63,8 @@ type Options struct {
 	Greylisting, Fail2ban bool
 	// Configure has shell commands that run on each mail host before its daemons start.
 	Configure string
+	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
+	Root string
 }
 
 // Platform is the hosts, and a cluster with one member.
@@ -114,9 +120,11 @@ func New(t *testing.T, options Options) *Platform {
 	p.Backend.boot()
 	starting.Go(func() error { return p.Backend.runAll(script("backend")) })
 	for _, h := range p.Hosts {
+		h.root = options.Root
 		h.boot()
+		series := h.Sh("dovecot --version")[:len("2.3")]
 		starting.Go(func() error {
-			return h.runAll(script("dovecot"), script("postfix"), options.Configure, script("start"))
+			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), options.Configure, script("start"))
 		})
 	}
 	p.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})

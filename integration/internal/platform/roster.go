@@ -48,10 +48,16 @@ func (p *Platform) Names() []string {
 // The only edit of the discovered config is `user_proxy`, which a shared store needs without `users`.
 func (p *Platform) Adopt() {
 	p.t.Helper()
+	p.join(`sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  user_proxy: true/' /etc/roster/agent.yaml`)
+}
+
+// join runs a command on each host between `agent join` and the start of its agent.
+func (p *Platform) join(edit string) {
+	p.t.Helper()
 	token := p.Token("agent", "--uses", strconv.Itoa(len(p.Hosts)))
 	for _, h := range p.Hosts {
 		h.Sh(`"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`)
-		h.Sh(`sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  user_proxy: true/' /etc/roster/agent.yaml`)
+		h.Sh(edit)
 		h.Agent.Start()
 	}
 	p.Until(Bound, "all nodes have registered", func(s *cluster.Status) error {

@@ -1,12 +1,13 @@
 #!/bin/bash
-# The first process of a host. The host has this machine's programs, and its own /etc, /var and /run.
+# The first process of a host. The host has the programs of $ROOT or of this machine, and its own /etc, /var and /run.
 set -eu
 hostname "$NAME"
 mkdir -p "$SHARED/$NAME/log"
 cd "$SHARED/$NAME"
+if [ -n "$ROOT" ]; then mount --bind -o ro "$ROOT/usr" /usr; fi
 for folder in etc var; do
   mkdir "$folder" "$folder.work"
-  mount -t overlay -o "lowerdir=/$folder,upperdir=$PWD/$folder,workdir=$PWD/$folder.work" overlay "/$folder"
+  mount -t overlay -o "lowerdir=$ROOT/$folder,upperdir=$PWD/$folder,workdir=$PWD/$folder.work" overlay "/$folder"
 done
 for folder in /run /etc/roster /etc/ssl/certs /var/lib/{roster,dovecot,postfix,postgrey} /var/spool/postfix; do
   mkdir -p "$folder"
