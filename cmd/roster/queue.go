@@ -50,7 +50,7 @@ func newQueueMove(sh *shell) *cobra.Command {
 		Short: "Hand the queue of a drained node to another node",
 		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
 
-Each recipient gets the copies that it would have got without the move. Messages that
+Each recipient gets the same copies, by the same transport and TLS policy. Messages that
 cannot move unchanged are named first, and stay. The command then exits with 1. Held
 messages move too, and the target holds them. The target must be ready for smtp-outbound.
 
@@ -117,7 +117,7 @@ func (sh *shell) printQueueMove(node *v1.Node) error {
 	if move.GetToDaemon() == "" && move.GetProgress().GetTotal() > 0 {
 		sh.printLine("%s got them at its SMTP port, and applies its aliases and filters as for new mail.", move.GetTo())
 	}
-	for _, line := range view.QueueFallback(move) {
+	for _, line := range append(view.QueueFallback(move), view.QueueNotCompared(move)...) {
 		sh.printProse("Warning: %s.", line)
 	}
 	if move.GetKeepHeld() {

@@ -3,6 +3,7 @@ package drain
 import (
 	"fmt"
 	"net"
+	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,6 +35,7 @@ type nodeQueue struct {
 type queueMove struct {
 	Progress struct {
 		Held, Released int
+		Compared       bool
 	}
 }
 
@@ -97,13 +99,12 @@ func newMovers(t *testing.T, network *netns.Network) *senders {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = tarpit.Close() })
-	return newSendersWith(t, network, 2, 25, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
+	s := newSendersWith(t, network, 2, 25, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
 		more := "mynetworks = 127.0.0.0/8\nalways_bcc = archive@remote.test\n"
 		if id == "out-1" {
-			more = "queue_run_delay = 1h\nminimal_backoff_time = 1h\nmaximal_backoff_time = 1h\nsmtp_helo_timeout = 20s\n" +
-				"transport_maps = inline:{slow.test=smtp:[" + netns.Hub + "]:26}" // no end of line
+			more = "queue_run_delay = 1h\nminimal_backoff_time = 1h\nmaximal_backoff_time = 1h\nsmtp_helo_timeout = 20s\n"
 		}
-		more = "myhostname = mail.example.test\n" + more
+		more = "myhostname = mail.example.test\n" + more + "transport_maps = inline:{slow.test=smtp:[" + netns.Hub + "]:26}" // no end of line
 		path := filepath.Join(postfix.Dir, "main.cf")
 		text, err := os.ReadFile(path)
 		if err == nil {
@@ -118,6 +119,16 @@ func newMovers(t *testing.T, network *netns.Network) *senders {
 		}
 		d.Preset = "postfix"
 	})
+	go func() {
+		for conn, err := tarpit.Accept(); err == nil; conn, err = tarpit.Accept() {
+			if from, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); from == s.hosts["out-1"].Address {
+				defer conn.Close()
+			} else {
+				go s.inbox.serve(textproto.NewConn(conn))
+			}
+		}
+	}()
+	return s
 }
 
 func TestAQueueMovesAndADrainDeliversIt(t *testing.T) {
@@ -188,7 +199,7 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 		t.Fatalf("after a move with --keep-held:\n%s", list)
 	}
 	var move queueMove
-	if err := s.JSON(&move, "queue", "move", "out-1", "--to", "out-2"); err != nil || move.Progress.Held != held || move.Progress.Released != 0 {
+	if err := s.JSON(&move, "queue", "move", "out-1", "--to", "out-2"); err != nil || move.Progress.Held != held || move.Progress.Released != 0 || !move.Progress.Compared {
 		t.Fatalf("a move of held messages: %+v, %v", move, err)
 	}
 	if list := s.tool("out-1", "postqueue", "-j"); list != "" || s.settings() != before {

@@ -44,6 +44,8 @@ type moverCarrier struct {
 	failedAt time.Time
 	// onFallback is true if the last way that was proved is the SMTP port beside a silent entry.
 	onFallback bool
+	// uncompared is true once a way was used whose target compares nothing.
+	uncompared bool
 	// namedAt is when the last message was found that stays.
 	namedAt time.Time
 	// unconfirmed has the messages that another node may have, by id.
@@ -81,6 +83,7 @@ func (c *moverCarrier) push(ctx context.Context, m *move, t turn) error {
 		}
 		return nil
 	}
+	m.progress.Compared = !c.uncompared
 	var err error
 	if c.unconfirmed, err = c.sender.Settle(ctx); err != nil {
 		m.answer = err.Error()

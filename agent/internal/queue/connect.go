@@ -74,5 +74,6 @@ func (c *moverCarrier) use(sender Way, t turn, isFallback bool) {
 		clear(c.checked) // other messages stay on the other way
 	}
 	c.sender, c.target, c.onFallback = sender, t.target, isFallback
+	c.uncompared = c.uncompared || !sender.Compares()
 	c.proved, c.unanswered = true, false
 }

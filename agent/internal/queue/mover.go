@@ -25,6 +25,8 @@ type Way interface {
 	Hand(_ context.Context, id string) error
 	// Settle is like Mover.Settle, and also asks the target which messages it has.
 	Settle(context.Context) (map[string]*Stay, error)
+	// Compares reports whether the target compares the transport and the TLS policy of each message.
+	Compares() bool
 	Close()
 }
 

@@ -112,7 +112,7 @@ func (e *Entry) serve(in *intake, w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no queue of this node moves here", http.StatusForbidden)
 		return
 	}
-	a := answer{Receipts: in.receipts.id}
+	a := answer{Receipts: in.receipts.id, Compares: true}
 	o, content, err := readOffer(r.Body)
 	if err == nil {
 		// Postfix's answer must reach the receipt, also if the source is gone.
@@ -130,6 +130,9 @@ func readOffer(body io.Reader) (o offer, content io.Reader, err error) {
 	line, err := head.ReadBytes('\n')
 	if err == nil {
 		err = json.Unmarshal(line, &o)
+	}
+	if o.Deliveries != nil && len(o.Deliveries.Recipients) != len(o.Recipients) {
+		err = errors.New("it does not have one delivery for each recipient")
 	}
 	if err != nil {
 		return o, nil, fmt.Errorf("read the envelope: %w", err)

@@ -21,6 +21,8 @@ const (
 	Filter      = "filter"
 	Mailbox     = "mailbox"
 	Route       = "route"
+	Transport   = "transport"
+	TLS         = "tls"
 	RequireTLS  = "requiretls"
 	Option      = queue.Option
 	Held        = "held"
@@ -41,6 +43,8 @@ type offer struct {
 	Hold bool `json:"hold"`
 	// Receipt names this attempt. It is random.
 	Receipt string `json:"receipt"`
+	// Deliveries are those of the source. Released agents neither send nor read them.
+	Deliveries *deliveries `json:"deliveries,omitempty"`
 }
 
 // way leads to a target.
@@ -57,5 +61,7 @@ type way interface {
 	took(_ context.Context, receipt string) (bool, error)
 	// receiptsID names the receipts from which took answers. It is empty if the target keeps none.
 	receiptsID() string
+	// compares reports whether the target compares the deliveries of an offer with its own.
+	compares() bool
 	close()
 }

@@ -33,9 +33,10 @@ var errNoAnswer = errors.New("smtpd ended without an answer; fix: see the log of
 
 // intake gives messages to the Postfix of this host.
 type intake struct {
-	postfix  Postfix
-	settings settings
-	receipts *receipts
+	postfix    Postfix
+	settings   settings
+	receipts   *receipts
+	deliveries deliveryReader
 }
 
 func newIntake(ctx context.Context, p Postfix) (*intake, error) {
@@ -44,8 +45,9 @@ func newIntake(ctx context.Context, p Postfix) (*intake, error) {
 		return nil, err
 	}
 	receipts, err := openReceipts(filepath.Join(p.Runner.Spec.Dir, "queue-in"))
+	reader := newDeliveryReader(p)
 	p.Runner.Within = messageWithin
-	return &intake{p, settings, receipts}, err
+	return &intake{p, settings, receipts, reader}, err
 }
 
 // answer answers one request of a source, and reports whether Postfix has the message.
@@ -76,11 +78,18 @@ func (in *intake) answer(ctx context.Context, path string, o offer, content io.R
 }
 
 func (in *intake) fits(ctx context.Context, o offer) error {
-	routes, err := in.settings.routes(ctx, in.postfix.dial, o.envelope)
+	routes, hops, err := in.settings.routes(ctx, in.postfix.dial, o.envelope)
 	if err != nil {
 		return err
 	}
-	return in.settings.fitsTarget(o.envelope, routes)
+	if err := in.settings.fitsTarget(o.envelope, routes); err != nil || o.Deliveries == nil {
+		return err
+	}
+	own, err := in.deliveries.read(ctx, o.envelope, hops)
+	if err != nil {
+		return err
+	}
+	return o.Deliveries.sameAs(own, o.envelope)
 }
 
 // try gives Postfix commands for a message without its content.

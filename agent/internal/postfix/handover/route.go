@@ -19,7 +19,7 @@ import (
 // A route says where the mail for one recipient ends up. Equal routes on two nodes lead to the same
 // mailbox, with the exceptions that are named here.
 const (
-	// routeOut is mail that Postfix sends on. The next hop may differ between nodes.
+	// routeOut is mail that Postfix sends on. Its deliveries say where to, and how.
 	routeOut = "out"
 	// routeServer begins the route to a mailbox server on another host.
 	routeServer = "server "
@@ -82,9 +82,9 @@ func mayBeThisHost(ctx context.Context, nexthop string) bool {
 	return err != nil || slices.ContainsFunc(addresses, func(a netip.Addr) bool { return len(sockets.Addresses(a.Unmap().String())) > 0 })
 }
 
-// routes returns the route of each recipient. It asks the resolver of the running Postfix, as its
-// queue manager does. No tool gives that answer, and only the resolver knows all tables.
-func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []string, err error) {
+// routes returns the route and the next hop of each recipient. It asks the resolver of the running
+// Postfix, as its queue manager does. No tool gives that answer, and only the resolver knows all tables.
+func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []string, hops []resolved, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("ask Postfix for the route of a message: %w", err)
@@ -92,7 +92,7 @@ func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []
 	}()
 	conn, err := dial(ctx, "unix", filepath.Join(s.main["queue_directory"], "private", s.main["rewrite_service_name"]))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -100,15 +100,16 @@ func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []
 	for _, to := range e.Recipients {
 		_ = conn.SetDeadline(time.Now().Add(resolveWithin))
 		if _, err := fmt.Fprintf(conn, "request\x00resolve\x00sender\x00%s\x00address\x00%s\x00\x00", e.Sender, to.Address); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		r, err := readResolved(answers)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
+		hops = append(hops, r)
 		all = append(all, s.route(to.Address, r, func(nexthop string) bool { return mayBeThisHost(ctx, nexthop) }))
 	}
-	return all, ctx.Err() // a lookup that was ended gives a wrong route
+	return all, hops, ctx.Err() // a lookup that was ended gives a wrong route
 }
 
 // readResolved reads names and values that each end with a zero byte, up to an empty name.

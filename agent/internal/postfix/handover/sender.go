@@ -30,6 +30,8 @@ type Sender struct {
 	settings settings
 	order    *v1.QueueMove
 	way      way
+
+	deliveries deliveryReader
 }
 
 // NewSender returns a sender once it has proved the way. target is what the target's agent reports,
@@ -39,7 +41,7 @@ func NewSender(ctx context.Context, p Postfix, key *Key, order *v1.QueueMove, ta
 	if err != nil {
 		return nil, err
 	}
-	s := &Sender{postfix: p, settings: settings, order: order}
+	s := &Sender{postfix: p, settings: settings, order: order, deliveries: newDeliveryReader(p)}
 	if order.GetToDaemon() == "" {
 		s.way = &portWay{postfix: p, settings: settings, host: order.GetHost(), port: order.GetPort(), turn: make(chan struct{}, 1)}
 	} else {
@@ -71,6 +73,9 @@ func NewFallbackSender(ctx context.Context, p Postfix, order *v1.QueueMove) (*Se
 // Close closes the connections to the target.
 func (s *Sender) Close() { s.way.close() }
 
+// Compares implements queue.Way.
+func (s *Sender) Compares() bool { return s.way.compares() }
+
 // Check returns nil if a message can move unchanged, and a *Stay if it cannot. It changes nothing.
 func (s *Sender) Check(ctx context.Context, id string, held bool) error {
 	o, err := s.offer(ctx, id, held)
@@ -85,7 +90,7 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 	if err != nil {
 		return offer{}, err
 	}
-	routes, err := s.settings.routes(ctx, s.postfix.dial, e)
+	routes, hops, err := s.settings.routes(ctx, s.postfix.dial, e)
 	if err != nil {
 		return offer{}, err
 	}
@@ -93,7 +98,12 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 		e.Recipients[i].Route = route
 	}
 	o := offer{envelope: e, From: s.settings.main["myhostname"], Hold: held && s.order.GetStillHeld(), Receipt: rand.Text()}
-	return o, leavesSource(e, s.order.GetSameStore())
+	if err := leavesSource(e, s.order.GetSameStore()); err != nil || !s.Compares() {
+		return o, err
+	}
+	own, err := s.deliveries.read(ctx, e, hops)
+	o.Deliveries = &own
+	return o, err
 }
 
 // Hand moves one message. After an error, the message is as before, unless the target may have it:

@@ -46,6 +46,11 @@ func must[T any](t *testing.T) func(T, error) T {
 }
 
 func start(t *testing.T, settings ...string) *server {
+	return startWith(t, func(*server) {}, settings...)
+}
+
+// startWith lets adjust change the config before Postfix starts.
+func startWith(t *testing.T, adjust func(*server), settings ...string) *server {
 	require.Daemons(t)
 	dir, port := loopback.Dir(t), loopback.Range(t, 1)
 	i := must[*daemons.Instance](t)(daemons.Outbound(filepath.Join(dir, "p"), "p", "127.0.0.1", port, "[next.invalid]"))
@@ -56,6 +61,7 @@ func start(t *testing.T, settings ...string) *server {
 		"virtual_alias_domains=", "virtual_alias_maps=inline:{{bob@lab.test=bob@lab.test,carl@lab.test}}", "always_bcc=archive@lab.test",
 	}, settings...)
 	s.run("postconf", settings...)
+	adjust(s)
 	// `postfix check` takes seconds, and Postfix waits for a file that has just changed.
 	prepare := exec.Command("sh", "-ec", `echo 'discard unix - - n - - discard' >>master.cf; touch -d '1 minute ago' *.cf; cd queue; mkdir pid
 install -d -o postfix active bounce corrupt defer deferred flush hold incoming maildrop private public saved trace`)

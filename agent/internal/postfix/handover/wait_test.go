@@ -30,7 +30,7 @@ func TestEachWaitEndsWithItsContext(t *testing.T) {
 			return newAgentWay(p.dial, must[*Key](t)(NewKey()), "", "192.0.2.1:7425").prove(ctx)
 		},
 		"the resolver": func(ctx context.Context) error {
-			_, err := settings{}.routes(ctx, p.dial, envelope{Recipients: []recipient{{}}})
+			_, _, err := settings{}.routes(ctx, p.dial, envelope{Recipients: []recipient{{}}})
 			return err
 		},
 	} {

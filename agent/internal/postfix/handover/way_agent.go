@@ -45,6 +45,8 @@ type answer struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Receipts is the id of the target's receipts.
 	Receipts string `json:"receipts"`
+	// Compares means that the target reads offer.Deliveries.
+	Compares bool `json:"compares,omitempty"`
 }
 
 func (a answer) err() error {
@@ -61,8 +63,8 @@ func (a answer) err() error {
 type agentWay struct {
 	address string
 	client  *http.Client
-	// receipts is set by prove.
-	receipts string
+	// proof is the answer to prove.
+	proof answer
 }
 
 func newAgentWay(dial dialFunc, own *Key, other, address string) *agentWay {
@@ -109,7 +111,7 @@ func (w *agentWay) prove(ctx context.Context) error {
 	failed := new(net.OpError)
 	switch errors.As(err, &failed); {
 	case err == nil:
-		w.receipts = a.Receipts
+		w.proof = a
 		return a.err()
 	case failed.Op == "dial":
 		return fmt.Errorf("%w; %w", err, errNoConnection)
@@ -146,6 +148,8 @@ func (w *agentWay) took(ctx context.Context, receipt string) (bool, error) {
 	return a.Taken, a.err()
 }
 
-func (w *agentWay) receiptsID() string { return w.receipts }
+func (w *agentWay) receiptsID() string { return w.proof.Receipts }
+
+func (w *agentWay) compares() bool { return w.proof.Compares }
 
 func (w *agentWay) close() { w.client.CloseIdleConnections() }

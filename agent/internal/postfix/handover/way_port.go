@@ -111,6 +111,8 @@ func (w *portWay) took(context.Context, string) (bool, error) {
 
 func (w *portWay) receiptsID() string { return "" }
 
+func (w *portWay) compares() bool { return false }
+
 func sendEnvelope(c *smtp.Client, e envelope) error {
 	has := func(extension string) bool {
 		ok, _ := c.Extension(extension)
