@@ -49,6 +49,7 @@ import (
 //	2: the agent reports the members on its host.
 //	3: the agent knows drain_idle.
 //	4: the agent reports signals, checks spares, and follows a refusal for a check that has never passed.
+//	   It also knows keep_queue, and compares transports in the move of a queue.
 const Capability = 4
 
 // firstProbeWait limits how long the first session waits for the first probes. A

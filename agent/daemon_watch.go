@@ -218,7 +218,7 @@ func (w *daemonWatch) tellQueue(d decide.Daemon, all decide.Choices) {
 	if w.queue == nil {
 		return
 	}
-	s := queue.State{Running: d.Seen.Running, Queued: d.Seen.Queued}
+	s := queue.State{Running: d.Seen.Running, Queued: d.Seen.Queued, Kept: d.Goal.KeepsQueue}
 	for _, one := range d.Services {
 		if c := all[one.Name]; one.Claim.GetLocalQueue() {
 			s.Drains = s.Drains || c.Drains

@@ -65,6 +65,9 @@ type worker struct {
 	drains *jsonfile.Map[drainStart]
 	// unmanaged is set if the daemon last ran without Roster.
 	unmanaged mark
+	// keptMail and deliversSince are as in decide.Daemon.
+	keptMail      mark
+	deliversSince time.Time
 	// formerUnit ran the daemon before the agent did, or is nil. withoutHeader is takeover.WithoutHeader.
 	formerUnit    *formerunit.Unit
 	withoutHeader procfs.ID
@@ -98,6 +101,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w := &worker{
 		a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode, state: a.daemons[spec.Name],
 		health: a.monitor.Daemon(spec.Name), stepWanted: make(chan func()), unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
+		keptMail: readMark(filepath.Join(spec.Dir, "kept-mail")),
 	}
 	w.watch = &daemonWatch{a: a, spec: spec, health: w.health}
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))

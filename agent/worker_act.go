@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/queuecount"
 	"roster/proto/enum"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -96,6 +97,9 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		return
 	}
 	w.retry.tried(want)
+	if goal.KeepsQueue {
+		ctx = queuecount.WithKept(ctx)
+	}
 	err := w.watch.change(func() error { return w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {
 		return
@@ -135,6 +139,7 @@ func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 				return
 			}
 			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
+			r.QueueKept = s.claim.GetLocalQueue() && d.LeavesMail()
 			r.Unplaced = d.Services[i].Asked.Unplaced
 			r.DaemonStopped, r.Detail = goal.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
 			if s.health.State() != r.GetState() {

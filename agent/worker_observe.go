@@ -26,7 +26,7 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 	if !goal.Equal(w.goal) {
 		w.retry.reset()
 	}
-	if goal.StopsDaemon != w.goal.StopsDaemon {
+	if goal.StopsDaemon != w.goal.StopsDaemon || goal.KeepsQueue != w.goal.KeepsQueue {
 		probeNow(w.services) // for a new report
 	}
 	w.goal = goal
@@ -59,7 +59,7 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 			Name: s.name, Claim: s.claim, Asked: goal.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
 		})
 	}
-	return d
+	return w.withKeptQueue(ctx, d)
 }
 
 // look asks the driver. After an error, the observation assumes that nothing has changed. A queue

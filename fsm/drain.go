@@ -37,6 +37,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	drain.AllowStop = d.acceptsOutage(c.GetAllowStop() || old.GetAllowStop())
 	if old != nil {
 		drain.CreateTime, drain.StopDaemons = old.GetCreateTime(), old.GetStopDaemons()
+		drain.KeepQueue = old.GetKeepQueue()
 		if d.since(schema4) {
 			drain = addOperatorsDrain(old, drain)
 		}

@@ -192,7 +192,7 @@ func (d *draft) endMaintenance(why *v1.Reason, chosen func(*v1.MaintenanceNode) 
 			d.giveBack(e, nil)
 		}
 		e.DeadlineTime, e.Waiting = nil, nil
-		d.stopDaemons(e, false)
+		d.instructAgent(e, agentOrders{})
 	}
 	m.State, m.EndTime, m.AskTime = v1.MaintenanceState_MAINTENANCE_STATE_ABORTED, d.env.GetTime(), nil
 }

@@ -25,6 +25,9 @@ func (d *draft) advanceMaintenance(c *storev1.AdvanceMaintenance) *storev1.Resul
 	if e == nil || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
+	if c.GetMoveQueue() != nil {
+		return d.moveForMaintenance(e, c.GetMoveQueue())
+	}
 	takes := c.GetNextPhase() != c.GetPhase() && (c.GetNextPhase() == maintenance.Draining || c.GetNextPhase() == maintenance.Working)
 	if takes {
 		if why := d.againstTaking(c, n); why != nil {
@@ -79,7 +82,7 @@ func (d *draft) mayFollow(c *storev1.AdvanceMaintenance, n *v1.Node) bool {
 func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Reason {
 	m, grant := d.maintenance, c.GetNextPhase() == maintenance.Working
 	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || record.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
-		grant && !record.Drained(n) || !grant && maintenance.Full(m) {
+		grant && !readyForWork(n) || !grant && maintenance.Full(m) {
 		return reasons.New(reasons.ChangedWhilePlanning)
 	}
 	if why := freeze.MaintenanceHold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {

@@ -28,7 +28,11 @@ func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
 	case maintenance.Done:
 		d.emit(&v1.Event{Kind: EventMaintenanceNodeDone, Node: e.GetNode()})
 	}
-	d.stopDaemons(e, phase == maintenance.Working && d.maintenance.GetSettings().GetWork() == maintenance.Restart)
+	settings, isAway := d.maintenance.GetSettings(), phase == maintenance.Draining || maintenance.Granted(e)
+	d.instructAgent(e, agentOrders{
+		stopDaemons: phase == maintenance.Working && settings.GetWork() == maintenance.Restart,
+		keepQueue:   isAway && settings.GetQueue() == maintenance.KeepQueue,
+	})
 }
 
 // failNode stops the maintenance, and leaves the node drained.
@@ -37,7 +41,7 @@ func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
 	d.maintenance.State = maintenance.Stopped
 	d.emit(&v1.Event{Kind: EventMaintenanceStopped, Node: e.GetNode(), Reason: why})
 	d.takeNode(e)
-	d.stopDaemons(e, false)
+	d.instructAgent(e, agentOrders{})
 }
 
 // takeNode drains a node. It keeps an operator's drain, so that the node stays drained afterwards.
@@ -78,16 +82,20 @@ func (d *draft) releaseNode(e *v1.MaintenanceNode) {
 	}
 }
 
-// stopDaemons tells the agent of a drained node whether it must stop all its daemons.
-func (d *draft) stopDaemons(e *v1.MaintenanceNode, stop bool) {
+// agentOrders are what a maintenance asks of an agent beside the drain; see v1.AssignmentSet.
+type agentOrders struct{ stopDaemons, keepQueue bool }
+
+// instructAgent replaces the orders for the agent of a drained node.
+func (d *draft) instructAgent(e *v1.MaintenanceNode, orders agentOrders) {
 	before := d.nodes.get(e.GetNode())
-	if drain := before.GetSettings().GetDrain(); drain == nil || drain.GetStopDaemons() == stop {
+	drain := before.GetSettings().GetDrain()
+	if drain == nil || orders == (agentOrders{drain.GetStopDaemons(), drain.GetKeepQueue()}) {
 		return
 	}
 	after := record.Copy(before)
 	after.Settings = copySettings(before.GetSettings())
 	after.Settings.Drain = proto.CloneOf(after.GetSettings().GetDrain())
-	after.Settings.Drain.StopDaemons = stop
+	after.Settings.Drain.StopDaemons, after.Settings.Drain.KeepQueue = orders.stopDaemons, orders.keepQueue
 	after.Generation++
 	d.putNode(before, after)
 }

@@ -12,7 +12,10 @@ import (
 )
 
 // moveQueue begins or cancels the move of a node's queue.
-func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
+func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result { return d.moveQueueFor(nil, c) }
+
+// moveQueueFor is moveQueue for a maintenance, or for an operator if m is nil.
+func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.Result {
 	before := d.nodes.get(c.GetId())
 	if before == nil {
 		return noNode(c.GetId())
@@ -40,15 +43,19 @@ func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
 	if refusal != nil {
 		return refusal
 	}
-	way, why := d.wayOfQueue(before, daemon, target)
+	way, why := wayOfQueue(d.env.GetSchema(), d.effective, before, daemon, target)
 	if why != "" {
 		return refused(codeFailedPrecondition, reasons.QueueTargetUnfit, "node", c.GetTo(), "why", why)
+	}
+	actor := d.env.GetCaller()
+	if m != nil {
+		actor, way.fallback = m.GetActor(), nil // an SMTP port compares nothing
 	}
 	after.QueueMove = &v1.QueueMove{
 		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: way.host, Port: way.port, ToDaemon: way.daemon, KeepHeld: c.GetKeepHeld(),
 		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema3) && sameStore(before, target),
 		FallbackHost: way.fallback.GetHost(), FallbackPort: way.fallback.GetPort(),
-		Actor: d.env.GetCaller(), CreateTime: d.env.GetTime(),
+		Actor: actor, CreateTime: d.env.GetTime(),
 		Progress: &v1.QueueMoveProgress{Id: d.index, State: v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING},
 	}
 	d.emitQueueMove(EventQueueMove, after)
@@ -114,6 +121,7 @@ func (d *draft) recordQueueMove(n *v1.Node) {
 	now.Total, now.Released = max(now.GetTotal(), was.GetTotal()), max(now.GetReleased(), was.GetReleased())
 	now.Held = max(now.GetHeld(), was.GetHeld())
 	now.UsedFallback = now.GetUsedFallback() || was.GetUsedFallback()
+	now.Compared = now.GetCompared() && !now.GetUsedFallback()
 	n.QueueMove = proto.CloneOf(running)
 	n.QueueMove.Progress = now
 	switch now.GetState() {

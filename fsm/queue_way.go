@@ -22,10 +22,11 @@ type queueWay struct {
 }
 
 // wayOfQueue returns the way for the queue of a daemon to another node, or why there is none.
-func (d *draft) wayOfQueue(from *v1.Node, daemon string, to *v1.Node) (queueWay, string) {
+// rules is the schema of the order.
+func wayOfQueue(rules uint32, topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) (queueWay, string) {
 	const outbound = "smtp-outbound"
 	// Where the topology does not say who sends, every mail server does.
-	placed := slices.ContainsFunc(d.effective.GetPools(), func(p *v1.Pool) bool { return slices.Contains(p.GetServices(), outbound) })
+	placed := slices.ContainsFunc(topology.GetPools(), func(p *v1.Pool) bool { return slices.Contains(p.GetServices(), outbound) })
 	switch {
 	case from.GetId() == to.GetId():
 		return queueWay{}, "same"
@@ -35,10 +36,10 @@ func (d *draft) wayOfQueue(from *v1.Node, daemon string, to *v1.Node) (queueWay,
 		return queueWay{}, "sends"
 	}
 	endpoints := smtpEndpoints(to)
-	if d.since(schema3) {
+	if rules >= schema3 {
 		endpoints = reachedFrom(from, to, endpoints)
 		if way := agentWay(from, daemon, to, endpoints); way.daemon != "" && way.host != "" {
-			if d.since(schema4) {
+			if rules >= schema4 {
 				way.fallback = firstPlain(endpoints)
 			}
 			return way, ""

@@ -29,9 +29,12 @@ import (
 
 const takeOverUsage = "also take nodes on which another user's command has no result; first make sure that it has ended"
 
+var queueChoices = map[string]v1.MaintenanceQueue{"wait": maintenance.WaitForQueue, "keep": maintenance.KeepQueue, "move": maintenance.MoveQueue}
+
 func newMaintenanceRun(sh *shell) *cobra.Command {
 	var write writeFlags
 	var nodes []string
+	var queue string
 	var most, noRebootCode uint32
 	var bake, deadline, back time.Duration
 	var reboot, takeOver, allowStop bool
@@ -47,14 +50,18 @@ node's id. With --reboot, a node is back when its agent reports a new boot id, a
 code 255 of a broken ssh connection is not a failure. To reboot only some hosts, let the command
 exit with --no-reboot-code on the others.
 
+By default, the work waits until the node's queue is empty, so deferred mail stops the
+maintenance. With --queue keep, that mail stays on the disk, and is delivered afterwards. If the
+work erases the disk, use --queue move, which hands the mail to other nodes.
+
 A node is taken only if "roster node ok-to-stop --drain" says yes. Nodes that cannot be drained
 are named before anything begins. Freezes, safe mode, a pause and a canary hold the maintenance.
 
 The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
 If this command ends early, no further work begins until "roster maintenance resume".`,
-		Example: `  roster maintenance run --reboot -- ssh {node} \
+		Example: `  roster maintenance run --queue keep --reboot -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'
-  roster maintenance run --nodes pool:mailbox --bake 5m`,
+  roster maintenance run --queue keep --nodes pool:mailbox --bake 5m`,
 		Args: commandAfterDash,
 	}
 	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "the `selector` of the nodes: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
@@ -62,13 +69,18 @@ If this command ends early, no further work begins until "roster maintenance res
 	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "the `duration` for which a node must be ready before it is finished")
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
 	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: the exit `code` with which the command says that it succeeded, and that its host needs no reboot")
-	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
+	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if the drain still waits for mail 10s later (default the topology's drain_timeout)")
 	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also take nodes whose users have no other node, one at a time; the plan shows these outages")
+	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, keep or move")
+	must(cmd.RegisterFlagCompletionFunc("queue", cobra.FixedCompletions([]string{"wait", "keep", "move"}, cobra.ShellCompDirectiveNoFileComp)))
 	write.addReasonTo(cmd)
 	write.addYesTo(cmd)
 	checkFirst(cmd, func() error {
+		if _, known := queueChoices[queue]; !known {
+			return fmt.Errorf("--queue is %q; fix: use wait, keep or move", queue)
+		}
 		switch {
 		case most == 0:
 			return errors.New("--max must be at least 1")
@@ -83,7 +95,7 @@ If this command ends early, no further work begins until "roster maintenance res
 	})
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
-		settings.NoRebootCode, settings.AllowStop = noRebootCode, allowStop
+		settings.NoRebootCode, settings.AllowStop, settings.Queue = noRebootCode, allowStop, queueChoices[queue]
 		if deadline > 0 {
 			settings.DrainTimeout = durationpb.New(deadline)
 		}
@@ -118,6 +130,9 @@ func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceC
 	plan, err := callLong(ctx, sh, api.PlanMaintenance, request)
 	if err == nil && plan.GetSettings().GetNoRebootCode() != request.GetSettings().GetNoRebootCode() {
 		return nil, errors.New("the members do not know --no-reboot-code, and nothing was changed; fix: upgrade them")
+	}
+	if err == nil && plan.GetSettings().GetQueue() != request.GetSettings().GetQueue() {
+		return nil, errors.New("the members do not know --queue, and nothing was changed; fix: upgrade them, or leave it out")
 	}
 	return plan, explainUnsupported(err)
 }

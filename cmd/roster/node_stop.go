@@ -18,6 +18,7 @@ import (
 
 func newNodeOKToStop(sh *shell) *cobra.Command {
 	request := &v1.CheckStopRequest{}
+	var queue string
 	cmd := &cobra.Command{
 		Use:   "ok-to-stop [NODE…] [--with-member MEMBER]",
 		Short: "Check whether you can stop nodes now",
@@ -27,7 +28,7 @@ func newNodeOKToStop(sh *shell) *cobra.Command {
 - A service would fall below its floor.
 - The members would lose their quorum. The members on the nodes' hosts count as stopped. For
   any other member that you want to stop, add --with-member.
-- Mail is queued only on these nodes.
+- Mail is queued only on these nodes. If they will return with their disks, add --queue keep.
 - No other node serves some mailboxes, or sick nodes would get the clients. To accept this, add
   --allow-stop.
 
@@ -40,6 +41,13 @@ away first, run "roster node drain". --drain gives the answer for that, and for 
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
 	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that no other node serves some mailboxes, or that sick nodes get clients")
 	cmd.Flags().BoolVar(&request.Drain, "drain", false, "answer for a stop after a drain, in which other nodes start the services first")
+	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, or keep it on the disk until the node returns")
+	checkFirst(cmd, func() error {
+		if queue != "wait" && queue != "keep" {
+			return fmt.Errorf("--queue is %q; fix: use wait or keep, or move the mail first with `roster queue move`", queue)
+		}
+		return nil
+	})
 	must(cmd.RegisterFlagCompletionFunc("with-member", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return sh.complete(memberNames)(cmd, nil, typed)
 	}))
@@ -47,6 +55,7 @@ away first, run "roster node drain". --drain gives the answer for that, and for 
 		if len(args) == 0 && len(request.GetMembers()) == 0 {
 			return errors.New("what would stop is missing: name nodes, or members with --with-member")
 		}
+		request.KeepQueue = queue == "keep"
 		request.Nodes = slices.Compact(slices.Sorted(slices.Values(args)))
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).CheckStop, request)
 		if err != nil {

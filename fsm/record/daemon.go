@@ -74,8 +74,13 @@ func QueueStays(n *v1.Node, stays []*v1.QueueStay) (all []*v1.Reason) {
 }
 
 // AwaitedQueues says what a drain of a node waits for in its queues, and names the command that
-// moves them.
+// moves them. Of a queue that a maintenance keeps, it gives only the length.
 func AwaitedQueues(n *v1.Node, now time.Time) []*v1.Reason {
+	isAwaited := func(r *v1.ServiceReport) bool { return r.GetQueuedMessages() > 0 && !r.GetQueueKept() }
+	kept := slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetQueueKept) && !slices.ContainsFunc(n.GetReports(), isAwaited)
+	if messages := Ending(n).messages(); kept && messages != "" {
+		return append(UnconfirmedMessages(n), reasons.New(reasons.QueueKept, "node", n.GetId(), "messages", messages))
+	}
 	if Ending(n).Queued == 0 {
 		return nil
 	}

@@ -54,7 +54,8 @@ func Ending(n *v1.Node) Remaining {
 func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 	l, queues := Remaining{Sessions: map[string]uint32{}, node: n}, map[string]uint32{}
 	for _, r := range n.GetReports() {
-		if !chosen(r) || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINED {
+		empty := r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINED && !r.GetQueueKept()
+		if !chosen(r) || empty {
 			continue
 		}
 		// The agent does not stop a service that serves without an assignment.
@@ -73,7 +74,7 @@ func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 			queue = "daemon " + daemon
 		}
 		if claim.GetLocalQueue() && r.QueuedMessages == nil &&
-			(blind || IsUnknown(r, v1.Observed_OBSERVED_QUEUE) || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING) {
+			(blind || r.GetQueueKept() || IsUnknown(r, v1.Observed_OBSERVED_QUEUE) || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING) {
 			l.Uncounted = true
 		}
 		queues[queue] = max(queues[queue], r.GetQueuedMessages())

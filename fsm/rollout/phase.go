@@ -74,7 +74,7 @@ func drainPhase(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, now time.Time
 		return drained
 	case open && now.Before(effect.DrainEnds(n, a).Add(StopGrace)):
 		return draining
-	case r.GetQueuedMessages() > 0:
+	case r.GetQueuedMessages() > 0 && !r.GetQueueKept():
 		return queued
 	}
 	return drained

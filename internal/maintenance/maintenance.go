@@ -73,11 +73,19 @@ func Settings(s *v1.MaintenanceSettings) (*v1.MaintenanceSettings, error) {
 	if code := s.GetNoRebootCode(); code > 254 || code > 0 && s.GetWork() != Reboot {
 		err = fmt.Errorf("no_reboot_code is %d; fix: give one from 1 to 254, and only for a reboot", code)
 	}
+	queue := s.GetQueue()
+	if queue == v1.MaintenanceQueue_MAINTENANCE_QUEUE_WAIT {
+		queue = WaitForQueue
+	}
+	if !slices.Contains([]v1.MaintenanceQueue{WaitForQueue, KeepQueue, MoveQueue}, queue) {
+		err = errors.New("settings.queue is unknown; fix: use wait, keep or move")
+	}
 	return &v1.MaintenanceSettings{
 		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(), AllowStop: s.GetAllowStop(),
 		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(DefaultBake)),
 		ReturnTimeout: cmp.Or(s.GetReturnTimeout(), durationpb.New(DefaultReturn)),
 		NoRebootCode:  s.GetNoRebootCode(),
+		Queue:         queue,
 	}, err
 }
 

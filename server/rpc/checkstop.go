@@ -46,7 +46,7 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 		return nil, err
 	}
 	ask := func() (stop.Answer, error) {
-		return n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop()})
+		return n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop(), KeepQueue: r.GetKeepQueue()})
 	}
 	var answer stop.Answer
 	if r.GetDrain() { // it makes a plan, and every viewer may ask

@@ -35,12 +35,12 @@ func (s *maintenances) PlanMaintenance(ctx context.Context, r *v1.PlanMaintenanc
 }
 
 func (s *maintenances) plan(ctx context.Context, state *fsm.State, selectors []string, asked *v1.MaintenanceSettings) (*v1.PlanMaintenanceResponse, error) {
-	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.StartMaintenance{Settings: asked})); refused != nil {
-		return nil, problem.FromRefusal(refused.GetRefusal())
-	}
 	settings, err := maintenance.Settings(asked)
 	if err != nil {
 		return nil, problem.Invalid("%s", err)
+	}
+	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.StartMaintenance{Settings: settings})); refused != nil {
+		return nil, problem.FromRefusal(refused.GetRefusal())
 	}
 	nodes, err := selectNodes(state, selectors)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -29,6 +30,7 @@ func (v version) before(w version) bool {
 type agentUpdate struct {
 	version
 	observe      bool
+	keepQueue    bool
 	freezes      []nodeFreeze
 	supersedes   *v1.SetVersion
 	placedTasks  []string
@@ -41,6 +43,7 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 	return agentUpdate{
 		version:    version{state.Cluster().GetEpoch(), node.GetGeneration()},
 		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
+		keepQueue:  maintenance.KeepsQueue(node),
 		freezes:    freezesOf(freezes, node),
 		supersedes: node.GetSupersedes(),
 		leastDelay: leastDelay(state, node),
@@ -61,7 +64,7 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 	if w.version != sent.version {
 		return sent.before(w.version)
 	}
-	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes) ||
+	return w.observe != sent.observe || w.keepQueue != sent.keepQueue || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes) ||
 		!slices.Equal(w.placedTasks, sent.placedTasks) || !slices.Equal(w.standbyTasks, sent.standbyTasks)
 }
 
@@ -72,7 +75,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
-		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks,
+		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks, KeepQueue: w.keepQueue,
 	}}}
 }
 

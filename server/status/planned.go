@@ -33,7 +33,7 @@ func markOutages(s *v1.Status, in Input) {
 		if e != nil {
 			limit = s.GetMaintenance().GetSettings().GetReturnTimeout().AsDuration()
 		}
-		// Mail that is left on a host is a fault, unless the host was empty when its work was granted.
+		// Mail that is left on a host is a fault, unless its work was granted.
 		excused := func(away time.Duration) bool {
 			return away < limit && e.GetFailure() == nil && (maintenance.Granted(e) || record.Drained(n))
 		}

@@ -11,6 +11,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/fsmread"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +23,7 @@ func (t *sentenceWriter) addWaits() {
 	t.addRolloutWaits()
 	t.add(t.f.waiting...)
 	// The sentence about an empty node says that it can be stopped, which only a grant may say in a maintenance.
-	addEach(t, slice.Filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(record.Drained(n) && t.inMaintenance(n)) }), t.drain)
+	addEach(t, slice.Filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(fsmread.ReadyForWork(n) && t.inMaintenance(n)) }), t.drain)
 	t.addQueues()
 	addEach(t, t.mailboxes(record.Drained), itself)
 	for _, r := range limitedReasons(t.f.backoffs(t.in.Now), t.inBackoff) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"roster/agent/internal/queuecount"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,7 +35,7 @@ func (d *Driver) stop(ctx context.Context) error {
 // although its queue was empty when the stop began. The daemon counts as crashed until
 // they are delivered.
 func (d *Driver) acceptedLate(ctx context.Context) uint32 {
-	if !d.hasLocalQueue() || !d.current().Want.Runs() {
+	if !d.hasLocalQueue() || !d.current().Want.Runs() || queuecount.IsKept(ctx) {
 		return 0
 	}
 	if n, err := d.control.Queued(ctx); err == nil && n != nil {

@@ -144,6 +144,8 @@ func (d Daemon) mayHaveMail() bool {
 		return false
 	case d.Seen.Queued != nil:
 		return *d.Seen.Queued > 0
+	case d.KeptMail:
+		return true
 	}
 	return d.Seen.Running || d.Seen.Crashed && !d.Emptied
 }
@@ -164,6 +166,9 @@ func Emptied(seen daemon.Observation) bool {
 func (d Daemon) keepQueue(all Choices) {
 	delivers := func(s Service) bool { return s.Claim.GetLocalQueue() && all[s.Name].Accepts() }
 	if !d.mayHaveMail() || slices.ContainsFunc(d.Services, delivers) {
+		return
+	}
+	if d.leavesQueue() {
 		return
 	}
 	stoppedOrIdle := !d.Seen.Running || !Modes(d.Seen).Runs()

@@ -40,6 +40,10 @@ type Daemon struct {
 	Observes, Unmanaged bool
 	// Emptied is true if the daemon had no queued message and could accept none when it last ran.
 	Emptied bool
+	// KeptMail is true if a maintenance has kept the queue, and it has not been empty since.
+	KeptMail bool
+	// DeliversSince is when the present deliveries from a kept queue were first seen, or zero.
+	DeliversSince time.Time
 	// Unsafe says why the daemon damages mail while it runs, or is "". A gate is not enough then,
 	// since programs on its own host reach it too.
 	Unsafe string

@@ -16,6 +16,8 @@ type Goal struct {
 	Services map[string]Request
 	// StopsDaemon means that a maintenance replaces the daemon, so it must not run without a service.
 	StopsDaemon bool
+	// KeepsQueue means that a maintenance leaves queued mail on the disk.
+	KeepsQueue bool
 	// Serial increases whenever the goal changes. Set names the first set that had it, for the log.
 	Serial uint64
 	Set    string
@@ -64,7 +66,7 @@ func (r Restraint) Forbids(wanted v1.Wanted) bool {
 
 // Equal reports whether both goals have the same requests.
 func (g Goal) Equal(other Goal) bool {
-	return g.Known == other.Known && g.StopsDaemon == other.StopsDaemon && maps.Equal(g.Services, other.Services)
+	return g.Known == other.Known && g.StopsDaemon == other.StopsDaemon && g.KeepsQueue == other.KeepsQueue && maps.Equal(g.Services, other.Services)
 }
 
 // asks reports whether one of the requests fits.

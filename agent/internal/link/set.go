@@ -70,6 +70,8 @@ func (h *HeldSet) validate(set *v1.AssignmentSet) error {
 	switch same := versionOf(set) == versionOf(h.set); {
 	case h.set == nil || replaces(set, h.set):
 		return nil
+	case same && set.GetKeepQueue() != h.set.GetKeepQueue():
+		return nil
 	case same && set.GetObserve() == h.set.GetObserve() && len(set.GetFreezes())+len(h.set.GetFreezes()) == 0 &&
 		slices.Equal(set.GetPlacedTasks(), h.set.GetPlacedTasks()) && slices.Equal(set.GetStandbyTasks(), h.set.GetStandbyTasks()):
 		return errHeld
@@ -93,7 +95,7 @@ func (h *HeldSet) replace(set *v1.AssignmentSet, r changeLimits) {
 func (h *HeldSet) updateGoals() {
 	h.serial++
 	for _, g := range h.goals {
-		next := decide.Goal{Known: h.set != nil, StopsDaemon: h.set.GetStopDaemons(), Services: g.requests(h.set, h.limits)}
+		next := decide.Goal{Known: h.set != nil, StopsDaemon: h.set.GetStopDaemons(), KeepsQueue: h.set.GetKeepQueue(), Services: g.requests(h.set, h.limits)}
 		if !next.Equal(g.Goal) {
 			g.supersede()
 			next.Serial, next.Set = h.serial, versionOf(h.set).String()

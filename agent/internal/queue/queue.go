@@ -65,6 +65,8 @@ type State struct {
 	Queued *uint32
 	// Drains means that a drain waits for the queue.
 	Drains bool
+	// Kept means that the daemon may stop with its mail, so no delivery should begin.
+	Kept bool
 	// Open means that the daemon takes new mail. Serves means that it is meant to continue.
 	Open, Serves bool
 	// Frozen says why the agent must change nothing, or is empty.
@@ -129,6 +131,16 @@ func (k *Keeper) Moves() bool { return len(k.c.Move) > 0 || k.c.Mover != nil }
 
 // Changing reports whether the daemon's config files may have the settings of a move.
 func (k *Keeper) Changing() bool { return k.changing.Load() }
+
+// Delivers lists the queue, and reports whether a delivery may be in progress or about to begin.
+// Without a command for that, it returns false.
+func (k *Keeper) Delivers(ctx context.Context) bool {
+	if len(k.c.List) == 0 {
+		return false
+	}
+	l, err := list(ctx, k.c.Stream, k.c.List)
+	return err != nil || l.count(isActive) > 0
+}
 
 // Observe tells the keeper the state of the daemon.
 func (k *Keeper) Observe(s State) {
@@ -217,7 +229,7 @@ func (k *Keeper) settle(ctx context.Context) {
 
 // flush asks the daemon to deliver its queue, at the start of a drain and then from time to time.
 func (k *Keeper) flush(ctx context.Context, s State) {
-	if !s.Drains || !s.Running || s.Frozen != "" || len(k.c.Flush) == 0 || isZero(s.Queued) {
+	if !s.Drains || s.Kept || !s.Running || s.Frozen != "" || len(k.c.Flush) == 0 || isZero(s.Queued) {
 		k.flushedAt, k.flushError = time.Time{}, ""
 		return
 	}

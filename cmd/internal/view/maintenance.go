@@ -21,6 +21,11 @@ var workTexts = map[v1.MaintenanceWork]string{
 	maintenance.Reboot:  "run the command, wait for the reboot",
 }
 
+var drainTexts = map[v1.MaintenanceQueue]string{
+	maintenance.KeepQueue: "drain but keep its queue",
+	maintenance.MoveQueue: "drain and move its queue",
+}
+
 const noReboot = "needs no reboot"
 
 func maintenanceSteps(s *v1.MaintenanceSettings) string {
@@ -32,8 +37,8 @@ func maintenanceSteps(s *v1.MaintenanceSettings) string {
 	if s.GetAllowStop() && s.GetMaxNodes() > 1 {
 		most += ", but only one whose users have an outage"
 	}
-	return fmt.Sprintf("For each node: drain, %s, undrain, wait until it has been ready for %s. At most %s.",
-		work, duration.Text(s.GetBakeDuration().AsDuration()), most)
+	return fmt.Sprintf("For each node: %s, %s, undrain, wait until it has been ready for %s. At most %s.",
+		cmp.Or(drainTexts[s.GetQueue()], "drain"), work, duration.Text(s.GetBakeDuration().AsDuration()), most)
 }
 
 // MaintenancePlan returns the order of a maintenance, its steps and its longest time.

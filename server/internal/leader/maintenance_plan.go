@@ -62,6 +62,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		judge.addToPlan(plan, n)
 		plan.Nodes = append(plan.Nodes, n.GetId())
 		longest += v.limit(maintenance.Draining, n) + v.limit(maintenance.Working, n) + v.limit(maintenance.Returning, n) + v.limit(maintenance.Baking, n)
+		longest += v.usersOvertime(n)
 		longest = min(longest, 100*365*24*time.Hour) // it must not overflow
 		expected = min(expected+v.expected(n), longest)
 	}
@@ -83,6 +84,9 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 		plan.Notices = append(plan.Notices, reasons.With(reasons.New(reasons.NodeHasOutage, "node", n.GetId()), outages...))
 	}
 	if why := v.sickSpare(n); why != nil {
+		plan.Notices = append(plan.Notices, why)
+	}
+	if why := v.queueNotice(n); why != nil {
 		plan.Notices = append(plan.Notices, why)
 	}
 	onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
@@ -233,6 +237,16 @@ const expectedGroupMove = 500 * time.Millisecond
 // readyWithin is how long an undrained node may take to become ready.
 const readyWithin = 5 * time.Minute
 
+// usersOvertime returns how long a drain may pass the operator's deadline for Dovecot's users. The last
+// ones only begin to move at that time.
+func (v *maintenanceView) usersOvertime(n *v1.Node) time.Duration {
+	hasUsers := n.GetUserGroups() > 0 || usergroup.On(record.Users(n).GetGrouping())
+	if !hasUsers || v.m.GetSettings().GetDrainTimeout() == nil {
+		return 0
+	}
+	return usersMoveWithin
+}
+
 // limit returns how long a node may stay in a phase. It is 0 for the caller's work.
 func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Duration {
 	settings, users := v.m.GetSettings(), min(time.Duration(n.GetUserGroups()), 1)*usersMoveWithin
@@ -244,7 +258,7 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 	case phase != maintenance.Draining:
 		return 0
 	case settings.GetDrainTimeout() != nil:
-		return settings.GetDrainTimeout().AsDuration() + users + rollout.StopGrace
+		return settings.GetDrainTimeout().AsDuration() + rollout.StopGrace
 	}
 	sessions := users
 	for _, s := range v.cluster.Topology.GetServices() {

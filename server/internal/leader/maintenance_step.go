@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
+	"roster/internal/fsmread"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -37,6 +38,10 @@ type verdict struct {
 	// timed means that the time limit of the phase runs. late is the failure at its end.
 	timed bool
 	late  *v1.Reason
+	// overtime delays that failure.
+	overtime time.Duration
+	// move is the move of a queue that begins now, or nil.
+	move *storev1.MoveQueue
 	// ready means that the node is empty, or ready, depending on its phase.
 	ready            bool
 	waiting, failure *v1.Reason
@@ -107,8 +112,11 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 			c.Facts = v.facts(n)
 		}
 		return c
-	case s.failure != nil, s.timed && s.late != nil && e.GetDeadlineTime() != nil && !v.now.Before(e.GetDeadlineTime().AsTime()):
+	case s.failure != nil, s.timed && s.late != nil && e.GetDeadlineTime() != nil && !v.now.Before(e.GetDeadlineTime().AsTime().Add(s.overtime)):
 		c.Failure = cmp.Or(s.failure, s.late)
+		return c
+	case s.move != nil:
+		c.MoveQueue = s.move
 		return c
 	}
 	if c.Waiting = s.waiting; s.timed {
@@ -194,7 +202,7 @@ func (v *maintenanceView) offlineUsers() *v1.Reason {
 }
 
 func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
-	if !record.Drained(n) {
+	if !fsmread.ReadyForWork(n) {
 		if why := v.hold(n); why != nil {
 			return verdict{waiting: why}
 		}
@@ -202,9 +210,15 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
 		late = reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))
-		return verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, record.QueueFixes(n)...)}
+		waits := verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, whyMailStays(e, n)...), move: v.nextMove(e, n)}
+		if !fsmread.MailHoldsWork(n) || maintenance.KeepsQueue(n) {
+			waits.overtime = v.usersOvertime(n)
+		}
+		return waits
 	}
-	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
+	// The agent reports the end of a move some seconds after its last message.
+	moves := v.m.GetSettings().GetQueue() == maintenance.MoveQueue && record.RunningQueueMove(n) != nil
+	stops := moves || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
 	switch why := v.against(e, n); {
 	case why != nil:
 		return verdict{ready: true, waiting: why}

@@ -49,6 +49,8 @@ type Question struct {
 	Drain bool
 	// AllowStop accepts the outages of the answer.
 	AllowStop bool
+	// KeepQueue accepts that queued mail waits until the nodes return.
+	KeepQueue bool
 }
 
 // Answer says yes if Against is empty.
@@ -108,7 +110,12 @@ func (s Site) Check(q Question) (Answer, error) {
 func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	// Sessions that do not drain yet are only cut.
 	if used := record.InUse(n); !used.None() {
-		a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
+		awaited := record.Ending(n)
+		awaited.Queued, awaited.Uncounted = used.Queued, used.Uncounted
+		if q.KeepQueue {
+			awaited.Queued, awaited.Uncounted = 0, false
+		}
+		a.add(q.Drain || awaited.None(), used.Reason(n.GetId()))
 	}
 	s.checkUsers(a, n, q)
 	if record.GoesOnSending(n) {

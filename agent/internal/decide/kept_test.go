@@ -1,0 +1,46 @@
+package decide
+
+import (
+	"testing"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAKeptQueueWaitsOnlyForDeliveriesThatHaveTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		keeps         bool
+		deliversSince time.Time
+		left          time.Duration
+		drained       bool
+	}{
+		"without the order":         {left: -time.Hour},
+		"only deferred mail":        {keeps: true, left: time.Minute, drained: true},
+		"a delivery":                {keeps: true, deliversSince: now.Add(-time.Minute), left: time.Minute},
+		"a new delivery at the end": {keeps: true, deliversSince: now, left: -time.Minute},
+		"deliveries without an end": {keeps: true, deliversSince: now.Add(-time.Minute), left: -lastDeliveryWithin, drained: true},
+	} {
+		noSessions := func(s *Service) { s.Is.Sessions = new(uint32) }
+		d := with(has("smtp", Request{Wanted: v1.Wanted_WANTED_DRAINING}, closed, drainsFor(c.left, 0), noSessions))
+		d.Goal.KeepsQueue, d.DeliversSince, d.Seen.Queued = c.keeps, c.deliversSince, new(uint32(3))
+		d.KeptMail = d.HasKeptMail()
+		if got := Step(d).Choices["smtp"]; got.Drained != c.drained || d.LeavesMail() != c.drained || d.MayStopWithMail() != c.keeps {
+			t.Errorf("%s: %+v, leaves mail: %v", name, got, d.LeavesMail())
+		}
+	}
+}
+
+func TestADaemonThatCannotCountWhileStoppedStartsForItsKeptMail(t *testing.T) {
+	d := with(has("smtp", Request{}, absent))
+	d.Seen.Queued, d.KeptMail, d.Goal.KeepsQueue = nil, true, true
+	if Step(d).Choices.Set().Runs() {
+		t.Error("it starts during the work")
+	}
+	d.Goal.KeepsQueue = false
+	if !d.HasKeptMail() || !Step(d).Choices.Set().Runs() {
+		t.Error("it does not start after the work")
+	}
+	if d.Seen.Queued = new(uint32); d.HasKeptMail() {
+		t.Error("an empty queue has kept mail")
+	}
+}

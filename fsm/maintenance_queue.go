@@ -1,0 +1,66 @@
+package fsm
+
+import (
+	"roster/fsm/record"
+	"roster/internal/fsmread"
+	"roster/internal/maintenance"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+func init() {
+	fsmread.ReadyForWork, fsmread.MailHoldsWork, fsmread.TakesQueueUnattended = readyForWork, mailHoldsWork, takesQueueUnattended
+	fsmread.QueueMayLeave = func(n *v1.Node, daemon string) bool {
+		_, refusal := queueToMove(n, daemon)
+		return refusal == nil
+	}
+}
+
+// readyForWork is like record.Drained, but accepts the mail that a maintenance keeps. To all others
+// such a node is not drained, since they may remove its host.
+func readyForWork(n *v1.Node) bool {
+	if !maintenance.KeepsQueue(n) {
+		return record.Drained(n)
+	}
+	clients := record.Ending(n)
+	clients.Queued, clients.Uncounted = 0, false
+	return len(n.GetAssignments()) == 0 && clients.None() && !mailHoldsWork(n)
+}
+
+// mailHoldsWork reports whether the drain of a node waits for a queue that is not kept.
+func mailHoldsWork(n *v1.Node) bool {
+	if maintenance.KeepsQueue(n) {
+		n = record.Copy(n)
+		n.Reports = slice.Filter(n.GetReports(), func(r *v1.ServiceReport) bool { return !r.GetQueueKept() })
+	}
+	left := record.Ending(n)
+	return left.Queued > 0 || left.Uncounted
+}
+
+// takesQueueUnattended reports whether a maintenance may move a queue to a node. Nobody reads a warning
+// then, so the target must compare each message. With `move_queue`, the operator's command decides.
+func takesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) bool {
+	source := record.Daemon(from, daemon)
+	if !source.GetMovesQueue() || !maintenance.KnowsQueueChoice(from) {
+		return false
+	}
+	way, why := wayOfQueue(schema4, topology, from, daemon, to)
+	if why != "" {
+		return false
+	}
+	compares := way.daemon != "" && maintenance.KnowsQueueChoice(to)
+	return compares || source.GetHandover() == nil
+}
+
+// moveForMaintenance begins the move that the leader has chosen for a draining node.
+func (d *draft) moveForMaintenance(e *v1.MaintenanceNode, c *storev1.MoveQueue) *storev1.Result {
+	m := d.maintenance
+	ordered := m.GetSettings().GetQueue() == maintenance.MoveQueue && e.GetPhase() == maintenance.Draining && c.GetId() == e.GetNode()
+	from, to := d.nodes.get(c.GetId()), d.nodes.get(c.GetTo())
+	if !ordered || to == nil || !takesQueueUnattended(d.effective, from, c.GetDaemon(), to) {
+		return refused(codeAborted, reasons.ChangedWhilePlanning)
+	}
+	return d.moveQueueFor(m, c)
+}
