@@ -49,6 +49,7 @@ func (w *world) observeOrders(seen *judge.Host, h *host) {
 
 	seen.Observes, seen.Deadline, seen.Removed = h.observes, ordered.deadline, n == nil && (ordered.removal || h.Late)
 	seen.Drain, seen.Cordoned, seen.Outage = drainer(n), n.GetSettings().GetCordoned(), outageAccepted(m, n)
+	seen.KeepsMail = mayKeepMail(m, h.ID)
 	// A restore and an old schema both leave nodes drained on which no work was granted.
 	oldSchema := w.story.Cluster.Schema != 0
 	seen.Granted = granted(m, n) && (ordered.offered || oldSchema || len(w.learnt.restores) > 0)

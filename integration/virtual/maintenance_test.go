@@ -107,10 +107,23 @@ var works = map[string]v1.MaintenanceWork{
 	"reboot-some": maintenance.Reboot, "allow-stop": maintenance.Command,
 }
 
+var queueChoices = map[string]v1.MaintenanceQueue{
+	"wait": v1.MaintenanceQueue_MAINTENANCE_QUEUE_WAIT, "keep": maintenance.KeepQueue, "move": maintenance.MoveQueue,
+}
+
+// mayKeepMail reports whether the operator's order to keep the queues covers a node now. The operator
+// gives that choice as the reason too, so this does not depend on the settings that Roster has stored.
+func mayKeepMail(m *v1.Maintenance, node string) bool {
+	e := maintenance.Find(m, node)
+	hasTurn := e.GetPhase() >= maintenance.Draining && e.GetPhase() <= maintenance.Returning
+	return m.GetReason().GetArgs()["text"] == "keep" && hasTurn && e.GetFailure() == nil
+}
+
 func (w *world) maintain(s story.Step) {
 	api, settings := v1.NewMaintenanceServiceClient(w.api), &v1.MaintenanceSettings{
 		Work: works[s.How()], MaxNodes: uint32(s.Options.Number("max")), BakeDuration: durationpb.New(s.Options.Duration("bake")),
 		DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second), AllowStop: s.How() == "allow-stop",
+		Queue: queueChoices[s.Options["queue"]],
 	}
 	w.locked(func() {
 		for _, id := range s.Targets {
@@ -119,7 +132,8 @@ func (w *world) maintain(s story.Step) {
 			ordered.limit(s.Options.Duration("deadline"))
 		}
 	})
-	started, ok := order(w, judge.Other, patience, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: settings})
+	request := &v1.StartMaintenanceRequest{RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: settings, Reason: s.Options["queue"]}
+	started, ok := order(w, judge.Other, patience, api.StartMaintenance, request)
 	if !ok {
 		return
 	}

@@ -76,6 +76,7 @@ var guides = map[string]guide{
 	"Adopting":    adopting,
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
+	"Deferred":    deferring,
 	"Takeover":    takeover(),
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),

@@ -21,7 +21,7 @@ const (
 var maintaining = guide{hosts: []string{"mail-1", "mail-2", "store"}, steps: []step{
 	{page: install},
 	{page: install, on: "store", then: func(s *site) {
-		s.setUpForMaintenance()
+		s.setUpForMaintenance(operatorsTools)
 		s.followMaintenance()
 	}},
 }}
@@ -51,15 +51,15 @@ func (s *site) recipe(page, with string) string {
 	return hurried.Replace(recipes(s.t, page, with)[0])
 }
 
-func (s *site) setUpForMaintenance() {
-	s.sh("store", `apt-get install --no-install-recommends `+operatorsTools+`
+func (s *site) setUpForMaintenance(tools string) {
+	s.sh("store", `apt-get install --no-install-recommends `+tools+`
 		echo "`+address("store")+` m1.example.org" >>/etc/hosts
 		roster init --cluster mail --name m1 --address m1.example.org:7401 --raft-address m1.example.org:7400
 		echo 'ROSTER_SERVER_FLAGS="--http-listen m1.example.org:7402"' >>/etc/roster/server.env
 		systemctl enable --now roster-server
 		mkdir -p /etc/ansible .config
 		printf 'mail-1\nmail-2\n' >/etc/ansible/hosts`, "")
-	s.until("store", "roster token create agent --uses 2 >/shared/token && echo made", "(?m)^made", 1)
+	s.until("store", fmt.Sprintf("roster token create agent --uses %d >/shared/token && echo made", len(s.nodes)), "(?m)^made", 1)
 	s.sh("store", "roster user create anna --role admin; rm -rf .config/roster; mv anna .config/roster; cat /shared/token", "")
 	for _, node := range s.nodes {
 		s.sh(node, `apt-get install --no-install-recommends postfix python3-apt
@@ -71,10 +71,11 @@ func (s *site) setUpForMaintenance() {
 			rm -f /etc/apt/apt.conf.d/yes`, "")
 		s.until("store", "roster node get -o json "+node, `"state":\s*"serving"`, 2)
 	}
-	s.sh("store", `cat >mail.yaml; roster topology apply -f mail.yaml --yes; roster node activate mail-1; roster node activate mail-2`,
-		"name: two\npolicy: {drain_delay: 0s}\npools: [{name: mx, services: [smtp-inbound, smtp-outbound], all: true}]\n")
+	s.sh("store", `cat >mail.yaml; roster topology apply -f mail.yaml --yes`,
+		"name: all\npolicy: {drain_delay: 0s}\npools: [{name: mx, services: [smtp-inbound, smtp-outbound], all: true}]\n")
 	s.publishKernel(1)
 	for _, node := range s.nodes {
+		s.sh("store", "roster node activate "+node, "")
 		s.sh(node, "apt-get update; apt-get -y install linux-image-test", "")
 	}
 }
@@ -111,7 +112,7 @@ func (s *site) followMaintenance() {
 	s.sh("store", "cat >upgrade.yml", "[{hosts: all, tasks: [{apt: {upgrade: safe, update_cache: true}}, {reboot: {}}]}]")
 	const script, playbook = "bash maintain.sh", "ansible-playbook maintain.yml"
 	for i, j := range []job{
-		{name: "a kernel", commands: s.recipe(maintenancePage, "maintenance run --reboot -- ssh"), rebooted: s.nodes},
+		{name: "a kernel", commands: s.recipe(maintenancePage, "--reboot -- ssh"), rebooted: s.nodes},
 		{name: "only if needed", commands: s.recipe(maintenancePage, "--no-reboot-code"), held: "mail-1", rebooted: []string{"mail-2"}},
 		{name: "the playbook", commands: playbook, held: "mail-2", rebooted: []string{"mail-1"}},
 		{name: "a playbook as the command", commands: s.recipe(scriptsPage, "--limit {node}"), rebooted: s.nodes},
@@ -145,7 +146,7 @@ func (s *site) runJob(j job, kernel int) {
 		boots[node] = s.bootID(node)
 	}
 	s.sh("store", j.commands, "")
-	s.maintenanceIs("done done done")
+	s.maintenanceIs("done" + strings.Repeat(" done", len(s.nodes)))
 	s.open("25", s.nodes...)
 	for _, node := range s.nodes {
 		if out, err := s.try(node, fmt.Sprintf("ls /boot; test -e /boot/vmlinuz-%d-test", kernel), ""); (err == nil) == (node == j.held) {

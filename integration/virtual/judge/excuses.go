@@ -32,6 +32,7 @@ const (
 
 	AcceptedOutage Excuse = "accepted-outage"
 	Forced         Excuse = "forced"
+	KeptMail       Excuse = "kept-mail"
 	ShortDelay     Excuse = "short-delay"
 	Deadline       Excuse = "deadline"
 	GradualEnd     Excuse = "gradual-end"
@@ -84,6 +85,7 @@ var Excuses = map[Excuse]struct {
 	// The operator has chosen it.
 	AcceptedOutage: {slowestPath, "while --allow-stop, `floor: 0` or a topology gives a service up"},
 	Forced:         {arrives, "while the hosts with that mail or those users were all removed with --force"},
+	KeptMail:       {4 * time.Second, "while `--queue keep` covers the host, or its agent cannot learn that this has ended"},
 	ShortDelay:     {6 * time.Second, "from a drain whose drain_delay is shorter than the slowest path"},
 	Deadline:       {0, "while the deadline of a drain has passed"},
 	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},

@@ -36,8 +36,20 @@ func (c *checker) mail(f Fact) {
 			c.breaks(RuleMail, "doubled", "message %d of %s is delivered twice", f.Message, m.node)
 		}
 	case Stranded:
+		forWork := f.What == "daemon-stopped" || f.What == "host-granted"
+		if forWork && c.excused(c.keepsMail(f.Node)) {
+			return
+		}
 		c.breaks(RuleMail, "left-behind/"+f.What, "message %d is still in the queue of %s", f.Message, m.node)
 	}
+}
+
+// keepsMail returns the ground on which mail may wait on a host during its work. Each observation renews it.
+func (c *checker) keepsMail(node string) ground {
+	h := c.look.Hosts[node]
+	hasOldSet := !h.Heard || h.Unconfirmed
+	stillHasOrder := hasOldSet && c.holdsNow(c.while(KeptMail, node, false))
+	return c.while(KeptMail, node, h.KeepsMail || stillHasOrder)
 }
 
 // undelivered judges the messages at the end.

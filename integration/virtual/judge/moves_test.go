@@ -56,6 +56,22 @@ func TestAMoveLeavesOneCopyOfEachMessage(t *testing.T) {
 	}
 }
 
+func TestMailIsKeptOnlyWhileTheOrderCoversItsHost(t *testing.T) {
+	keeps := func(l *Observation) {
+		h := l.Hosts["n1"]
+		h.KeepsMail = true
+		l.Hosts["n1"] = h
+	}
+	ordered := func() *builder {
+		return newBuilder().at(1, Fact{Kind: Accepted, Node: "n1", Message: 1}).look(20, 0, keeps)
+	}
+	left := func(node, how string) Fact { return Fact{Kind: Stranded, Node: node, Message: 1, What: how} }
+	ordered().at(21, left("n1", "host-granted")).breaks(t)
+	ordered().at(21, left("n2", "host-granted")).breaks(t, "mail/left-behind/host-granted")
+	ordered().at(21, left("n1", "host-called-empty")).breaks(t, "mail/left-behind/host-called-empty")
+	ordered().look(22, 0, func(*Observation) {}).at(30, left("n1", "daemon-stopped")).breaks(t, "mail/left-behind/daemon-stopped")
+}
+
 func TestAMaintenanceTakesOneHostWithLocalDisksAtATime(t *testing.T) {
 	away := func(local bool, nodes ...string) *builder {
 		b := newBuilder().look(20, 0, func(l *Observation) { l.Maintenance.Away = nodes })

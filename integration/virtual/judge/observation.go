@@ -74,6 +74,8 @@ type Host struct {
 	Outage bool
 	// Granted is true from the grant of a maintenance until the node is undrained.
 	Granted bool
+	// KeepsMail is true during its turn in a maintenance with `--queue keep`.
+	KeepsMail bool
 
 	// The fields below are decisions of Roster.
 

@@ -18,6 +18,7 @@ type workState struct {
 func (c *checker) work() {
 	for _, node := range sortedKeys(c.look.Hosts) {
 		h, was := c.look.Hosts[node], c.before.Hosts[node]
+		c.keepsMail(node)
 		if h.Work {
 			c.closedForWork(node)
 		}

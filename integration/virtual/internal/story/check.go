@@ -148,7 +148,7 @@ func (s *Story) expected(key, value string) string {
 	choices := map[string][]string{
 		"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"},
 		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"},
-		"idle-check": {"yes"}, "outside": {"yes"}, "users": {"fence", "manual"},
+		"idle-check": {"yes"}, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
 	}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":

@@ -45,6 +45,7 @@ func Draw(seed uint64) Story {
 	if d.Cluster.Users != "" && d.oneIn(3) {
 		d.add(EditConfig, d.seconds(1, 75))
 	}
+	d.drawQueues()
 	if d.task {
 		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}
@@ -60,6 +61,26 @@ func (d *drawing) drawOutside() {
 	d.Cluster.Outside = true
 	for range d.rng.IntN(3) {
 		d.add(pick(d, outsideVerbs), d.seconds(1, 75))
+	}
+}
+
+var queueChoices = []string{"wait", "keep", "move"}
+
+// drawQueues chooses what each maintenance does with queues, and gives most of them deferred mail.
+func (d *drawing) drawQueues() {
+	if d.has(MaxSchema) || !slices.ContainsFunc(d.Cluster.Services, Queues) {
+		return
+	}
+	for _, step := range d.Steps {
+		if step.Verb != Maintain {
+			continue
+		}
+		step.Options["queue"] = pick(d, queueChoices)
+		if !d.oneIn(4) {
+			deferred := Step{Verb: DeferMail, Targets: step.Targets, At: max(0, step.At-d.seconds(5, 15))}
+			deferred.Options = Options{"for": d.seconds(20, 60).String(), "how": "greylist"}
+			d.Steps = append(d.Steps, deferred)
+		}
 	}
 }
 

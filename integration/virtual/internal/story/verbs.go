@@ -176,7 +176,7 @@ var (
 		Restore:      {needs: []string{"after"}},
 		MaxSchema:    {needs: []string{"schema"}},
 		MoveQueue:    {targets: hosts, most: 2, needs: []string{"after"}, ways: []string{"finish", "cancel", "firewall"}},
-		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart", "reboot-some", "allow-stop"}},
+		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, may: []string{"queue"}, ways: []string{"command", "reboot", "restart", "reboot-some", "allow-stop"}},
 		FailWork:     {ways: []string{"exit", "power-off", "disconnect"}},
 		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},
 		Resume:       {ways: []string{"same-user", "other-user", "take-over"}},
