@@ -52,7 +52,8 @@ func (p *Platform) tryEdits() {
 		}
 		if edit.warning != "" {
 			p.awaitNotice(edit.warning)
-			if plan := p.CLI("maintenance", "run", "--nodes", h.Name, "--yes", "-o", "json"); plan.Code == 0 || allHave(edit.warning, plan.String()) != nil {
+			plan := p.CLI("maintenance", "run", "--nodes", h.Name, "--yes") // it prints a refusal only as text
+			if plan.Code == 0 || allHave("do not reload", plan.String()) != nil {
 				t.Errorf("after %s, a maintenance is not refused: %s", edit.command, plan)
 			}
 		}

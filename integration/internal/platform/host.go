@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"roster/integration/await"
 	"roster/integration/cluster"
@@ -112,7 +113,29 @@ func (h *Host) Log(program string) string {
 	return string(text)
 }
 
-var dovecotCrash = regexp.MustCompile(`(.*\n){0,10}.*(Panic: |killed with signal 11).*`)
+var dovecotCrash = regexp.MustCompile(`Panic: |killed with signal 11`)
+
+// reportCrashes fails the test if a process of Dovecot has crashed. In Dovecot 2.4.5, a busy process can
+// crash while a reload ends it, so that is only printed.
+func (h *Host) reportCrashes() {
+	const endsWithin, linesBefore = 5 * time.Second, 10
+	var reloaded time.Time
+	lines := strings.Split(h.Log("dovecot"), "\n")
+	for i, line := range lines {
+		at, err := time.Parse(time.Stamp, line[:min(len(line), len(time.Stamp))])
+		inReload := err == nil && at.Sub(reloaded).Abs() <= endsWithin
+		switch {
+		case strings.Contains(line, "SIGHUP received"):
+			reloaded = at
+		case !dovecotCrash.MatchString(line):
+		case inReload && h.root != "":
+			h.p.t.Logf("in a reload, Dovecot on %s said: %s", h.Name, line)
+		default:
+			h.p.t.Errorf("Dovecot on %s said:\n%s", h.Name, strings.Join(lines[max(0, i-linesBefore):i+1], "\n"))
+			return
+		}
+	}
+}
 
 // reportLogs fails the test if the agent or Dovecot has crashed, and prints the ends of the logs after any failure.
 func (h *Host) reportLogs() {
@@ -123,9 +146,7 @@ func (h *Host) reportLogs() {
 			t.Errorf("the agent of %s said: %s%.*s", h.Name, word, most, after)
 		}
 	}
-	if line := dovecotCrash.FindString(h.Log("dovecot")); line != "" {
-		t.Errorf("Dovecot on %s said: %s", h.Name, line)
-	}
+	h.reportCrashes()
 	for _, program := range []string{"agent", "dovecot", "postfix"} {
 		if text := h.Log(program); t.Failed() && text != "" {
 			t.Logf("end of the log of %s on %s:\n%s", program, h.Name, text[max(0, len(text)-most):])

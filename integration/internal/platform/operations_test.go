@@ -26,11 +26,14 @@ const (
 func (h *Host) answers() map[string]string {
 	got := make(map[string]string)
 	var lock sync.Mutex
+	turns := make(chan struct{}, 6) // more new processes at once can make a probe time out on a busy machine
 	for _, user := range []string{ann, "ANN@Example.TEST", "ann+tag@example.test", accounts.Alias(ann), accounts.Locked, deniedUser, accounts.Full, nobody} {
 		var clients sync.WaitGroup
 		for name, operation := range h.operations(user) {
 			clients.Go(func() {
+				turns <- struct{}{}
 				answer := operation()
+				<-turns
 				lock.Lock()
 				defer lock.Unlock()
 				got[name+" "+user] = answer
