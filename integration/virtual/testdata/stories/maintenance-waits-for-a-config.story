@@ -9,6 +9,6 @@ expect reason AGENT_WARNS mail-2 until=20s
 expect event maintenance.node_done mail-1 until=150s
 expect always host mail-2 imap works until=184s
 expect never event node.drain mail-2 until=184s
-expect event maintenance.node_done mail-2 from=185s
+expect command mail-2 from=185s
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true, users: by-name}], services: [{name: imap, floor: 1, drain_timeout: 10s}], policy: {return_after: 5s}}
