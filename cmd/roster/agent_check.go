@@ -23,6 +23,8 @@ and queued messages, whether each endpoint answers, and whether the daemon's che
 Whatever the agent cannot observe is a fault. The command warns if the daemon could ban
 this host's own address because of the agent's probes.
 
+With "fence_test" in the config, it runs that test for each other node of the store.
+
 After a refused login, the agent waits before it logs in again. If the check passes and the
 command runs as root, that wait ends.
 

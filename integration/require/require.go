@@ -122,6 +122,13 @@ func Systemd(t testing.TB) {
 	}
 }
 
+// Fences skips the test unless it can boot a system with fence agents and their simulators.
+func Fences(t testing.TB) {
+	t.Helper()
+	Systemd(t)
+	installed(t, "/usr/sbin/fence_ipmilan", "/usr/bin/ipmitool", "/usr/bin/ipmi_sim", "/usr/bin/virsh")
+}
+
 // Debian skips the test unless it can install Debian in a folder, and build packages for
 // it.
 func Debian(t testing.TB) {

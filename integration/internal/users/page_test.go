@@ -3,6 +3,7 @@ package users
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,9 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 
 const page = "mail-servers/dovecot-failover.md"
 
+// fenceAgent hides the real program, which has its own test.
+const fenceAgent = "/usr/local/bin/fence_ipmilan"
+
 const adminContext = `current: mail
 contexts: [{name: mail, members: ["%s"], ca: /shared/ca.pem, cert: /shared/certificate.pem, key: /shared/certificate.pem}]
 `
@@ -40,7 +44,7 @@ func followPage(s *site, root string) {
 	for range 3 {
 		s.addContainer(root)
 	}
-	power := s.powerSwitch("/usr/local/bin/fence_ipmilan")
+	power := s.powerSwitch(fenceAgent)
 	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
 	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
@@ -62,10 +66,14 @@ func followPage(s *site, root string) {
 		s.nodes[0].until("roster topology plan -f mail.yaml") // a reader is slower than the agents' reports
 		r.followTo("explain user")
 	})
-	s.planned("clients use all nodes", func() { s.everyUserWorks(s.nodes...) })
+	s.planned("clients use all nodes", func() {
+		s.everyUserWorks(s.nodes...)
+		s.checkProtection(s.nodes[0], power)
+	})
 	s.outage("step 5", func() {
 		users := s.usersOn(s.nodes[2])
-		r.followTo("fence mail-3")
+		r.followTo("fence off mail-3")
+		r.lost = s.nodes[2]
 		cut := time.Now()
 		s.awaitUsers(s.nodes[1], users)
 		s.t.Logf("the users of mail-3 were back after %v", since(cut))
@@ -77,6 +85,7 @@ func followPage(s *site, root string) {
 		s.awaitIdlers(s.nodes[:2]...)
 		r.followTo("node get")
 	})
+	s.outage("the nodes trust two new addresses", r.trustNewHosts)
 	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
 	s.planned("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
 	s.phase("turning it off", func() {
@@ -96,6 +105,9 @@ type reader struct {
 	*site
 	rest  []guides.Block
 	token string
+	// lost is the host that is off. newAddresses are those that the nodes have come to trust.
+	lost         *host
+	newAddresses string
 }
 
 var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
@@ -104,13 +116,28 @@ func (r *reader) awaitServices(h *host) {
 	r.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
 }
 
+// trustNewHosts follows the block for a new address, for the new node and for the new machine of mail-3.
+func (r *reader) trustNewHosts() {
+	r.newAddresses = " 10.77.0.14 10.77.0.15"
+	r.rest[0].Text = strings.Replace(r.rest[0].Text, " 10.0.0.14", r.newAddresses, 1)
+	r.followTo("login_trusted_networks")
+	r.awaitIdlers(r.nodes[:2]...)
+	r.serve(10)
+}
+
+// firstSteps prepares a new host, and returns the blocks of steps 1 to 3 for it.
+func (r *reader) firstSteps(h *host) []guides.Block {
+	r.token = r.Token("agent")
+	h.installSwitch(fenceAgent)
+	return slices.DeleteFunc(guides.BlocksOf(r.t, page), func(b guides.Block) bool {
+		return b.Where != "each node" || !strings.ContainsAny(b.Section[:1], "123")
+	})
+}
+
 // addNode repeats the first steps on a new host, and then follows the section on new nodes.
 func (r *reader) addNode(h *host) {
-	r.token = r.Token("agent")
-	for _, b := range guides.BlocksOf(r.t, page) {
-		if b.Where == "each node" {
-			r.follow(h, b)
-		}
+	for _, b := range r.firstSteps(h) {
+		r.follow(h, b)
 		if strings.Contains(b.Text, "agent enable") {
 			h.until("test -e " + included)
 			r.nodes[0].until("roster status -o json >/tmp/status; grep EFFECT_MAIL_AT_RISK /tmp/status && ! grep USERS_MIXED /tmp/status")
@@ -125,9 +152,8 @@ func (r *reader) addNode(h *host) {
 // replace gives the name of a lost host to a new one.
 func (r *reader) replace(h *host) {
 	r.followTo("node replace " + h.name)
-	r.token = r.Token("agent")
-	for _, b := range guides.BlocksOf(r.t, page) {
-		if b.Where == "each node" && !strings.Contains(b.Text, "doveadm reload") {
+	for _, b := range r.firstSteps(h) {
+		if !strings.Contains(b.Text, "doveadm reload") {
 			r.follow(h, b)
 		}
 		if strings.Contains(b.Text, "agent enable") {
@@ -143,6 +169,9 @@ func (r *reader) followTo(text string) {
 	r.t.Helper()
 	for i, b := range r.rest {
 		for _, h := range r.nodes {
+			if h == r.lost {
+				continue
+			}
 			if b.Where == "each node" || b.Where == h.name {
 				r.follow(h, b)
 			}
@@ -157,7 +186,8 @@ func (r *reader) followTo(text string) {
 
 func (r *reader) follow(h *host, b guides.Block) {
 	r.t.Helper()
-	text := strings.NewReplacer("TOKEN", r.token, "10.0.0.11", h.address, "10.0.0.", "10.77.0.",
+	text := strings.NewReplacer("TOKEN", r.token, "--host 10.0.0.11", "--host "+h.address,
+		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",
 		"roster agent check", "timeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
 		"topology apply", "topology apply --yes").Replace(b.Text)
 	switch {

@@ -16,12 +16,12 @@ var (
 )
 
 // onBothVersions runs a test with the Dovecots of Debian 12 and 13. root has the files of a host.
-func onBothVersions(t *testing.T, d demand, test func(s *site, root string)) {
+func onBothVersions(t *testing.T, d demand, test func(s *site, root string), prepare ...func(*site)) {
 	require.Debian(t)
 	for _, release := range []string{"bookworm", "trixie"} {
 		t.Run(release, func(t *testing.T) {
 			root := systemd.Install(t, release, dovecotPackages)
-			if s := newSite(t, d); s != nil {
+			if s := newSite(t, d, prepare...); s != nil {
 				test(s, root)
 			}
 		})

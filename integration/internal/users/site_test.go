@@ -36,10 +36,13 @@ type site struct {
 	proxy   *haproxy.Proxy
 	// excused has the attempts of LMTP that got no answer in an outage.
 	excused []string
+	// current is the program of this build, if the site has begun with a release.
+	current string
 }
 
 // newSite returns nil in the test's own process, which runs the test again in its own network.
-func newSite(t *testing.T, d demand) *site {
+// prepare runs before the member starts.
+func newSite(t *testing.T, d demand, prepare ...func(*site)) *site {
 	t.Helper()
 	require.HAProxy(t)
 	require.Daemons(t)
@@ -50,6 +53,9 @@ func newSite(t *testing.T, d demand) *site {
 	s := &site{demand: d, t: t, network: network, watcher: &watcher{visits: map[string][]*visit{}}}
 	// A bridge takes the lowest address of its ports, so a new host could cut the others off.
 	s.run("ip", "link", "set", "hub", "address", "02:00:00:00:00:01")
+	for _, step := range prepare {
+		step(s)
+	}
 	s.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})
 	s.shared = filepath.Join(s.Dir, "shared")
 	self, err := os.Executable()
@@ -134,9 +140,13 @@ func names(hosts []*host) (all []string) {
 
 // status has the keys of `roster status -o json` that these tests read.
 type status struct {
-	State   string `json:"state"`
-	Settled bool   `json:"settled"`
-	Offline int    `json:"offline_user_groups"`
+	State    string `json:"state"`
+	Settled  bool   `json:"settled"`
+	Offline  int    `json:"offline_user_groups"`
+	Schema   int    `json:"schema"`
+	Survival struct {
+		AnyNode bool `json:"any_node"`
+	} `json:"survival"`
 	// groups has `user_groups` of `roster node list`, and down the nodes that are down there.
 	groups map[string]int
 	down   map[string]bool
@@ -203,24 +213,36 @@ func (s *site) long(args ...string) {
 type powerSwitch struct {
 	// broken makes every call fail.
 	broken atomic.Bool
-	calls  atomic.Int32
+	// calls does not count tests.
+	calls atomic.Int32
 }
 
-// switchOff is a script that powers off the node whose name is in its arguments.
+// switchOff is a script that powers off the node whose name is in its arguments. With the word status, it only asks.
 const switchOff = `#!/bin/bash
 [[ $* =~ mail-[0-9] ]] && exec 3<>/dev/tcp/` + netns.Hub + `/623 || exit
-printf 'POST /%s HTTP/1.0\r\n\r\n' "$BASH_REMATCH" >&3
-grep -q '200 OK' <&3
+path=$BASH_REMATCH
+[[ $* != *status* ]] || path=status
+printf 'POST /%s HTTP/1.0\r\n\r\n' "$path" >&3
+grep -q '200 OK' <&3 || { echo 'the switch refuses'; exit 1; }
 `
+
+func (h *host) installSwitch(path string) {
+	h.write(path, switchOff)
+	h.sh("chmod +x " + path)
+}
 
 // powerSwitch serves switchOff for the nodes so far, and installs that script on them.
 func (s *site) powerSwitch(path string) *powerSwitch {
 	s.t.Helper()
 	p, nodes := &powerSwitch{}, slices.Clone(s.nodes)
 	mux := http.NewServeMux()
+	mux.HandleFunc("/status", func(w http.ResponseWriter, _ *http.Request) {
+		if p.broken.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
 	for _, h := range nodes {
-		h.write(path, switchOff)
-		h.sh("chmod +x " + path)
+		h.installSwitch(path)
 		mux.HandleFunc("/"+h.name, func(w http.ResponseWriter, _ *http.Request) {
 			defer p.calls.Add(1)
 			if p.broken.Load() {

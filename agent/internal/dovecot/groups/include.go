@@ -136,7 +136,6 @@ func (s *Server) Lines(context.Context) []string {
 		"# In each passdb and each userdb (in a master passdb, write continue):",
 		"result_success = continue-ok",
 		"# With several, add skip = authenticated to the later passdbs, and skip = found to the later userdbs.",
-		"# In unix_listener auth-userdb of service auth, set user to the owner of the mail, such as vmail.",
 		"# In a new file doveadm-password.conf of mode 0600, with one secret for all nodes:",
 		"doveadm_password = SECRET",
 		"# At the end of dovecot.conf, with the address of each node:",
