@@ -10,6 +10,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"io"
 	"log/slog"
 	"strconv"
@@ -115,7 +116,7 @@ func (c *Cache) refresh(ctx context.Context, state *fsm.State, key string) {
 }
 
 // key identifies everything that the answer depends on: the input of plans, which
-// services are ready where, their grades, and which nodes hold data.
+// services are ready where, their grades, which nodes hold data, and which fences work.
 func (c *Cache) key(state *fsm.State) string {
 	if known := c.lastKey.Load(); known != nil && known.state == state {
 		return known.key
@@ -130,6 +131,9 @@ func (c *Cache) key(state *fsm.State) string {
 	for _, n := range state.Nodes() {
 		write("node", n.GetId())
 		write(n.GetLocalData()...)
+		if r := record.Users(n); r != nil {
+			write("fence", fmt.Sprint(record.CanFence(n), r.GetFenceTests(), n.GetUserGroups() > 0)) // fmt sorts the map
+		}
 		for _, claim := range n.GetClaims().GetServices() {
 			if outlook := health.Of(n, claim.GetName()).Outlook; outlook != health.Good {
 				write("grade", claim.GetName(), outlook.String())
@@ -138,6 +142,14 @@ func (c *Cache) key(state *fsm.State) string {
 		for _, a := range n.GetAssignments() {
 			if record.Ready(n, a.GetService()) {
 				write("ready", a.GetService())
+			}
+		}
+	}
+	for _, t := range state.UserTables() {
+		write("users", t.GetStore(), strconv.FormatBool(t.GetRecovering()))
+		for _, host := range t.GetHosts() {
+			if host.GetFenceFailures() > 0 && !host.GetOff() {
+				write("not fenced", host.GetNode())
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"slices"
 
 	"roster/fsm/record"
@@ -48,17 +49,23 @@ func (t *table) fenceTargets() []string {
 	return slices.Sorted(slices.Values(slice.Map(hosts, (*host).GetNode)))
 }
 
-// failedTests names the agents whose test of the fence fails.
-func (t *table) failedTests() (all []*v1.Reason) {
-	targets := t.fenceTargets()
+// failedTests returns one reason for all tests that fail, since a wrong script fails on every agent.
+func (t *table) failedTests() []*v1.Reason {
+	var runners, peers []string
+	firstError, targets := "", t.fenceTargets()
 	for _, runner := range t.fencers() {
 		failed := slice.Filter(targets, func(node string) bool { return fenceTest(runner.node, node) == testFailed })
 		if len(failed) > 0 {
-			why := reasons.New(reasons.FenceTestFails, "nodes", runner.GetNode(), "peers", reasons.List(failed))
-			all = append(all, reasons.With(why, reasons.Quote(runner.report.GetFenceTestError())))
+			runners, peers = append(runners, runner.GetNode()), append(peers, failed...)
+			firstError = cmp.Or(firstError, runner.report.GetFenceTestError())
 		}
 	}
-	return reasons.Merged(all)
+	if len(runners) == 0 {
+		return nil
+	}
+	slices.Sort(peers)
+	why := reasons.New(reasons.FenceTestFails, "nodes", reasons.List(runners), "peers", reasons.List(slices.Compact(peers)))
+	return []*v1.Reason{reasons.With(why, reasons.Quote(firstError))}
 }
 
 // UntestedFences names the nodes for which other agents have a fence, but no result of a test.

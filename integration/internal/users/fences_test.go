@@ -51,7 +51,7 @@ func (h *host) fails(script string) string {
 }
 
 func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	require.Fences(t)
 	s := newSite(t, smallDemand)
 	if s == nil {

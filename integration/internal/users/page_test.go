@@ -188,7 +188,7 @@ func (r *reader) follow(h *host, b guides.Block) {
 	r.t.Helper()
 	text := strings.NewReplacer("TOKEN", r.token, "--host 10.0.0.11", "--host "+h.address,
 		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",
-		"roster agent check", "timeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
+		"\nroster agent check", "\ntimeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
 		"topology apply", "topology apply --yes").Replace(b.Text)
 	switch {
 	case b.Add:
