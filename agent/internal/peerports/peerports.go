@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"math"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -78,7 +79,8 @@ func (t *Table) rulesFor(first netip.AddrPort, ports int, peers []string) []byte
 			admitted = append(admitted, plain(a).String())
 		}
 	}
-	return fmt.Appendf(nil, rulesFormat, t.name, family, own, first.Port(), int(first.Port())+ports-1, strings.Join(admitted, ", "))
+	last := min(int(first.Port())+ports-1, math.MaxUint16)
+	return fmt.Appendf(nil, rulesFormat, t.name, family, own, first.Port(), last, strings.Join(admitted, ", "))
 }
 
 // plain returns an IP address without its zone, which may contain any text.
