@@ -2,7 +2,9 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os/exec"
 	"strings"
 	"sync"
 
@@ -37,11 +39,16 @@ func fenceCommand(c users.Config, spec daemon.Spec, words []string) func(context
 	}
 	return func(ctx context.Context, node string) error {
 		output, err := runForNode(ctx, c, spec, words, node)
-		if err == nil || output == "" {
-			return err
+		if err == nil {
+			return nil
 		}
-		c.Logger.Warn("a command of the fence has failed", "command", words[0], "host", node, "output", output)
-		return fmt.Errorf("%w; its output is in `journalctl -u roster-agent`", err)
+		c.Logger.Warn("a command of the fence has failed", "command", words[0], "host", node, "error", err, "output", output)
+		// Fence agents can print their password, and every viewer reads this error.
+		how := "could not run, or has not ended in time"
+		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+			how = "has ended with " + exit.String()
+		}
+		return fmt.Errorf("%s %s; its output is in `journalctl -u roster-agent`", words[0], how)
 	}
 }
 
