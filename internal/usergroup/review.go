@@ -44,6 +44,9 @@ func (r Review) Notices(guard *v1.UserGuard, by v1.Grouping) (all []*v1.Notice) 
 	if !On(by) || Fault(guard, by) != "" {
 		return nil
 	}
+	if len(r.Gaps) > 0 && r.ReloadRepairs(guard) {
+		return []*v1.Notice{{Code: WarnGap, Text: "some clients fail, because Dovecot has not read its corrected config; fix: run `doveadm reload`"}}
+	}
 	for _, gap := range r.Gaps[:min(len(r.Gaps), maxGaps)] {
 		all = append(all, &v1.Notice{Code: WarnGap, Text: "some clients fail, because " + gap})
 	}

@@ -39,7 +39,7 @@ func userGuard(out *strings.Builder, look Look, d *filev1.DaemonCheck) {
 	case guard.GetFault() != "":
 		text = "It is not ready for a pool with `users`: " + guard.GetFault()
 	case slices.ContainsFunc(d.GetNotices(), usergroup.Warns):
-		text = "Its config needs a change for `users`."
+		text = "Its config needs a change or a reload for `users`."
 	case !guard.GetProven():
 		text = "Whether it is ready for a pool with `users` is unknown: " + guard.GetUnknown()
 	case guard.GetSharesMailboxes():

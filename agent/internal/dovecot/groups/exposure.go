@@ -12,10 +12,13 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// The codes of the warnings about settings that give others the rights of a node.
+// The codes of the warnings about settings that put mail at risk, or give others the rights of a node.
 const (
-	warnTrustsOthers     = "TRUSTS_OTHER_HOSTS"
-	warnPasswordReadable = "DOVEADM_PASSWORD_READABLE"
+	warnNotForSharedFiles = "NOT_FOR_SHARED_FILES"
+	warnNoLMTP            = "NO_LMTP"
+	warnDistrustsPeer     = "DISTRUSTS_PEER"
+	warnTrustsOthers      = "TRUSTS_OTHER_HOSTS"
+	warnPasswordReadable  = "DOVEADM_PASSWORD_READABLE"
 )
 
 // PeerPorts returns the number of ports for other nodes.
@@ -26,7 +29,19 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 	warn := func(code, text string) {
 		all = append(all, &v1.Notice{Code: code, Text: "Warning: " + text, Advice: true})
 	}
-	if wide := beyondNodes(s.trustedNetworks(ctx), nodes); len(wide) > 0 && len(nodes) > 0 {
+	disk := s.settingsOnDisk(ctx)
+	if lacking := forSharedFiles(disk); len(lacking) > 0 {
+		warn(warnNotForSharedFiles, "on shared files, a lost host can lose mail or damage indexes; fix: set "+strings.Join(lacking, " and "))
+	}
+	if disk != nil && !slices.Contains(enabled(disk), "lmtp") {
+		warn(warnNoLMTP, "other nodes cannot pass mail to this one; fix: add lmtp to `protocols`")
+	}
+	for _, node := range nodes {
+		if err := judgePeer(disk, node); disk != nil && err != nil {
+			warn(warnDistrustsPeer, err.Error())
+		}
+	}
+	if wide := beyondNodes(trustedNetworks(disk), nodes); len(wide) > 0 && len(nodes) > 0 {
 		warn(warnTrustsOthers, "login_trusted_networks has more than the nodes: "+strings.Join(wide, ", ")+
 			". Clients from there, or behind a balancer there, can log in without TLS and choose their address; "+
 			"fix: list only the single addresses of the nodes, and of your own webmail or director")
@@ -40,8 +55,8 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 	return all
 }
 
-// trustedNetworks returns those of all protocols. Guard reports a config that cannot be read.
-func (s *Server) trustedNetworks(ctx context.Context) (networks []string) {
+// settingsOnDisk returns those of each protocol. Guard reports a config that cannot be read.
+func (s *Server) settingsOnDisk(ctx context.Context) map[string]settings {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	own, invalid := parseAddress(s.cfg.Address)
@@ -50,7 +65,24 @@ func (s *Server) trustedNetworks(ctx context.Context) (networks []string) {
 		return nil
 	}
 	disk, _ := s.onDisk(ctx, in, own)
-	for _, set := range disk.settings {
+	return disk.settings
+}
+
+// forSharedFiles returns the lines that Dovecot needs on shared files, and that some protocol lacks.
+func forSharedFiles(all map[string]settings) (lacking []string) {
+	for _, need := range [][2]string{{"mmap_disable", "yes"}, {"mail_fsync", "always"}} {
+		for _, set := range all {
+			if set[need[0]] != need[1] { // neither is a default
+				lacking = append(lacking, "`"+need[0]+" = "+need[1]+"`")
+			}
+		}
+	}
+	return slices.Compact(lacking)
+}
+
+// trustedNetworks returns those of all protocols.
+func trustedNetworks(all map[string]settings) (networks []string) {
+	for _, set := range all {
 		networks = append(networks, set.list("login_trusted_networks")...)
 	}
 	slices.Sort(networks)

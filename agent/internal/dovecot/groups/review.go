@@ -55,9 +55,24 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	// Both versions must see the same files of users and queries, or an edit of those would seem to need a reload.
 	key := []time.Time{disk.judged, g.survey.running.at}
 	next := disk.ways(calls, g.survey.disk.get(key, func() []error { return doubts(disk.settings, queries{}) }))
+	next.gaps = slices.Concat(next.gaps, droppedProtocols(g.last.settings, disk.settings))
 	disk.fault = cmp.Or(disk.fault, judgeFolder(s.cfg.Dir))
 	r.Disk, r.DiskGaps, r.DiskDoubts = disk.report(), slice.Map(next.gaps, oneLine), slice.Map(next.doubts, oneLine)
 	return r
+}
+
+// droppedProtocols returns a gap for each protocol that a reload would turn off. Other nodes would still pass it on.
+func droppedProtocols(running, disk map[string]settings) (gaps []error) {
+	if running == nil || disk == nil {
+		return nil
+	}
+	for _, protocol := range enabled(running) {
+		if !slices.Contains(enabled(disk), protocol) {
+			gaps = append(gaps, fmt.Errorf("other nodes pass %s to this one, and `protocols` no longer has it; "+
+				"fix: add it again, unless you remove it from all nodes", protocol))
+		}
+	}
+	return gaps
 }
 
 // runningWays also tells Route whether the name alone shows a user's group.
