@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -184,10 +185,13 @@ func (e entry) stuck(now time.Time) *Stay {
 	return nil
 }
 
+// mostSettings is how many differences between two hosts are named for one cause.
+const mostSettings = 4
+
 // countStays counts the messages that stay, by cause, and unconfirmed ones also by the node that may
 // have them. The result does not depend on their order.
 func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
-	byCause := make(map[string]*v1.QueueStay)
+	byCause, details := make(map[string]*v1.QueueStay), make(map[string][]string)
 	for _, e := range slices.SortedFunc(slices.Values(entries), func(a, b entry) int { return cmp.Compare(a.id, b.id) }) {
 		s := stay(e)
 		if s == nil {
@@ -201,6 +205,11 @@ func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
 			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: errtext.Line(s.Detail, mostText)}
 		}
 		count := byCause[key]
+		namesASetting := s.Cause == TLS || s.Cause == Transport
+		if namesASetting && len(details[key]) < mostSettings && !slices.Contains(details[key], s.Detail) {
+			details[key] = append(details[key], s.Detail)
+			count.Detail = errtext.Line(strings.Join(details[key], " or "), mostText)
+		}
 		if count.Messages++; len(count.GetIds()) < mostIDs {
 			count.Ids = append(count.Ids, e.id)
 		}

@@ -50,6 +50,8 @@ var (
 const (
 	Option      = "option"
 	Pickup      = "pickup"
+	TLS         = "tls"
+	Transport   = "transport"
 	Unconfirmed = "unconfirmed"
 )
 

@@ -21,8 +21,8 @@ const (
 	Filter      = "filter"
 	Mailbox     = "mailbox"
 	Route       = "route"
-	Transport   = "transport"
-	TLS         = "tls"
+	Transport   = queue.Transport
+	TLS         = queue.TLS
 	RequireTLS  = "requiretls"
 	Option      = queue.Option
 	Held        = "held"
