@@ -87,7 +87,7 @@ func (w *daemonWatch) putUsers(r *v1.UserReport, closed error, needed bool) {
 	if errors.Is(closed, users.ErrNotYet) {
 		block = report.Block{Daemon: w.spec.Name, Why: closed.Error()}
 	} else if closed != nil {
-		block = report.Block{Daemon: w.spec.Name, Why: "it may open the users of other nodes", Gone: true}
+		block = report.Block{Daemon: w.spec.Name, Why: "Dovecot may open the users of other nodes", Gone: true}
 	}
 	if w.health.PutUsers(needed, block) {
 		wake(w.a.daemons[w.spec.Name].changed)

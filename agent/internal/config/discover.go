@@ -55,7 +55,7 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	}
 	text := firstConfigHeading
 	if len(found) > 0 {
-		text = "# This agent observes: it reports and changes nothing. See docs/reference/agent-config.md.\n"
+		text = "# Until its node is activated, this agent only reports.\n# See docs/reference/agent-config.md.\n"
 	}
 	for _, note := range notes {
 		text += "# " + note + "\n"

@@ -232,7 +232,7 @@ func pages(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		if name := filepath.Base(file); name != "dovecot-failover.md" { // package users follows it, with clients
+		if name := filepath.Base(file); !strings.HasPrefix(name, "dovecot-") { // package users follows those, with clients
 			all = append(all, "mail-servers/"+name)
 		}
 	}
