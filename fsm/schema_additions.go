@@ -118,6 +118,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.DaemonReport.flow":                      {schema: schema4},
 	"roster.v1.Maintenance.known_evidence":             {schema: schema4},
 	"roster.v1.Canary.known_evidence":                  {schema: schema4},
+	"roster.store.v1.Command.note_incident":            {schema: schema4},
+	"roster.v1.Event.incident":                         {schema: schema4},
 	"roster.v1.Canary.start_time":                      {schema: schema4},
 	"roster.v1.NodeDrain.outlasts_maintenance":         {schema: schema4},
 	"roster.store.v1.ReportRenderer.unusable":          {schema: schema4},

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -96,13 +97,21 @@ func (g *Guard) begin(who identity.Identity) (end func(), err error) {
 // of users. Such a member might not know the newest revocations.
 const leaderlessFor = 10 * time.Second
 
+// withoutLeader has the reads that help most while there is no leader. They answer from the member's own state.
+var withoutLeader = []string{
+	v1.ClusterService_GetStatus_FullMethodName,
+	v1.IncidentService_ListIncidents_FullMethodName,
+	v1.IncidentService_GetIncident_FullMethodName,
+	v1.DebugService_GetProcess_FullMethodName,
+}
+
 // checkLeader returns an error if a user calls a member that has had no leader for too
-// long. Health checks, reflection, GetStatus and stale reads are still allowed.
+// long. Health checks, reflection, stale reads and those of withoutLeader are still allowed.
 func (g *Guard) checkLeader(who identity.Identity, method string, req any) error {
 	if !g.config.Secure || !who.Role.IsUser() || g.config.Leaderless == nil || g.config.Leaderless() < leaderlessFor {
 		return nil
 	}
-	if method == v1.ClusterService_GetStatus_FullMethodName || strings.HasPrefix(method, "/grpc.") {
+	if slices.Contains(withoutLeader, method) || strings.HasPrefix(method, "/grpc.") {
 		return nil
 	}
 	if r, ok := req.(interface{ GetStale() bool }); ok && r.GetStale() {

@@ -60,12 +60,12 @@ func TestEveryMethodIsInTheTableAndNothingElseIs(t *testing.T) {
 var verbs = []string{"Get", "List", "Watch", "Plan", "Diff", "Check", "Simulate", "Survive", "Explain"}
 
 // forAdmins are the public methods that only an admin may call.
-var forAdmins = []string{"CreateUser", "RevokeCertificates", "CreateToken", "RevokeToken", "RotateAuthority", "ExportAuthority", "ApplyTopology", "JoinMember", "RemoveMember", "SaveSnapshot"}
+var forAdmins = []string{"CreateUser", "RevokeCertificates", "CreateToken", "RevokeToken", "RotateAuthority", "ExportAuthority", "ApplyTopology", "JoinMember", "RemoveMember", "SaveSnapshot", "GetProcess"}
 
 func TestRolesMayCallWhatTheyShould(t *testing.T) {
 	for _, m := range declared(t) {
 		name := m[strings.LastIndexByte(m, '/')+1:]
-		reads := slices.ContainsFunc(verbs, func(v string) bool { return strings.HasPrefix(name, v) })
+		reads := slices.ContainsFunc(verbs, func(v string) bool { return strings.HasPrefix(name, v) }) && !slices.Contains(forAdmins, name)
 		public := !strings.HasPrefix(m, "/roster.peer.") && name != "Session"
 		if name == "Join" || name == "RenewCertificate" {
 			for _, role := range identity.Roles() {

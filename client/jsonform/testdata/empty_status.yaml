@@ -32,3 +32,4 @@ offline_user_groups: 0
 findings: []
 spares: []
 verifiers: []
+problems: []

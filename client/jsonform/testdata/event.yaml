@@ -12,3 +12,4 @@ revision: 0
 message: null
 reason: null
 before: ""
+incident: null

@@ -119,3 +119,4 @@ offline_user_groups: 0
 findings: []
 spares: []
 verifiers: []
+problems: []

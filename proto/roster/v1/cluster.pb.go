@@ -1275,12 +1275,15 @@ type Status struct {
 	MailCertificateWarnings uint32 `protobuf:"varint,80,opt,name=mail_certificate_warnings,json=mailCertificateWarnings,proto3" json:"mail_certificate_warnings,omitempty"`
 	// The groups of users that cannot log in. Each store with `users` has 256.
 	OfflineUserGroups uint32 `protobuf:"varint,81,opt,name=offline_user_groups,json=offlineUserGroups,proto3" json:"offline_user_groups,omitempty"`
-	// The sentences, grouped by their cause. Those that harm users most come first.
+	// The problems, grouped by their cause. Those that harm users most come first.
 	Findings []*Finding `protobuf:"bytes,82,rep,name=findings,proto3" json:"findings,omitempty"`
 	// The spares, sorted by node.
 	Spares []*Spare `protobuf:"bytes,83,rep,name=spares,proto3" json:"spares,omitempty"`
 	// The verifiers, sorted by name.
-	Verifiers     []*VerifierStatus `protobuf:"bytes,84,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	Verifiers []*VerifierStatus `protobuf:"bytes,84,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	// The facts behind state, findings and sentences. Like the sentences, it has
+	// only the first ten of many similar ones.
+	Problems      []*Problem `protobuf:"bytes,90,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1553,6 +1556,13 @@ func (x *Status) GetVerifiers() []*VerifierStatus {
 	return nil
 }
 
+func (x *Status) GetProblems() []*Problem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
 // One cause in a status, with what follows from it.
 type Finding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1562,7 +1572,13 @@ type Finding struct {
 	// What Roster has done about it, will do, or may not do.
 	Actions []*Reason `protobuf:"bytes,3,rep,name=actions,proto3" json:"actions,omitempty"`
 	// The operator's next step. Null in a note that needs none.
-	Fix           *Reason `protobuf:"bytes,4,opt,name=fix,proto3" json:"fix,omitempty"`
+	Fix *Reason `protobuf:"bytes,4,opt,name=fix,proto3" json:"fix,omitempty"`
+	// The worst among its problems.
+	Severity Severity `protobuf:"varint,5,opt,name=severity,proto3,enum=roster.v1.Severity" json:"severity,omitempty"`
+	// That of its cause, and the members that are silent because of it.
+	Subject *Subject `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
+	// Operators' orders explain all that it does to the state.
+	Planned       bool `protobuf:"varint,7,opt,name=planned,proto3" json:"planned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1623,6 +1639,27 @@ func (x *Finding) GetFix() *Reason {
 		return x.Fix
 	}
 	return nil
+}
+
+func (x *Finding) GetSeverity() Severity {
+	if x != nil {
+		return x.Severity
+	}
+	return Severity_SEVERITY_UNSPECIFIED
+}
+
+func (x *Finding) GetSubject() *Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+func (x *Finding) GetPlanned() bool {
+	if x != nil {
+		return x.Planned
+	}
+	return false
 }
 
 // Requests the status of the cluster.
@@ -2499,7 +2536,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xf0\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2597,7 +2634,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xcd\f\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xfd\f\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2636,16 +2673,20 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x12.\n" +
 	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x12(\n" +
 	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x127\n" +
-	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x1aU\n" +
+	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x12.\n" +
+	"\bproblems\x18Z \x03(\v2\x12.roster.v1.ProblemR\bproblems\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
-	"\v_dns_serial\"\xb1\x01\n" +
+	"\v_dns_serial\"\xaa\x02\n" +
 	"\aFinding\x12+\n" +
 	"\aeffects\x18\x01 \x03(\v2\x11.roster.v1.ReasonR\aeffects\x12'\n" +
 	"\x05cause\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x05cause\x12+\n" +
 	"\aactions\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\aactions\x12#\n" +
-	"\x03fix\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x03fix\"(\n" +
+	"\x03fix\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x03fix\x12/\n" +
+	"\bseverity\x18\x05 \x01(\x0e2\x13.roster.v1.SeverityR\bseverity\x12,\n" +
+	"\asubject\x18\x06 \x01(\v2\x12.roster.v1.SubjectR\asubject\x12\x18\n" +
+	"\aplanned\x18\a \x01(\bR\aplanned\"(\n" +
 	"\x10GetStatusRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"c\n" +
 	"\x11GetStatusResponse\x12)\n" +
@@ -2792,7 +2833,10 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*Maintenance)(nil),                // 44: roster.v1.Maintenance
 	(*Spare)(nil),                      // 45: roster.v1.Spare
 	(*VerifierStatus)(nil),             // 46: roster.v1.VerifierStatus
-	(*Event)(nil),                      // 47: roster.v1.Event
+	(*Problem)(nil),                    // 47: roster.v1.Problem
+	(Severity)(0),                      // 48: roster.v1.Severity
+	(*Subject)(nil),                    // 49: roster.v1.Subject
+	(*Event)(nil),                      // 50: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2831,45 +2875,48 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	13, // 33: roster.v1.Status.findings:type_name -> roster.v1.Finding
 	45, // 34: roster.v1.Status.spares:type_name -> roster.v1.Spare
 	46, // 35: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
-	33, // 36: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 37: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 38: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 39: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	12, // 40: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 41: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 42: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 43: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 44: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 45: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 46: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 47: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	47, // 48: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 49: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 50: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 51: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 52: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 53: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 54: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 55: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 56: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 57: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 58: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 59: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 60: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 61: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 62: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 63: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 64: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 65: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 66: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 67: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 68: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 69: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	62, // [62:70] is the sub-list for method output_type
-	54, // [54:62] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	47, // 36: roster.v1.Status.problems:type_name -> roster.v1.Problem
+	33, // 37: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 38: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 39: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 40: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	48, // 41: roster.v1.Finding.severity:type_name -> roster.v1.Severity
+	49, // 42: roster.v1.Finding.subject:type_name -> roster.v1.Subject
+	12, // 43: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 44: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 45: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 46: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 47: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 48: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 49: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 50: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	50, // 51: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 52: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 53: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 54: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 55: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 56: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 57: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 58: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 59: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 60: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 61: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 62: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 63: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 64: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 65: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 66: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 67: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 68: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 69: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 70: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 71: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 72: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	65, // [65:73] is the sub-list for method output_type
+	57, // [57:65] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2884,6 +2931,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_maintenance_proto_init()
 	file_roster_v1_node_proto_init()
 	file_roster_v1_plan_proto_init()
+	file_roster_v1_problem_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_rollout_proto_init()
 	file_roster_v1_scale_proto_init()

@@ -52,7 +52,9 @@ type Event struct {
 	// What the node was before: `up`, `suspect` or `down`. If the event is about a
 	// service on it, what the service was there: `serving`, `stand_in` or
 	// `draining`. Empty if it was not there, or if the event changes neither.
-	Before        string `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
+	Before string `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
+	// For the kinds `incident.*`: the whole incident, as it was known then.
+	Incident      *Incident `protobuf:"bytes,15,opt,name=incident,proto3" json:"incident,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,6 +185,13 @@ func (x *Event) GetBefore() string {
 		return x.Before
 	}
 	return ""
+}
+
+func (x *Event) GetIncident() *Incident {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
 }
 
 // The events to list.
@@ -512,7 +521,7 @@ var File_roster_v1_event_proto protoreflect.FileDescriptor
 
 const file_roster_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/event.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\x96\x03\n" +
+	"\x15roster/v1/event.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18roster/v1/incident.proto\x1a\x16roster/v1/reason.proto\"\xc7\x03\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\rR\aordinal\x12.\n" +
@@ -529,7 +538,8 @@ const file_roster_v1_event_proto_rawDesc = "" +
 	"\brevision\x18\v \x01(\x04R\brevision\x12+\n" +
 	"\amessage\x18\f \x01(\v2\x11.roster.v1.ReasonR\amessage\x12)\n" +
 	"\x06reason\x18\r \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12\x16\n" +
-	"\x06before\x18\x0e \x01(\tR\x06before\"\x83\x02\n" +
+	"\x06before\x18\x0e \x01(\tR\x06before\x12/\n" +
+	"\bincident\x18\x0f \x01(\v2\x13.roster.v1.IncidentR\bincident\"\x83\x02\n" +
 	"\x11ListEventsRequest\x12\x1f\n" +
 	"\vafter_index\x18\x01 \x01(\x04R\n" +
 	"afterIndex\x12\x14\n" +
@@ -584,24 +594,26 @@ var file_roster_v1_event_proto_goTypes = []any{
 	(*WatchEventsResponse)(nil),   // 4: roster.v1.WatchEventsResponse
 	(*timestamppb.Timestamp)(nil), // 5: google.protobuf.Timestamp
 	(*Reason)(nil),                // 6: roster.v1.Reason
+	(*Incident)(nil),              // 7: roster.v1.Incident
 }
 var file_roster_v1_event_proto_depIdxs = []int32{
-	5, // 0: roster.v1.Event.time:type_name -> google.protobuf.Timestamp
-	6, // 1: roster.v1.Event.message:type_name -> roster.v1.Reason
-	6, // 2: roster.v1.Event.reason:type_name -> roster.v1.Reason
-	5, // 3: roster.v1.ListEventsRequest.start_time:type_name -> google.protobuf.Timestamp
-	0, // 4: roster.v1.ListEventsResponse.events:type_name -> roster.v1.Event
-	5, // 5: roster.v1.ListEventsResponse.complete_since_time:type_name -> google.protobuf.Timestamp
-	0, // 6: roster.v1.WatchEventsResponse.events:type_name -> roster.v1.Event
-	1, // 7: roster.v1.EventService.ListEvents:input_type -> roster.v1.ListEventsRequest
-	3, // 8: roster.v1.EventService.WatchEvents:input_type -> roster.v1.WatchEventsRequest
-	2, // 9: roster.v1.EventService.ListEvents:output_type -> roster.v1.ListEventsResponse
-	4, // 10: roster.v1.EventService.WatchEvents:output_type -> roster.v1.WatchEventsResponse
-	9, // [9:11] is the sub-list for method output_type
-	7, // [7:9] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	5,  // 0: roster.v1.Event.time:type_name -> google.protobuf.Timestamp
+	6,  // 1: roster.v1.Event.message:type_name -> roster.v1.Reason
+	6,  // 2: roster.v1.Event.reason:type_name -> roster.v1.Reason
+	7,  // 3: roster.v1.Event.incident:type_name -> roster.v1.Incident
+	5,  // 4: roster.v1.ListEventsRequest.start_time:type_name -> google.protobuf.Timestamp
+	0,  // 5: roster.v1.ListEventsResponse.events:type_name -> roster.v1.Event
+	5,  // 6: roster.v1.ListEventsResponse.complete_since_time:type_name -> google.protobuf.Timestamp
+	0,  // 7: roster.v1.WatchEventsResponse.events:type_name -> roster.v1.Event
+	1,  // 8: roster.v1.EventService.ListEvents:input_type -> roster.v1.ListEventsRequest
+	3,  // 9: roster.v1.EventService.WatchEvents:input_type -> roster.v1.WatchEventsRequest
+	2,  // 10: roster.v1.EventService.ListEvents:output_type -> roster.v1.ListEventsResponse
+	4,  // 11: roster.v1.EventService.WatchEvents:output_type -> roster.v1.WatchEventsResponse
+	10, // [10:12] is the sub-list for method output_type
+	8,  // [8:10] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_event_proto_init() }
@@ -609,6 +621,7 @@ func file_roster_v1_event_proto_init() {
 	if File_roster_v1_event_proto != nil {
 		return
 	}
+	file_roster_v1_incident_proto_init()
 	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

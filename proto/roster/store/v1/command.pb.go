@@ -339,6 +339,7 @@ type Command struct {
 	//	*Command_ConfirmFenced
 	//	*Command_ReportVerifier
 	//	*Command_ForgetVerifier
+	//	*Command_NoteIncident
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -840,6 +841,15 @@ func (x *Command) GetForgetVerifier() *ForgetVerifier {
 	return nil
 }
 
+func (x *Command) GetNoteIncident() *NoteIncident {
+	if x != nil {
+		if x, ok := x.Command.(*Command_NoteIncident); ok {
+			return x.NoteIncident
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1048,6 +1058,10 @@ type Command_ForgetVerifier struct {
 	ForgetVerifier *ForgetVerifier `protobuf:"bytes,77,opt,name=forget_verifier,json=forgetVerifier,proto3,oneof"`
 }
 
+type Command_NoteIncident struct {
+	NoteIncident *NoteIncident `protobuf:"bytes,80,opt,name=note_incident,json=noteIncident,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -1149,6 +1163,8 @@ func (*Command_ConfirmFenced) isCommand_Command() {}
 func (*Command_ReportVerifier) isCommand_Command() {}
 
 func (*Command_ForgetVerifier) isCommand_Command() {}
+
+func (*Command_NoteIncident) isCommand_Command() {}
 
 // ConfirmZone begins the drain_delay of the drains that DNS knows of.
 type ConfirmZone struct {
@@ -1381,6 +1397,60 @@ func (x *ReportVerifier) GetInterval() *durationpb.Duration {
 	return nil
 }
 
+// NoteIncident emits an event about an incident. It changes nothing else.
+type NoteIncident struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Incident *v1.Incident           `protobuf:"bytes,1,opt,name=incident,proto3" json:"incident,omitempty"`
+	// It is new, or was over.
+	Begins        bool `protobuf:"varint,2,opt,name=begins,proto3" json:"begins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteIncident) Reset() {
+	*x = NoteIncident{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteIncident) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteIncident) ProtoMessage() {}
+
+func (x *NoteIncident) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteIncident.ProtoReflect.Descriptor instead.
+func (*NoteIncident) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *NoteIncident) GetIncident() *v1.Incident {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
+}
+
+func (x *NoteIncident) GetBegins() bool {
+	if x != nil {
+		return x.Begins
+	}
+	return false
+}
+
 // ForgetVerifier deletes all that a verifier has reported.
 type ForgetVerifier struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1391,7 +1461,7 @@ type ForgetVerifier struct {
 
 func (x *ForgetVerifier) Reset() {
 	*x = ForgetVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1473,7 @@ func (x *ForgetVerifier) String() string {
 func (*ForgetVerifier) ProtoMessage() {}
 
 func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1486,7 @@ func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifier.ProtoReflect.Descriptor instead.
 func (*ForgetVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForgetVerifier) GetName() string {
@@ -1439,7 +1509,7 @@ type ResizePools struct {
 
 func (x *ResizePools) Reset() {
 	*x = ResizePools{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1521,7 @@ func (x *ResizePools) String() string {
 func (*ResizePools) ProtoMessage() {}
 
 func (x *ResizePools) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1534,7 @@ func (x *ResizePools) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
 func (*ResizePools) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ResizePools) GetBasis() uint64 {
@@ -1491,7 +1561,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1573,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1586,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -1536,7 +1606,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1618,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1631,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -1583,7 +1653,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1665,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1678,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -1628,7 +1698,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1710,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1723,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -1688,7 +1758,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1770,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1783,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -1799,7 +1869,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1881,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1894,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -1917,7 +1987,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +1999,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2012,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReportNode) GetId() string {
@@ -2014,7 +2084,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2026,7 +2096,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2039,7 +2109,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -2069,7 +2139,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2151,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2164,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -2128,7 +2198,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2210,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2223,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -2207,7 +2277,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2289,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2302,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -2297,7 +2367,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2379,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2392,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CordonNode) GetId() string {
@@ -2377,7 +2447,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2459,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2472,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainNode) GetId() string {
@@ -2469,7 +2539,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2551,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2564,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -2536,7 +2606,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2618,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2631,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -2591,7 +2661,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2673,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2686,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RetryNode) GetId() string {
@@ -2655,7 +2725,7 @@ type MoveQueue struct {
 
 func (x *MoveQueue) Reset() {
 	*x = MoveQueue{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2737,7 @@ func (x *MoveQueue) String() string {
 func (*MoveQueue) ProtoMessage() {}
 
 func (x *MoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2750,7 @@ func (x *MoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
 func (*MoveQueue) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MoveQueue) GetId() string {
@@ -2738,7 +2808,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +2820,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2833,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -2800,7 +2870,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2882,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +2895,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -2854,7 +2924,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2936,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2949,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -2918,7 +2988,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3000,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3013,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -2978,7 +3048,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3060,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3073,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -3028,7 +3098,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3110,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3123,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -3092,7 +3162,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3104,7 +3174,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3117,7 +3187,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -3161,7 +3231,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3243,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3256,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -3232,7 +3302,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3314,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3327,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -3336,7 +3406,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3418,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +3431,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -3389,7 +3459,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3471,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3484,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -3444,7 +3514,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3526,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3539,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -3518,7 +3588,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3530,7 +3600,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3613,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -3568,7 +3638,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3650,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3663,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -3629,7 +3699,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3641,7 +3711,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3654,7 +3724,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3703,7 +3773,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3785,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3798,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -3791,7 +3861,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3873,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3886,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -3845,7 +3915,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +3927,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +3940,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -3909,7 +3979,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +3991,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +4004,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -3977,7 +4047,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4059,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4072,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4080,7 +4150,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4092,7 +4162,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4175,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -4146,7 +4216,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4228,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4241,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -4216,7 +4286,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4228,7 +4298,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4241,7 +4311,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -4286,7 +4356,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4368,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4381,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -4362,7 +4432,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4374,7 +4444,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4387,7 +4457,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -4441,7 +4511,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4453,7 +4523,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4466,7 +4536,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -4501,7 +4571,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4583,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4526,7 +4596,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -4548,7 +4618,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4560,7 +4630,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4573,7 +4643,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -4603,7 +4673,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4615,7 +4685,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4628,7 +4698,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -4655,7 +4725,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4667,7 +4737,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4680,7 +4750,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4707,7 +4777,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4789,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4802,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -4783,7 +4853,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4795,7 +4865,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4808,7 +4878,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -4843,7 +4913,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4855,7 +4925,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4868,7 +4938,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -4887,7 +4957,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4899,7 +4969,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4912,7 +4982,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -4932,7 +5002,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4944,7 +5014,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4957,7 +5027,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -5007,7 +5077,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5019,7 +5089,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5032,7 +5102,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -5076,7 +5146,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5158,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5171,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -5198,7 +5268,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5280,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5293,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -5268,7 +5338,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5280,7 +5350,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5293,7 +5363,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -5342,7 +5412,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5354,7 +5424,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5367,7 +5437,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -5387,7 +5457,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5399,7 +5469,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5412,7 +5482,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -5434,7 +5504,7 @@ type PutUserTable struct {
 
 func (x *PutUserTable) Reset() {
 	*x = PutUserTable{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5516,7 @@ func (x *PutUserTable) String() string {
 func (*PutUserTable) ProtoMessage() {}
 
 func (x *PutUserTable) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5529,7 @@ func (x *PutUserTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
 func (*PutUserTable) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PutUserTable) GetTable() *v1.UserTable {
@@ -5486,7 +5556,7 @@ type ConfirmFenced struct {
 
 func (x *ConfirmFenced) Reset() {
 	*x = ConfirmFenced{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5498,7 +5568,7 @@ func (x *ConfirmFenced) String() string {
 func (*ConfirmFenced) ProtoMessage() {}
 
 func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5511,7 +5581,7 @@ func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
 func (*ConfirmFenced) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ConfirmFenced) GetId() string {
@@ -5525,7 +5595,7 @@ var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x18roster/v1/incident.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -5546,7 +5616,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xd6\x1c\n" +
+	"generation\"\x9c\x1d\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -5612,7 +5682,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0eput_user_table\x18J \x01(\v2\x1d.roster.store.v1.PutUserTableH\x00R\fputUserTable\x12G\n" +
 	"\x0econfirm_fenced\x18K \x01(\v2\x1e.roster.store.v1.ConfirmFencedH\x00R\rconfirmFenced\x12J\n" +
 	"\x0freport_verifier\x18L \x01(\v2\x1f.roster.store.v1.ReportVerifierH\x00R\x0ereportVerifier\x12J\n" +
-	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifierB\t\n" +
+	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifier\x12D\n" +
+	"\rnote_incident\x18P \x01(\v2\x1d.roster.store.v1.NoteIncidentH\x00R\fnoteIncidentB\t\n" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
@@ -5627,7 +5698,10 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05round\x18\x02 \x01(\v2\x16.roster.v1.VerifyRoundR\x05round\x12+\n" +
 	"\x03age\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03age\x125\n" +
-	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"$\n" +
+	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"W\n" +
+	"\fNoteIncident\x12/\n" +
+	"\bincident\x18\x01 \x01(\v2\x13.roster.v1.IncidentR\bincident\x12\x16\n" +
+	"\x06begins\x18\x02 \x01(\bR\x06begins\"$\n" +
 	"\x0eForgetVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
 	"\vResizePools\x12\x14\n" +
@@ -5970,7 +6044,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -5981,231 +6055,235 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*ReportRenderer)(nil),         // 6: roster.store.v1.ReportRenderer
 	(*ForgetRenderer)(nil),         // 7: roster.store.v1.ForgetRenderer
 	(*ReportVerifier)(nil),         // 8: roster.store.v1.ReportVerifier
-	(*ForgetVerifier)(nil),         // 9: roster.store.v1.ForgetVerifier
-	(*ResizePools)(nil),            // 10: roster.store.v1.ResizePools
-	(*InitCluster)(nil),            // 11: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 12: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 13: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 14: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 15: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 16: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 17: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 18: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 19: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 20: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 21: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 22: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 23: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 24: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 25: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 26: roster.store.v1.RetryNode
-	(*MoveQueue)(nil),              // 27: roster.store.v1.MoveQueue
-	(*ReplaceNode)(nil),            // 28: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 29: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 30: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 31: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 32: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 33: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 34: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 35: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 36: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 37: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 38: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 39: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 40: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 41: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 42: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 43: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 44: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 45: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 46: roster.store.v1.Refusal
-	(*Result)(nil),                 // 47: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 48: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 49: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 50: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 51: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 52: roster.store.v1.Authorities
-	(*Authority)(nil),              // 53: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 54: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 55: roster.store.v1.Token
-	(*CreateToken)(nil),            // 56: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 57: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 58: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 59: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 60: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 61: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 62: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 63: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 64: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 65: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 66: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 67: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 68: roster.store.v1.AbortMaintenance
-	(*PutUserTable)(nil),           // 69: roster.store.v1.PutUserTable
-	(*ConfirmFenced)(nil),          // 70: roster.store.v1.ConfirmFenced
-	nil,                            // 71: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 72: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 73: google.protobuf.Timestamp
-	(*v1.UnusableServers)(nil),     // 74: roster.v1.UnusableServers
-	(*v1.VerifyRound)(nil),         // 75: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 76: google.protobuf.Duration
-	(*v1.PoolSize)(nil),            // 77: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 78: roster.v1.Cluster
-	(*v1.Member)(nil),              // 79: roster.v1.Member
-	(*v1.Topology)(nil),            // 80: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 81: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 82: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 83: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 84: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 85: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 86: roster.v1.Reason
-	(v1.NodeState)(0),              // 87: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 88: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 89: roster.v1.Approval
-	(*v1.Pause)(nil),               // 90: roster.v1.Pause
-	(*v1.Slot)(nil),                // 91: roster.v1.Slot
-	(*v1.Canary)(nil),              // 92: roster.v1.Canary
-	(*v1.Move)(nil),                // 93: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 94: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 95: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 96: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 97: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 98: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 99: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 100: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 101: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 102: roster.v1.LabelValues
+	(*NoteIncident)(nil),           // 9: roster.store.v1.NoteIncident
+	(*ForgetVerifier)(nil),         // 10: roster.store.v1.ForgetVerifier
+	(*ResizePools)(nil),            // 11: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 12: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 13: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 14: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 15: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 16: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 17: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 18: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 19: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 20: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 21: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 22: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 23: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 24: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 25: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 26: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 27: roster.store.v1.RetryNode
+	(*MoveQueue)(nil),              // 28: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 29: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 30: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 31: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 32: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 33: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 34: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 35: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 36: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 37: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 38: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 39: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 40: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 41: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 42: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 43: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 44: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 45: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 46: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 47: roster.store.v1.Refusal
+	(*Result)(nil),                 // 48: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 49: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 50: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 51: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 52: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 53: roster.store.v1.Authorities
+	(*Authority)(nil),              // 54: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 55: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 56: roster.store.v1.Token
+	(*CreateToken)(nil),            // 57: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 58: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 59: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 60: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 61: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 62: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 63: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 64: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 65: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 66: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 67: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 68: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 69: roster.store.v1.AbortMaintenance
+	(*PutUserTable)(nil),           // 70: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 71: roster.store.v1.ConfirmFenced
+	nil,                            // 72: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 73: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 74: google.protobuf.Timestamp
+	(*v1.UnusableServers)(nil),     // 75: roster.v1.UnusableServers
+	(*v1.VerifyRound)(nil),         // 76: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 77: google.protobuf.Duration
+	(*v1.Incident)(nil),            // 78: roster.v1.Incident
+	(*v1.PoolSize)(nil),            // 79: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 80: roster.v1.Cluster
+	(*v1.Member)(nil),              // 81: roster.v1.Member
+	(*v1.Topology)(nil),            // 82: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 83: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 84: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 85: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 86: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 87: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 88: roster.v1.Reason
+	(v1.NodeState)(0),              // 89: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 90: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 91: roster.v1.Approval
+	(*v1.Pause)(nil),               // 92: roster.v1.Pause
+	(*v1.Slot)(nil),                // 93: roster.v1.Slot
+	(*v1.Canary)(nil),              // 94: roster.v1.Canary
+	(*v1.Move)(nil),                // 95: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 96: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 97: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 98: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 99: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 100: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 101: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 102: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 103: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 104: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	73,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	74,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	11,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	12,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	14,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	15,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	16,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	17,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	18,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	21,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	22,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	42,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	43,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	23,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	24,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	25,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	28,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	29,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	30,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	31,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	32,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	33,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	34,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	35,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	37,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	38,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	39,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	13,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	26,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	10,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	62,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	63,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	64,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	66,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	67,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	68,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	54,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	56,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	57,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	58,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	59,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	60,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	40,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	61,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	41,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	27,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	12,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	13,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	15,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	16,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	17,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	18,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	19,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	22,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	23,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	43,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	44,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	24,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	25,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	26,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	29,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	30,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	31,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	32,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	33,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	34,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	35,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	36,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	38,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	39,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	40,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	14,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	27,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	11,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	63,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	64,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	65,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	67,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	68,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	69,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	55,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	57,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	58,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	59,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	60,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	61,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	41,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	62,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	42,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	28,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
 	6,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
 	7,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
 	5,   // 50: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	69,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
-	70,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	70,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	71,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
 	8,   // 53: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
-	9,   // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
-	74,  // 55: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	75,  // 56: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	76,  // 57: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	76,  // 58: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	77,  // 59: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	78,  // 60: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	79,  // 61: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	80,  // 62: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	81,  // 63: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	82,  // 64: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	83,  // 65: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	84,  // 66: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	20,  // 67: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	19,  // 68: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	85,  // 69: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	86,  // 70: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	87,  // 71: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	86,  // 72: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	71,  // 73: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	73,  // 74: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	76,  // 75: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	88,  // 76: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	76,  // 77: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	73,  // 78: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	76,  // 79: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	89,  // 80: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	86,  // 81: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	86,  // 82: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	90,  // 83: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	91,  // 84: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	92,  // 85: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	73,  // 86: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	86,  // 87: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	44,  // 88: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	45,  // 89: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	49,  // 90: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	45,  // 91: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	93,  // 92: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	87,  // 93: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	86,  // 94: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	46,  // 95: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	48,  // 96: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	86,  // 97: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	72,  // 98: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	47,  // 99: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	73,  // 100: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	53,  // 101: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	76,  // 102: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	73,  // 103: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	52,  // 104: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	94,  // 105: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	55,  // 106: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	76,  // 107: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	95,  // 108: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	86,  // 109: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	96,  // 110: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	97,  // 111: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	98,  // 112: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	99,  // 113: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	99,  // 114: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	73,  // 115: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	73,  // 116: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	86,  // 117: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	86,  // 118: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	65,  // 119: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	27,  // 120: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	100, // 121: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	101, // 122: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	102, // 123: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	124, // [124:124] is the sub-list for method output_type
-	124, // [124:124] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	10,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
+	9,   // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
+	75,  // 56: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
+	76,  // 57: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	77,  // 58: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	77,  // 59: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	78,  // 60: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	79,  // 61: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	80,  // 62: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	81,  // 63: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	82,  // 64: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	83,  // 65: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	84,  // 66: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	85,  // 67: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	86,  // 68: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	21,  // 69: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	20,  // 70: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	87,  // 71: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	88,  // 72: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	89,  // 73: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	88,  // 74: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	72,  // 75: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	74,  // 76: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	77,  // 77: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	90,  // 78: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	77,  // 79: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	74,  // 80: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 81: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	91,  // 82: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	88,  // 83: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	88,  // 84: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	92,  // 85: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	93,  // 86: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	94,  // 87: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	74,  // 88: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	88,  // 89: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	45,  // 90: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	46,  // 91: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	50,  // 92: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	46,  // 93: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	95,  // 94: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	89,  // 95: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	88,  // 96: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	47,  // 97: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	49,  // 98: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	88,  // 99: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	73,  // 100: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	48,  // 101: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	74,  // 102: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	54,  // 103: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	77,  // 104: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	74,  // 105: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	53,  // 106: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	96,  // 107: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	56,  // 108: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	77,  // 109: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	97,  // 110: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	88,  // 111: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	98,  // 112: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	99,  // 113: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	100, // 114: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	101, // 115: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	101, // 116: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	74,  // 117: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	74,  // 118: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	88,  // 119: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	88,  // 120: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	66,  // 121: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	28,  // 122: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	102, // 123: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	103, // 124: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	104, // 125: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	126, // [126:126] is the sub-list for method output_type
+	126, // [126:126] is the sub-list for method input_type
+	126, // [126:126] is the sub-list for extension type_name
+	126, // [126:126] is the sub-list for extension extendee
+	0,   // [0:126] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -6265,23 +6343,24 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_ConfirmFenced)(nil),
 		(*Command_ReportVerifier)(nil),
 		(*Command_ForgetVerifier)(nil),
+		(*Command_NoteIncident)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[15].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[21].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[16].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[22].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[23].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[24].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[25].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[26].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[28].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[42].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[27].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[29].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   73,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
