@@ -1,11 +1,5 @@
 package reasons
 
-import (
-	"strings"
-
-	v1 "roster/proto/roster/v1"
-)
-
 // The parts of a finding that are not sentences of the status: effects on users, and merged causes.
 const (
 	EffectNone       = "EFFECT_NONE"
@@ -51,15 +45,4 @@ var findingTexts = map[string]string{
 
 	CheckNeverPassed: `the check has never passed on {{nodes .}}, so drains that depend on {{if several .nodes}}them{{else}}it{{end}} wait`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
-}
-
-// CutFix returns a copy of a reason whose text ends before its advice, and that advice. If it has
-// none, CutFix returns r and nil.
-func CutFix(r *v1.Reason) (cause, fix *v1.Reason) {
-	filled := Filled(r)
-	before, after, found := strings.Cut(filled.GetText(), "; fix: ")
-	if !found {
-		return r, nil
-	}
-	return &v1.Reason{Code: r.GetCode(), Args: r.GetArgs(), Details: filled.GetDetails(), Text: before}, Quote(strings.ReplaceAll(after, "; fix: ", "; "))
 }

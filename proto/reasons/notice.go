@@ -1,8 +1,6 @@
 package reasons
 
 import (
-	"regexp"
-
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,9 +31,3 @@ func OfNotice(n *v1.Notice, node, services string) *v1.Reason {
 
 // checkSays ends the template of a reason whose detail is the error of a check.
 const checkSays = `{{with .details}}: {{checked (join . "; ")}}{{end}}`
-
-// checkPrefixes matches what agents write before the message of a failed check.
-var checkPrefixes = regexp.MustCompile(`^(check: )?(the daemon does not work: )?(daemon \S+: )?`)
-
-// CheckMessage returns the error of a check without the words that only say that it has failed.
-func CheckMessage(text string) string { return checkPrefixes.ReplaceAllString(text, "") }

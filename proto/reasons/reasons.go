@@ -1,6 +1,6 @@
-// Package reasons turns reasons into English text. No other package has
-// sentences about Roster's decisions. The others pass codes with arguments, and
-// no code makes a decision based on a sentence.
+// Package reasons turns reasons into English text. Packages that decide pass codes
+// with arguments, and never read such a text. Agents write their own messages,
+// which reasons quote; only agenttext.go and internal/agenttext read those.
 //
 // Each part of Roster has a catalog file here, with a constant for each code
 // and a template for its text. docs/reference/reasons.md lists all codes. A test writes
@@ -14,6 +14,8 @@
 //
 // A reason can have other reasons as details. If the template does not use
 // them, they follow the text: `imap stays on mail-2: mail-1 is down`.
+//
+// In a template, `; fix: ` begins the advice. [CutFix] renders the two parts apart.
 //
 // Arguments have the same names in all codes: node, nodes, service, services,
 // pool, pools, part (`region=a,zone=a1|a2`), floor, ready, actor. Lists are
@@ -200,12 +202,16 @@ func render(r *v1.Reason) (string, error) {
 	if t == nil {
 		return Key(r), nil // the code is from another version of Roster
 	}
+	return execute(t, r, Texts(r.GetDetails()))
+}
+
+func execute(t *template.Template, r *v1.Reason, details []string) (string, error) {
 	data := make(map[string]any, len(r.GetArgs())+1)
 	for name := range r.GetArgs() {
 		data[name] = argumentText(r, name)
 	}
-	if len(r.GetDetails()) > 0 {
-		data["details"] = Texts(r.GetDetails())
+	if len(details) > 0 {
+		data["details"] = details
 	}
 	var out strings.Builder
 	if err := t.Execute(&out, data); err != nil {
@@ -228,9 +234,10 @@ func Texts(rs []*v1.Reason) []string {
 
 // templates returns the templates of all catalogs, by code. They are parsed at
 // the first use, because most commands need none.
-var templates = sync.OnceValue(parseAll)
+var templates = sync.OnceValue(func() map[string]*template.Template { return parseAll(beforeFix) })
 
-func parseAll() map[string]*template.Template {
+// parseAll parses the catalogs, with a separator between each cause and its fix.
+func parseAll(separator string) map[string]*template.Template {
 	all := map[string]*template.Template{}
 	for _, catalog := range catalogs {
 		for code, text := range catalog {
@@ -240,6 +247,7 @@ func parseAll() map[string]*template.Template {
 			if !strings.Contains(text, ".details") {
 				text += `{{with .details}}: {{join . "; "}}{{end}}`
 			}
+			text = strings.ReplaceAll(text, beforeFix, separator)
 			all[code] = template.Must(template.New(code).Funcs(functions).Option("missingkey=zero").Parse(text))
 		}
 	}
