@@ -30,7 +30,7 @@ func TestNoTextShowsThatAnArgumentIsAbsent(t *testing.T) {
 }
 
 // plainBuilders take a code, and then exactly the arguments of the reason.
-var plainBuilders = []string{"New", "refused", "addNew"}
+var plainBuilders = []string{"New", "refused"}
 
 // A call that spells out its arguments must have all that the text needs. For other calls, the
 // package must at least name them. An argument that is empty at run time shows only in Lacking.
@@ -64,7 +64,7 @@ func TestEveryCallHasTheArgumentsOfItsText(t *testing.T) {
 
 func comparesCodes(call *ast.CallExpr) bool {
 	callee, isSelector := call.Fun.(*ast.SelectorExpr)
-	return slices.Contains([]string{"is", "Is", "hasDetail", "Find", "Contains", "Only", "Says", "HasPrefix"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "problem"
+	return slices.Contains([]string{"is", "Is", "Has", "Among", "advise", "onItsNode", "messagesAre", "Rank", "Find", "Contains", "Only", "Says", "HasPrefix"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "problem"
 }
 
 // absent returns the arguments that the text of a code needs, and that are not given.

@@ -8,54 +8,92 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/slice"
+	"roster/internal/subject"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
-// acceptance has the findings about the certificates and the senders of the nodes that are not down.
-type acceptance struct {
-	// sentences has one list for each kind.
-	sentences [][]*v1.Reason
-	// fail is true if clients or receivers refuse a node, or a daemon could not load its certificate.
-	fail bool
-	// warned counts the nodes with a certificate that needs an operator.
-	warned uint32
+// certificateWarnings counts the live nodes with a certificate that needs an operator.
+func certificateWarnings(nodes []*v1.Node) (count uint32) {
+	for _, n := range slice.Filter(nodes, record.Live) {
+		if slices.ContainsFunc(record.CertificateProblems(n), func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
+			count++
+		}
+	}
+	return count
 }
 
-func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.DaemonReport][]string) (found acceptance) {
-	var certificates, closed, senders, unknown []*v1.Reason
-	domains := record.SenderDomains(rule.Topology)
-	for _, n := range slice.Filter(nodes, record.Live) {
+// certificates returns what is wrong with the certificates of mail servers.
+func (t *sources) certificates() []*problem {
+	var found, closed []*v1.Reason
+	refused := map[string]bool{}
+	lacking := lackingNames(t.f.zone.traffic, t.in.State.Node)
+	for _, n := range slice.Filter(t.f.nodes, record.Live) {
 		own := record.CertificateProblems(n)
-		if slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
-			found.warned++
-		}
-		found.fail = found.fail || isRefused(n, domains) || slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() == reasons.MailCertificateFile })
-		if len(own) > 0 {
-			certificates, closed = append(certificates, own...), append(closed, closedForCertificate(n, rule)...)
+		found = append(found, own...)
+		// After a renewal, the reports of the services follow that of the certificate a moment later.
+		if len(own) > 0 && len(failingFor(n, health.Certificate)) > 0 {
+			refused[problems.Except(whyRefused(own), "nodes")] = true
+			closed = append(closed, closedForCertificate(n, t.f.traffic)...)
 		}
 		for _, d := range n.GetDaemons() {
 			if names := slices.Compact(lacking[d]); len(names) > 0 {
-				certificates = append(certificates, reasons.New(reasons.MailCertificateName, "nodes", n.GetId(), "daemon", d.GetName(), "names", reasons.List(names)))
+				found = append(found, reasons.New(reasons.MailCertificateName, "nodes", n.GetId(), "daemon", d.GetName(), "names", reasons.List(names)))
 			}
 		}
+	}
+	all := some(reasons.Merged(found), func(r *v1.Reason) *problem {
+		if refused[problems.Except(r, "nodes")] {
+			return refusedCertificate(r, closed)
+		}
+		return faultIf(r.GetCode() == reasons.MailCertificateFile, r)
+	})
+	return append(all, some(closed, func(r *v1.Reason) *problem { return note(r).Follows(certificateOf(subject.Nodes(r)...)...) })...)
+}
+
+// whyRefused returns the one among the faults of a node's certificates for which clients refuse it.
+func whyRefused(faults []*v1.Reason) *v1.Reason {
+	for _, r := range faults {
+		if r.GetCode() == reasons.MailCertificate && r.GetArgs()["validity"] != "ends_soon" {
+			return r
+		}
+	}
+	return faults[0]
+}
+
+// refusedCertificate returns the problem of a certificate that clients refuse. closed has all services
+// that get no clients for such a certificate.
+func refusedCertificate(r *v1.Reason, closed []*v1.Reason) *problem {
+	p := fault(r).Is(certificateOf(subject.Nodes(r)...)...)
+	var served []string
+	for _, one := range closed {
+		if slices.Contains(subject.Nodes(r), one.GetArgs()["node"]) {
+			served = append(served, subject.Services(one)...)
+		}
+	}
+	if len(served) > 0 {
+		p.Effects = present(reasons.New(reasons.EffectServed, "services", sortedList(served)))
+	}
+	return p
+}
+
+// senders returns the nodes whose mail receivers refuse, or may refuse.
+func (t *sources) senders() []*problem {
+	var refused []*problem
+	var unknown []*v1.Reason
+	domains := record.SenderDomains(t.f.traffic.Topology)
+	for _, n := range slice.Filter(t.f.nodes, record.Live) {
 		for _, f := range health.SenderFaults(record.Sender(n), domains) {
-			senders = append(senders, reasons.OfSenderFault(f, n.GetId()))
+			r := reasons.OfSenderFault(f, n.GetId())
+			refused = append(refused, faultIf(record.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
 		}
 		if record.SenderUnknown(n, domains) {
 			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), reasons.Quote(record.Sender(n).GetUnknown())))
 		}
 	}
-	found.sentences = [][]*v1.Reason{reasons.Merged(certificates), closed, senders, reasons.Merged(unknown), record.MixedUsers(nodes)}
-	return found
-}
-
-// isRefused reports whether a node has an expired certificate, or sends although receivers refuse it. After
-// a renewal, the reports of its services follow that of the certificate a moment later.
-func isRefused(n *v1.Node, domains []string) bool {
-	expired := len(record.CertificateProblems(n)) > 0 && len(failingFor(n, health.Certificate)) > 0
-	return expired || record.SendsAlthoughRefused(n, domains) != nil
+	return append(problems.Limited(refused), some(reasons.Merged(unknown), note)...)
 }
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {

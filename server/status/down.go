@@ -1,6 +1,8 @@
 package status
 
 import (
+	"cmp"
+	"net"
 	"slices"
 	"time"
 
@@ -11,17 +13,73 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
+	"roster/server/internal/problems"
 )
 
-// addDownNodes reports all nodes that are down in one sentence: what the operator can do, and what
-// happens to their mailboxes and slots.
-func (t *sentenceWriter) addDownNodes() {
+// lossOfHosts returns the nodes that are down, or silent in safe mode, as one loss. It may return nil.
+func (t *sources) lossOfHosts() *loss {
+	down := t.downReason()
+	ids := problems.Sorted(append(subject.Nodes(down), subject.Nodes(t.silentInSafeMode())...))
+	if len(ids) == 0 {
+		return nil
+	}
+	l := &loss{problem: &problem{Cause: down, Shown: bare(down), NoSentence: down == nil}, services: map[string][]string{}}
+	for _, id := range ids {
+		l.services[id] = slice.Map(t.in.State.Node(id).GetAssignments(), (*v1.Assignment).GetService)
+	}
+	l.Is(downNodes)
+	l.Fix.Step = run("systemctl start roster-agent", "on", reasons.List(ids), "host", "true")
+	network := t.networkTest()
+	if network != nil {
+		l.Advises(network)
+	}
+	if network != nil || down == nil {
+		l.Shown = reasons.New(reasons.SafeModeSilent, "silent", reasons.Number(len(ids)), "registered", reasons.Number(len(t.f.nodes)), "nodes", reasons.List(ids))
+		l.Cause = cmp.Or(down, l.Shown)
+	}
+	if off := slice.Filter(ids, t.isFenced); len(off) > 0 {
+		fenced, powerOn := reasons.CutFix(reasons.New(reasons.HostsFenced, "nodes", reasons.List(off)))
+		l.Actions = present(fenced)
+		if len(off) == len(ids) {
+			l.Fix.Step = reasons.With(run(watchStatus), powerOn)
+		}
+	}
+	l.Actions = append(l.Actions, replacements(down)...)
+	return l
+}
+
+// replacements says which nodes that are down get a replacement, and for which there is none.
+func replacements(down *v1.Reason) (all []*v1.Reason) {
+	for _, r := range down.GetDetails() {
+		if subject.Is(r, reasons.SlotAtStake, reasons.SlotGivenAway) && len(r.GetDetails()) == 0 { // details say what prevents it
+			all = append(all, r)
+		}
+	}
+	if open := slice.Find(down.GetDetails(), (*v1.Reason).GetCode, reasons.SlotsStayOpen); open != nil {
+		all = append(all, reasons.New(reasons.NoReplacement, "nodes", open.GetArgs()["nodes"]))
+	}
+	return all
+}
+
+// networkTest returns how to find out whether the network has failed, or nil.
+func (t *sources) networkTest() *v1.Reason {
+	host, port, err := net.SplitHostPort(t.in.State.Member(t.in.Leader).GetAddress())
+	if err != nil || t.s.GetSafeMode().GetSilentNodeCount() < 2 { // a single silent node has probably failed
+		return nil
+	}
+	return reasons.New(reasons.FixCheckNetwork, "address", host+" "+port)
+}
+
+// downReason names all nodes that are down: what the operator can do, and what
+// happens to their mailboxes and slots. It returns nil if none is down.
+func (t *sources) downReason() *v1.Reason {
 	lost := slice.Filter(t.f.nodes, t.f.isLost)
 	if len(lost) == 0 {
-		return
+		return nil
 	}
 	ids := reasons.List(t.nodeIDs(t.f.isLost))
 	place := ""
@@ -45,7 +103,7 @@ func (t *sentenceWriter) addDownNodes() {
 	if len(atStake) == 0 && t.s.GetSafeMode() == nil && !hasStrandedMail(lost[0]) {
 		reasons.With(r, reasons.New(reasons.FixRemoveNode, "node", lost[0].GetId()))
 	}
-	t.add(r)
+	return r
 }
 
 func hasStrandedMail(n *v1.Node) bool { return record.Stranded(n) != nil }
@@ -68,8 +126,8 @@ func (s *slots) args() []string {
 // atStake explains what will happen to each slot of the nodes that are down: another node
 // takes it at a certain time, a freeze or policy prevents that, or no node can take it.
 // Slots with the same outcome share one reason, which shows the earliest time. In the
-// first phase of safe mode, atStake returns nil: addRestraints says when repairs resume.
-func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
+// first phase of safe mode, atStake returns nil: safeMode says when repairs resume.
+func (t *sources) atStake(lost []*v1.Node) (all []*v1.Reason) {
 	if h := t.s.GetSafeMode(); h != nil && !h.GetSlow() {
 		return nil
 	}
@@ -125,7 +183,7 @@ func poolsGone(n *v1.Node) (pools []string) {
 
 // forbidsReplacement returns the freeze or the policy that will keep Roster
 // from giving away a slot of the pool at that time, or nil if nothing will.
-func (t *sentenceWriter) forbidsReplacement(pool string, at time.Time) *v1.Reason {
+func (t *sources) forbidsReplacement(pool string, at time.Time) *v1.Reason {
 	for _, f := range t.s.GetFreezes() {
 		// The replacement node is not known yet, so only cluster and pool freezes count.
 		if freeze.InForce(f, at) && freeze.Covers(f.GetScope(), &v1.Node{}, &v1.Move{Pool: pool}) {

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm"
 	"roster/internal/evidence"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -43,10 +44,15 @@ func canaryWaits(state *fsm.State, now time.Time) *v1.Reason {
 	return work.Awaited(now)
 }
 
-func (t *sentenceWriter) addEvidence() {
-	addEach(t, t.f.outside.faults, itself)
+func (t *sources) evidence() []*problem {
+	all := some(t.f.outside.faults, func(r *v1.Reason) *problem {
+		if r.GetCode() == reasons.BalancerCannotUse {
+			return fault(r).Follows(rendererOf(r.GetArgs()["name"])...) // it may run an old file, or its report may be old
+		}
+		return fault(r)
+	})
 	if why := t.f.outside.canaryWaits; why != nil {
-		t.add(why)
+		all = append(all, note(why).Is(canaryOrPause))
 	}
-	addEach(t, t.f.outside.untried, itself)
+	return append(all, some(t.f.outside.untried, note)...)
 }

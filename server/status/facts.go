@@ -9,29 +9,18 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
-	"roster/internal/health"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// facts has that from which the overall state and the sentences are derived.
+// facts has what several sources of problems need.
 type facts struct {
-	now    time.Time
-	nodes  []*v1.Node // sorted so that mx-2 comes before mx-10
-	policy *v1.Policy
-	// dnsFaults and dnsWarnings concern the zone and its secondaries.
-	dnsFaults, dnsWarnings []*v1.Reason
-	// seriesConflicts and mixesSeries are the result of the function seriesConflicts.
-	seriesConflicts []*v1.Reason
-	mixesSeries     bool
-	// push and pushFails are the result of pushProblems.
-	push       []*v1.Reason
-	pushFails  bool
-	renderers  []*v1.Reason
-	acceptance acceptance
-	outside    outside
-	users      whatif.UserFindings
-	traffic    *whatif.Traffic
+	now     time.Time
+	nodes   []*v1.Node // sorted so that mx-2 comes before mx-10
+	policy  *v1.Policy
+	zone    checkedZone
+	outside outside
+	users   whatif.UserFindings
+	traffic *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.
@@ -44,21 +33,17 @@ type facts struct {
 	short map[string]bool
 	// floorShort says, by service, why it has too few slots for one of its floors.
 	floorShort map[string]*v1.Reason
-	// losses caches the result of findLosses.
-	losses *losses
+	// gaps caches the result of findGaps.
+	gaps *gaps
 	// moves are Roster's next moves. held are the moves that a restraint delays.
 	moves []*v1.Move
 	held  []rollout.Held
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
 	failing []serviceFailure
-	// impaired is the result of impairedServices.
-	impaired []*v1.Reason
-	// notices are those of the nodes that are not down.
-	notices []record.Notice
-	// claimedTwice describes the endpoints that several nodes claim.
-	claimedTwice []*v1.Reason
-	// waiting lists why the next step waits, except for reasons that are already reported or
+	// served caches the results of hasNode.
+	served map[record.Mailboxes]bool
+	// waiting lists why the next step waits, except for reasons that have another source or are
 	// left to the operator. impossible explains why the placement failed.
 	waiting    []*v1.Reason
 	impossible *v1.Reason
@@ -68,42 +53,10 @@ type facts struct {
 	withoutNode []*v1.Reason
 	// paused means that the rollout waits for the operator.
 	paused bool
-}
-
-// serviceFailure is a service that does not run as wanted.
-type serviceFailure struct {
-	service, node string
-	report        *v1.ServiceReport
-}
-
-// failsCheck reports whether the service answers, and is sick for another signal.
-func (x serviceFailure) failsCheck() bool {
-	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(x.report).Sick
-}
-
-// hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.
-func (x serviceFailure) hasFailed() bool {
-	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || x.failsCheck()
-}
-
-// failing lists the services that should serve, but have failed, or have used up the
-// time allowed for a start.
-func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceFailure) {
-	for _, n := range nodes {
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
-			continue
-		}
-		for _, a := range n.GetAssignments() {
-			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) || record.Unplaced(n, a.GetService()) {
-				continue
-			}
-			x := serviceFailure{a.GetService(), n.GetId(), record.Report(n, a.GetService())}
-			if x.hasFailed() || !record.MayStillStart(n, a, x.report, policy, now) {
-				out = append(out, x)
-			}
-		}
-	}
-	return out
+	// workInProgress and shortUndrained are the results of the functions with these names.
+	workInProgress, shortUndrained bool
+	// drainsAreHarmless means that planned work is in progress, and each zone and region has its floor.
+	drainsAreHarmless bool
 }
 
 // addNextStep finds out what Roster would do next, and fills in everything that depends on it.
@@ -123,53 +76,15 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
-	f.poolsWithSpares = at.poolsWithSpares
+	f.poolsWithSpares, f.shortUndrained = at.poolsWithSpares, at.shortUndrained
 	view := in.cluster().Rollout(in.effective(), at.target)
 	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held
 	step.WaitForBalancers(view)
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
-	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.alreadyReported)
+	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.hasOtherSource)
 	s.Settled = f.settled(s, in, waiting)
 	s.Rollout = rolloutOf(in, at.target, waiting)
-}
-
-// heldRepair returns why the first repair that a restraint delays must wait, or nil.
-func (f *facts) heldRepair() *v1.Reason {
-	for _, h := range f.held {
-		if h.Move.GetCause() == v1.Cause_CAUSE_REPAIR {
-			return h.Why
-		}
-	}
-	return nil
-}
-
-// leftToOperator reports whether a move is not made because its node only observes.
-// Roster does not wait for such moves, since the operator has not let it manage the
-// node yet.
-func leftToOperator(r *v1.Reason) bool {
-	return r.GetCode() == reasons.MoveHeld && slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.NodeObserves })
-}
-
-// alreadyReported reports whether r would repeat another sentence of the status: that a
-// service is not ready, a node is down, or the rollout is paused.
-func (f *facts) alreadyReported(r *v1.Reason) bool {
-	switch r.GetCode() {
-	case reasons.SenderFault, reasons.ServiceHasGrade:
-		return true
-	case reasons.ChangesWaitForNode:
-		return r.GetArgs()["state"] == "down"
-	case reasons.StartsPending, reasons.DrainsPending:
-		return f.paused
-	case reasons.MoveHeld:
-		return slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.RolloutPaused })
-	case reasons.ServiceFails, reasons.ServiceCheckFails, reasons.ServiceNotReady, reasons.ServiceStartLate, reasons.ServiceStarting, reasons.ServiceDrained,
-		reasons.ServiceInBackoff:
-		return slices.ContainsFunc(f.failing, func(x serviceFailure) bool {
-			return x.service == r.GetArgs()["service"] && x.node == r.GetArgs()["node"]
-		})
-	}
-	return false
 }
 
 func servicesOfPools(t *v1.Topology) map[string][]string {

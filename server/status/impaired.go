@@ -7,22 +7,24 @@ import (
 	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
-// ownSentences has the signals that leave a service ready, and for which status has better sentences
-// than the general one.
-var ownSentences = []string{health.Certificate, health.Sender, health.Guard}
+// ownSources has the signals that leave a service ready, and that have their own sources.
+var ownSources = []string{health.Certificate, health.Sender, health.Guard}
 
-// impairedServices names the ready services that any other signal impairs. So a new signal shows in
-// status without a sentence of its own. The function failing has the services that are not ready.
-func impairedServices(nodes []*v1.Node) (all []*v1.Reason) {
-	for n, a := range health.Assigned(nodes) {
+// impairedServices returns the ready services that any other signal impairs. So a new signal shows in
+// status without a source of its own. The function failing has the services that are not ready.
+func (t *sources) impairedServices() (all []*problem) {
+	for n, a := range health.Assigned(t.f.nodes) {
 		h := health.Of(n, a.GetService())
-		if h.Grade >= health.Impaired && record.Ready(n, a.GetService()) && !slices.Contains(ownSentences, h.Cause) {
-			all = append(all, health.Why(n, a.GetService()))
+		if h.Grade >= health.Impaired && record.Ready(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
+			p := fault(health.Why(n, a.GetService()))
+			p.Alike = h.Cause + " " + faultOf(n, messageIn(p.Cause))
+			all = append(all, p)
 		}
 	}
-	return all
+	return problems.Limited(all)
 }
 
 // hasSickService reports whether an assigned service of a live node is sick.

@@ -104,7 +104,7 @@ func TestACheckThatIsWrongOnAllNodesIsNamedOnce(t *testing.T) {
 		s := newSite(t, "stalwart", fiveHosts)
 		for i := range 4 {
 			report(s.Log, fmt.Sprint("mail-", i+1), func(r *storev1.ReportNode) {
-				r.Reports[0].Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Code: reasons.CheckNeverPassed, Text: fmt.Sprint("no answer at 10.0.0.", i)}}
+				r.Reports[0].Notices = []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH, Code: reasons.CheckNeverPassed, Text: fmt.Sprint("no answer at mail-", i+1)}}
 			})
 		}
 		if found := s.findings(); len(found) != 1 || found[0].GetCause().GetArgs()["nodes"] != "mail-1,mail-2,mail-3,mail-4" {

@@ -228,7 +228,7 @@ func TestAnIncidentIsOneFinding(t *testing.T) {
 
 func compareStatus(t *testing.T, file string, s *v1.Status) {
 	s, stored := proto.CloneOf(s), &v1.Status{}
-	s.Sentences, s.Shortages, s.Plans, s.Rollout.Waiting = nil, nil, nil, nil
+	s.Problems, s.Sentences, s.Shortages, s.Plans, s.Rollout.Waiting = nil, nil, nil, nil, nil
 	if *update {
 		if err := os.WriteFile(file, []byte(strings.ReplaceAll(prototext.Format(s), ":  ", ": ")), 0o644); err != nil {
 			t.Fatal(err)
@@ -281,7 +281,7 @@ func TestManyNodesWithOneFaultAreOneFindingAndAnotherFaultIsASecond(t *testing.T
 		s.Register(id, "imap")
 		s.Move(id, v1.Action_ACTION_START, "all", "test", "imap")
 		if s.Obey(id); i > 1 {
-			s.fail(id, false, fmt.Sprintf("10.0.0.%d refuses", i))
+			s.fail(id, false, fmt.Sprintf("%s:143 refuses after %dms", id, i))
 		}
 	}
 	s.fail("n-1", false, "the disk is full")
@@ -357,6 +357,38 @@ func TestAMaintenanceDoesNotRepeatTheUnknownHealthThatItWaitsFor(t *testing.T) {
 		causes := reasons.Texts(slice.Map(of(s.Machine.State()).GetFindings(), (*v1.Finding).GetCause))
 		if strings.Count(strings.Join(causes, " "), notice.GetText()) != 1 {
 			t.Error(causes)
+		}
+	})
+}
+
+func TestFaultsOfTwoFileServersAreTwoFindings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", fiveHosts)
+		s.fail("mail-1", true, "nfs1 does not answer")
+		s.fail("mail-3", true, "nfs2 does not answer")
+		if found := slice.Map(of(s.Machine.State()).GetFindings(), causeOf); !slices.Equal(found, []string{reasons.DaemonFails, reasons.DaemonFails}) {
+			t.Errorf("the findings are %v", found)
+		}
+	})
+}
+
+func TestAHostThatClosesItsMailboxesIsNotPoweredOffAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "dovecot", dovecotHosts)
+		s.shareUsers()
+		s.reportAgain("mail-2", func(r *storev1.ReportNode) {
+			r.Daemons[0].Users.Fails = true
+			slice.Find(r.GetReports(), (*v1.ServiceReport).GetService, "imap").CheckFailed = true
+		})
+		table := proto.CloneOf(s.Machine.State().UserTable("main"))
+		table.Version, table.Hosts[1].Owned = 2, nil
+		s.Must(fsm.Command(&storev1.PutUserTable{Table: table, ExpectedVersion: 1}))
+		for _, want := range []string{reasons.FixRun, reasons.Quoted} {
+			first := of(s.Machine.State()).GetFindings()[0]
+			if first.GetActions()[0].GetCode() != reasons.UsersStillOpen || first.GetFix().GetCode() != want {
+				t.Errorf("the finding is %v", first)
+			}
+			time.Sleep(closingTakes)
 		}
 	})
 }

@@ -37,18 +37,8 @@ func unreached(s *v1.Status) []*v1.StatusMember {
 	})
 }
 
-// runsUnheard reports whether a member runs, but the leader does not reach its Raft port. A
-// new member with a wrong address never gets a vote, so voteMissing does not cover it. One that
-// returns from planned work runs for a moment before it is heard.
-func runsUnheard(s *v1.Status, in Input) bool {
-	return in.Runs != nil && slices.ContainsFunc(membersIn(s, v1.MemberState_MEMBER_STATE_SILENT), func(m *v1.StatusMember) bool {
-		return !m.GetPlannedOutage() && in.Runs(m.GetId())
-	})
-}
-
-// addUnreachable reports which members cannot be reached at their addresses, and by which
-// others.
-func (t *sentenceWriter) addUnreachable() {
+// unreachable returns the members that others cannot reach at their addresses.
+func (t *sources) unreachable() (all []*problem) {
 	voters := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
 	for _, m := range unreached(t.s) {
 		var by []string
@@ -61,92 +51,65 @@ func (t *sentenceWriter) addUnreachable() {
 			}
 		}
 		lasting := duration.Seconds(m.GetUnreachedBy()[0].GetDuration().AsDuration())
-		t.addNew(reasons.MemberUnreached, "member", nameOf(t.s, m.GetId()), "address", m.GetAddress(), "by", reasons.List(by), "duration", lasting)
+		p := fault(reasons.New(reasons.MemberUnreached, "member", t.nameOf(m), "address", m.GetAddress(), "by", reasons.List(by), "duration", lasting))
+		all = append(all, p.Is(unreachedOf(m.GetId())...))
 		if m.GetLeader() && reaching <= len(voters)/2 {
-			t.addNew(reasons.LeaderUnreached, "member", nameOf(t.s, m.GetId()))
+			all = append(all, action(reasons.New(reasons.LeaderUnreached, "member", t.nameOf(m))).Follows(unreachedOf(m.GetId())...))
 		}
 	}
+	return all
 }
 
-// addMembers reports which members are missing, and what that means for the cluster.
-func (t *sentenceWriter) addMembers() {
-	silent := slices.DeleteFunc(membersIn(t.s, v1.MemberState_MEMBER_STATE_SILENT), (*v1.StatusMember).GetPlannedOutage)
-	if t.in.Leader == "" {
-		t.addNew(reasons.NoLeader, "users", reasons.Flag(t.f.users.BootNeedsLeader))
-	}
-	if t.in.Leader == "" || t.in.Stale {
-		t.addNew(reasons.StatusOld, "member", nameOf(t.s, t.in.AnsweredBy))
-	}
-	if t.in.Leader == "" && len(t.in.State.Members()) == 0 {
-		t.addNew(reasons.MemberStarted, "member", nameOf(t.s, t.in.AnsweredBy))
-	}
-	for _, m := range silent {
-		lasting := ""
-		if m.GetSilentDuration() != nil {
-			lasting = duration.Seconds(m.GetSilentDuration().AsDuration())
-		}
-		t.addNew(reasons.MemberSilent, "member", nameOf(t.s, m.GetId()), "address", t.addressOf(m), "duration", lasting, "without_vote", reasons.Flag(!m.GetVoter()),
-			"runs", reasons.Flag(t.in.Runs != nil && t.in.Runs(m.GetId())))
-	}
-	t.addUnreachable()
+// action returns a note that the finding of its cause shows.
+func action(r *v1.Reason) *problem {
+	p := note(r)
+	p.Adds.Actions = present(r)
+	return p
+}
+
+// members returns what is wrong with the members.
+func (t *sources) members() []*problem {
+	all := slices.Concat(t.missingMembers(), t.unreachable())
 	for _, m := range membersIn(t.s, v1.MemberState_MEMBER_STATE_BEHIND) {
-		t.addNew(reasons.MemberBehind, "member", nameOf(t.s, m.GetId()))
+		p := faultIf(m.GetVoter(), reasons.New(reasons.MemberBehind, "member", t.nameOf(m)))
+		p.Planned = m.GetPlannedOutage()
+		all = append(all, p.Is(memberBehind))
 	}
 	for _, c := range t.in.Conflicts {
-		t.addConflict(c)
+		all = append(all, fault(t.conflict(c)))
 	}
 	if t.in.Pace.unsteady() {
-		t.addNew(reasons.LeaderChanges, t.in.Pace.args()...)
+		p := note(reasons.New(reasons.LeaderChanges, t.in.Pace.args()...))
+		all = append(all, p.Advises(reasons.New(reasons.FixLeaderChanges, "flags", t.in.Pace.Flags)))
 	}
 	for _, m := range membersIn(t.s, v1.MemberState_MEMBER_STATE_DIVERGED) {
-		t.addNew(reasons.EventCode(fsm.EventMemberDiverged), "name", nameOf(t.s, m.GetId()))
+		all = append(all, fault(reasons.New(reasons.EventCode(fsm.EventMemberDiverged), "name", t.nameOf(m))))
 	}
-	t.addQuorum(len(silent))
+	return append(all, t.quorum()...)
 }
 
-// addQuorum reports a quorum that is lost, or that the next failure would lose.
-func (t *sentenceWriter) addQuorum(silent int) {
-	rows := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
-	voters := len(rows)
-	asked := len(slice.Filter(rows, func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED }))
-	answering := len(slice.Filter(rows, func(m *v1.StatusMember) bool { return whatif.Available(m.GetState()) }))
-	switch {
-	case t.in.Leader != "":
-		if voteMissing(t.s) && answering == voters/2+1 {
-			risk := reasons.New(reasons.QuorumAtRisk, "answering", reasons.Number(answering), "voters", reasons.Number(voters))
-			if silent == 1 {
-				reasons.With(t.sentences[slices.IndexFunc(t.sentences, func(r *v1.Reason) bool { return r.GetCode() == reasons.MemberSilent })], risk)
-			} else {
-				t.add(risk)
-			}
-		}
-	case silent == 0 && asked == voters && voters > 0:
-		t.addNew(reasons.LeaderMissing, "member", nameOf(t.s, t.in.AnsweredBy))
-	default:
-		t.addNew(reasons.MembersNeeded, "voters", reasons.NumberOrEmpty(voters))
-	}
-}
+func (t *sources) nameOf(m *v1.StatusMember) string { return cmp.Or(m.GetName(), m.GetId()) }
 
-// addConflict reports a refused process and the member that it conflicts with, or a member
+// conflict names a refused process and the member that it conflicts with, or a member
 // that lost data.
-func (t *sentenceWriter) addConflict(c *peerv1.Conflict) {
+func (t *sources) conflict(c *peerv1.Conflict) *v1.Reason {
 	name := nameOf(t.s, c.GetMember())
 	switch own := t.s.GetEpoch(); {
 	case c.GetLostEntries() > 0:
-		t.addNew(reasons.MemberLostEntries, "member", name, "entries", reasons.Number(c.GetLostEntries()))
+		return reasons.New(reasons.MemberLostEntries, "member", name, "entries", reasons.Number(c.GetLostEntries()))
 	case c.GetEpoch() == 0:
 		address := t.in.State.Member(c.GetMember()).GetRaftAddress()
-		t.addNew(reasons.MemberTwice, "member", name, "address", address, "other", c.GetAddress())
+		return reasons.New(reasons.MemberTwice, "member", name, "address", address, "other", c.GetAddress())
 	case c.GetEpoch() > own:
-		t.addNew(reasons.MemberRestoredBeside, "member", name, "address", c.GetAddress())
+		return reasons.New(reasons.MemberRestoredBeside, "member", name, "address", c.GetAddress())
 	default:
-		t.addNew(reasons.MemberOfOldEpoch, "member", name, "address", c.GetAddress())
+		return reasons.New(reasons.MemberOfOldEpoch, "member", name, "address", c.GetAddress())
 	}
 }
 
 // addressOf returns the address of a member. If the state has no record of the member
 // yet, only its Raft address is known.
-func (t *sentenceWriter) addressOf(m *v1.StatusMember) string {
+func (t *sources) addressOf(m *v1.StatusMember) string {
 	return cmp.Or(slice.Find(t.in.Unrecorded, (*v1.Member).GetId, m.GetId()).GetRaftAddress(), m.GetAddress())
 }
 

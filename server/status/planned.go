@@ -10,6 +10,7 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
+	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/stop"
@@ -60,24 +61,12 @@ func awaySinceDrain(m *v1.StatusMember, n *v1.Node, now time.Time) bool {
 	return !whatif.Available(m.GetState()) && m.GetSilentDuration().AsDuration() < drainedFor+time.Second
 }
 
-// onlyPlanned reports whether planned work is in progress, and explains all that is missing.
-func onlyPlanned(s *v1.Status, in Input, f facts, at cachedPlacement) bool {
-	m := s.GetMaintenance()
-	if m.GetState() == maintenance.Stopped || m == nil && !slices.ContainsFunc(f.nodes, isDrained) {
-		return false
+// workInProgress reports whether a maintenance runs, or a node is drained without one.
+func workInProgress(m *v1.Maintenance, nodes []*v1.Node) bool {
+	if m != nil {
+		return m.GetState() != maintenance.Stopped
 	}
-	if s.GetState() != v1.StatusState_STATUS_STATE_DEGRADED {
-		return s.GetState() == v1.StatusState_STATUS_STATE_OK
-	}
-	if faulty(s, in, f) || at.shortUndrained || anyBelow(s, (*v1.ServiceStatus).GetFloor) || belowFloorOfPlace(in, f.nodes) {
-		return false
-	}
-	// Without another fault, the remaining shortages and stand-ins come from the drains.
-	return !slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool {
-		return !whatif.Available(m.GetState()) && m.GetVoter() && !m.GetPlannedOutage()
-	}) && !slices.ContainsFunc(f.nodes, func(n *v1.Node) bool {
-		return !f.away[n.GetId()] && f.unwell(n)
-	}) && !slices.ContainsFunc(f.backoffs(in.Now), func(b nodeBackoff) bool { return !isDrained(in.State.Node(b.node)) })
+	return slices.ContainsFunc(nodes, isDrained)
 }
 
 // belowFloorOfPlace reports whether a zone or region has fewer ready nodes than its floor in force.
@@ -126,41 +115,47 @@ func usersWithoutNode(c *whatif.Cluster) (all []*v1.Reason) {
 	return all
 }
 
-// addPlannedWork reports the maintenance, and the hosts that are away for planned work.
-func (t *sentenceWriter) addPlannedWork() {
-	if t.s.GetPlannedWork() && t.s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
-		t.addNew(reasons.PlannedWork)
+// usersWithoutNode returns the users who have an outage, also if an operator has accepted it.
+func (t *sources) usersWithoutNode() []*problem {
+	return some(t.f.withoutNode, func(r *v1.Reason) *problem {
+		n := t.in.State.Node(r.GetArgs()["node"])
+		p := fault(r).Is(usersWaitFor(n.GetId())...).Follows(lossOfNode(n.GetId())...)
+		p.Fix.Step = t.undrainOneOf(present(n))
+		for _, l := range t.losses {
+			includes := func(effect *v1.Reason) bool { return includesUsers(effect, r) }
+			if !isDrained(n) && slices.ContainsFunc(l.Effects, includes) { // the node would stand in
+				p.Follows(l.key)
+			}
+		}
+		return p
+	})
+}
+
+// includesUsers reports whether an effect already says that some users have no node.
+func includesUsers(effect, users *v1.Reason) bool {
+	stores := subject.Values(effect, "stores")
+	sameStore := len(stores) == 0 || slices.Contains(stores, users.GetArgs()["store"])
+	isOther := func(service string) bool { return !slices.Contains(subject.Services(effect), service) }
+	return effect.GetCode() == reasons.EffectUnserved && sameStore && !slices.ContainsFunc(subject.Services(users), isOther)
+}
+
+// plannedOutages returns the nodes and members that are away for planned work.
+func (t *sources) plannedOutages() (all []*problem) {
+	if r := t.aboutNodes(reasons.PlannedOutage, func(n *v1.Node) bool { return t.f.away[n.GetId()] }); r != nil {
+		all = append(all, fault(r))
 	}
-	for _, why := range t.f.withoutNode[:min(len(t.f.withoutNode), 5)] {
-		t.add(why)
+	if away := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage); len(away) > 0 {
+		r := reasons.New(reasons.PlannedMemberOutage, "members", reasons.List(slice.Map(away, t.nameOf)))
+		all = append(all, faultIf(slices.ContainsFunc(away, (*v1.StatusMember).GetVoter), r))
 	}
-	if m := t.s.GetMaintenance(); m != nil {
-		t.addNodes(reasons.MaintenanceOverdue, func(n *v1.Node) bool { return maintenance.Find(m, n.GetId()).GetOverdue() })
-		t.add(maintenance.Summary(m))
-		if why := maintenance.NoCaller(m); why != nil {
-			t.add(why)
+	for _, p := range all {
+		p.Planned = t.f.drainsAreHarmless
+		if p.Planned || !t.f.workInProgress {
+			p.Effects = nil // it stays a note beside a failure or a stopped maintenance
 		}
 	}
-	if open := slice.Map(slice.Filter(t.f.nodes, t.leftOpen), (*v1.Node).GetId); len(open) > 0 {
-		t.addNew(reasons.GrantLeftOpen, "actor", t.in.State.Maintenance().GetActor(), "granted", reasons.List(open))
-	}
-	t.addNodes(reasons.PlannedOutage, func(n *v1.Node) bool { return t.f.away[n.GetId()] })
-	away := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage)
-	if names := slice.Map(away, func(m *v1.StatusMember) string { return nameOf(t.s, m.GetId()) }); len(names) > 0 {
-		t.addNew(reasons.PlannedMemberOutage, "members", reasons.List(names))
-	}
+	return all
 }
 
 // isLost reports whether a node is down, and not for planned work.
 func (f *facts) isLost(n *v1.Node) bool { return isDown(n) && !f.away[n.GetId()] }
-
-// inMaintenance reports whether the maintenance will undrain a node.
-func (t *sentenceWriter) inMaintenance(n *v1.Node) bool {
-	e := maintenance.Find(t.s.GetMaintenance(), n.GetId())
-	return e.GetPhase() == maintenance.Draining || maintenance.Granted(e) || e.GetFailure() != nil
-}
-
-// leftOpen reports whether the command of an aborted maintenance may still run on a node.
-func (t *sentenceWriter) leftOpen(n *v1.Node) bool {
-	return maintenance.LeftOpen(t.in.State.Maintenance(), n)
-}

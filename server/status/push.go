@@ -9,6 +9,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
 // pushStore has what the nodes of one store report about Stalwart's push.
@@ -24,10 +25,10 @@ type pushStore struct {
 	served, moves bool
 }
 
-// pushProblems returns the push shards that have several processes or none. fails is true if a
-// shard has none although Roster runs them. Where the operator does, a process may be on a host
+// pushProblems returns the push shards that have several processes or none. A shard without one is a
+// fault only if Roster runs them. Where the operator does, a process may be on a host
 // that Roster does not know.
-func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
+func pushProblems(nodes []*v1.Node) (all []*problem) {
 	stores := map[string]*pushStore{}
 	for _, n := range slice.Filter(nodes, record.Live) {
 		for _, d := range n.GetDaemons() {
@@ -45,11 +46,11 @@ func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
 			continue
 		}
 		if missing := s.missing(name); missing != nil {
-			all, fails = append(all, missing), fails || len(s.listed) > 0
+			all = append(all, faultIf(len(s.listed) > 0, missing))
 		}
-		all = append(all, s.repeated(name)...)
+		all = append(all, notes(s.repeated(name)...)...)
 	}
-	return all, fails
+	return problems.Limited(all)
 }
 
 func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
@@ -77,7 +78,7 @@ func (s *pushStore) missing(store string) *v1.Reason {
 		return nil // the report of its daemon may be older than that of the service
 	}
 	var shards []string
-	for shard := uint32(1); shard <= s.total && len(shards) < maxSimilar; shard++ {
+	for shard := uint32(1); shard <= s.total && len(shards) < problems.MostSimilar; shard++ {
 		if len(s.senders[shard]) == 0 {
 			shards = append(shards, reasons.Number(shard))
 		}

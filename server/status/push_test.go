@@ -7,6 +7,7 @@ import (
 
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
 func TestStatusNamesPushShardsWithSeveralProcessesOrNone(t *testing.T) {
@@ -58,7 +59,8 @@ func TestStatusNamesPushShardsWithSeveralProcessesOrNone(t *testing.T) {
 		"an old process":          {nodes: []*v1.Node{node("a", 2, []uint32{1, 2, 1}, listed, old), node("b", 2, nil, listed)}, want: []string{"PUSH_REPEATED 1 a a"}},
 		"an own service":          {nodes: []*v1.Node{node("a", 2, one, lists("own", v1.ServiceState_SERVICE_STATE_STARTING))}, want: []string{"PUSH_MISSING 2"}},
 	} {
-		all, fails := pushProblems(c.nodes)
+		found := problems.Link(pushProblems(c.nodes))
+		all, fails := found.Sentences(), found.State() != ok
 		var got []string
 		for _, r := range all {
 			a := r.GetArgs()

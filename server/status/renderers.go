@@ -1,16 +1,20 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/party"
+	"roster/server/internal/problems"
 )
 
 // rendererProblems returns the balancers that may not run the current file.
-func rendererProblems(state *fsm.State, now time.Time) (all []*v1.Reason) {
+func rendererProblems(state *fsm.State, now time.Time) []*problem {
+	var all []*v1.Reason
 	for _, r := range state.Renderers() {
 		switch at := r.GetReportTime().AsTime(); {
 		case party.RendererRevoked(state, r):
@@ -21,5 +25,11 @@ func rendererProblems(state *fsm.State, now time.Time) (all []*v1.Reason) {
 			all = append(all, reasons.With(reasons.New(reasons.RendererFailing, "name", r.GetName()), reasons.Quote(r.GetFailure())))
 		}
 	}
-	return all
+	return some(all, func(r *v1.Reason) *problem { return fault(r).Is(rendererOf(r.GetArgs()["name"])...) })
+}
+
+// zone returns what is wrong with the DNS zone and its secondaries.
+func (t *sources) zone() []*problem {
+	faults := slice.Map(slices.Concat(t.f.zone.faults, t.in.SecondaryFaults), fault)
+	return problems.Limited(slices.Concat(faults, notes(t.f.zone.warnings...), notes(t.in.SecondaryWarnings...)))
 }

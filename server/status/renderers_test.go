@@ -12,14 +12,15 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"
+	"roster/server/internal/problems"
 )
 
 func TestARendererMayMissOneReport(t *testing.T) {
 	log := fixture.New(t)
 	expect := func(missed time.Duration, want ...string) {
 		t.Helper()
-		problems := rendererProblems(log.Machine.State(), time.Now().Add((missed+1)*render.ReportEvery))
-		if got := slice.Map(problems, (*v1.Reason).GetCode); !slices.Equal(got, want) {
+		found := rendererProblems(log.Machine.State(), time.Now().Add((missed+1)*render.ReportEvery))
+		if got := slice.Map(problems.Link(found).Sentences(), (*v1.Reason).GetCode); !slices.Equal(got, want) {
 			t.Errorf("after %d missed reports: %v, want %v", missed, got, want)
 		}
 	}

@@ -39,7 +39,7 @@ func poolsWithSpares(view placement.View, now *placement.Target) map[string]bool
 }
 
 // willReplace reports whether Roster gives the slot of a failing service to another node by itself.
-func (t *sentenceWriter) willReplace(x serviceFailure) bool {
+func (t *sources) willReplace(x serviceFailure) bool {
 	pool := record.Assignment(t.in.State.Node(x.node), x.service).GetPool()
 	latest := t.in.Now.Add(t.f.policy.GetReplaceAfter().AsDuration())
 	return t.f.poolsWithSpares[pool] && t.forbidsReplacement(pool, latest) == nil
@@ -47,7 +47,7 @@ func (t *sentenceWriter) willReplace(x serviceFailure) bool {
 
 // standInDue says when a service whose check fails gets a stand-in, or returns nil. A broken floor, safe
 // mode and a canary have their own sentences.
-func (t *sentenceWriter) standInDue(x serviceFailure) *v1.Reason {
+func (t *sources) standInDue(x serviceFailure) *v1.Reason {
 	n, row := t.in.State.Node(x.node), t.s.GetServices()[x.service]
 	if row.GetReady() < row.GetFloorInForce() || t.s.GetSafeMode() != nil || t.s.GetRollout().GetCanary() != nil {
 		return nil

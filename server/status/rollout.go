@@ -11,6 +11,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
 // Rollout returns the operator's last order and its progress. It is computed from the
@@ -109,35 +110,50 @@ func CanaryFailed(r *v1.Rollout) bool {
 	return r.GetPause() != nil && (r.GetCanary().GetFailure() != nil || r.GetPause().GetActor() == "")
 }
 
-// addRolloutWaits reports what a running rollout waits for, apart from its moves.
-func (t *sentenceWriter) addRolloutWaits() {
+// canary returns what a running rollout waits for, apart from its moves.
+func (t *sources) canary() (all []*problem) {
 	r := t.s.GetRollout()
 	revision := reasons.Number(r.GetRevision())
 	if r.GetState() == v1.RolloutState_ROLLOUT_STATE_ABORTING {
-		t.addNew(reasons.RolloutAborting, "revision", revision)
+		all = notes(reasons.New(reasons.RolloutAborting, "revision", revision))
 	}
+	var why *v1.Reason
 	switch c := r.GetCanary(); {
 	case c == nil, r.GetPause() != nil, t.f.outside.canaryWaits != nil:
+		return all
 	case len(c.GetNodes()) == 0:
-		t.addNew(reasons.CanaryBegins, "revision", revision)
+		why = reasons.New(reasons.CanaryBegins, "revision", revision)
 	case c.GetPromoteTime() != nil:
-		t.addNew(reasons.CanaryRuns, t.until(c.GetPromoteTime(), "revision", revision, "nodes", reasons.List(c.GetNodes()))...)
+		why = reasons.New(reasons.CanaryRuns, t.until(c.GetPromoteTime(), "revision", revision, "nodes", reasons.List(c.GetNodes()))...)
 	default:
-		t.addNew(reasons.CanaryRuns, "revision", revision, "nodes", reasons.List(c.GetNodes()), "duration", duration.Seconds(t.f.policy.GetRollout().GetBake().AsDuration()))
+		bake := duration.Seconds(t.f.policy.GetRollout().GetBake().AsDuration())
+		why = reasons.New(reasons.CanaryRuns, "revision", revision, "nodes", reasons.List(c.GetNodes()), "duration", bake)
 	}
+	return append(all, note(why).Is(canaryOrPause))
 }
 
-// addRolloutFixes reports how the operator can continue or revert a paused rollout.
-func (t *sentenceWriter) addRolloutFixes() {
+// pause returns a paused rollout. After a failed canary, the next step is to go back.
+func (t *sources) pause() []*problem {
 	r := t.s.GetRollout()
 	if r.GetPause() == nil {
-		return
+		return nil
+	}
+	why, failure := rollout.PauseReason(r.GetPause()), r.GetCanary().GetFailure()
+	if !t.f.hasOtherSource(failure) {
+		reasons.With(why, failure)
 	}
 	back := ""
 	if !t.in.State.RolloutOrder().GetAborting() && r.GetFromRevision() != 0 && r.GetFromRevision() != r.GetRevision() {
 		back = reasons.Number(r.GetFromRevision())
 	}
-	t.addNew(reasons.FixResumeRollout, "revision", back)
+	p := faultIf(CanaryFailed(r), why).Advises(reasons.New(reasons.FixResumeRollout, "revision", back))
+	p.Is(canaryOrPause).Follows(lossOfNode(namedIn(failure)...)...)
+	p.Adds = problems.Addition{Actions: present(bare(why)), Rank: rankStoppedWork}
+	if CanaryFailed(r) && back != "" {
+		p.Fix.Step = run("roster rollout abort")
+		p.Adds.Next = always(p.Fix.Step)
+	}
+	return present(p)
 }
 
 // reverted returns a reason if the current revision is an automatic rollback after a

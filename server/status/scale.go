@@ -6,36 +6,64 @@ import (
 	"time"
 
 	"roster/fsm/record"
+	"roster/internal/harm"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
 // resizeShown is how long status names a change of a pool's size.
 const resizeShown = 10 * time.Minute
 
-// lacksNodes reports whether a pool does not get the nodes that its load needs.
-func lacksNodes(s *v1.PoolSize) bool { return s.GetLimit() != nil }
+// limitOf returns why a pool has too few nodes for its load, or nil.
+func (t *sources) limitOf(pool string) *v1.Reason {
+	return slice.Find(t.s.GetScaledPools(), (*v1.PoolSize).GetPool, pool).GetLimit()
+}
 
-// addSizes reports the pools that lack nodes, those that their load has just resized, and capped figures.
-func (t *sentenceWriter) addSizes() {
-	var all []*v1.Reason
+// sizes returns the pools that lack nodes, those that their load has just resized, and capped figures.
+func (t *sources) sizes() (all []*problem) {
 	for _, s := range t.s.GetScaledPools() {
 		byLoad := s.GetReason().GetArgs()["load"] != ""
-		if lacksNodes(s) {
-			all = append(all, t.withAbsent(s.GetLimit()))
+		if s.GetLimit() != nil {
+			all = append(all, t.overload(s))
 		} else if byLoad && t.in.Now.Sub(s.GetChangeTime().AsTime()) < resizeShown {
 			size := reasons.New(reasons.PoolHasSize, t.since(s.GetChangeTime(), "pool", s.GetPool(), "size", reasons.Number(s.GetSize()))...)
-			all = append(all, reasons.With(size, s.GetReason()))
+			all = append(all, note(reasons.With(size, s.GetReason())))
 		}
 	}
-	addEach(t, all, itself)
-	addEach(t, t.in.Capped, itself)
+	return append(problems.Limited(all), some(t.in.Capped, note)...)
+}
+
+// overload returns the problem of a pool that does not get the nodes that its load needs.
+func (t *sources) overload(s *v1.PoolSize) *problem {
+	p := fault(t.withAbsent(s.GetLimit()))
+	for _, l := range t.losses {
+		if p.Cause.GetCode() == reasons.PoolOverloaded && t.slowsPool(l, s.GetPool()) {
+			p.Adds = problems.Addition{Actions: present(p.Cause), Rank: rankLoad}
+			return p.Follows(l.key)
+		}
+	}
+	if t.shortageOverloads(s.GetPool()) {
+		p.Follows(shortageOfPool(s.GetPool())...)
+	}
+	return p.Is(overloadOf(s.GetPool())...)
+}
+
+// slowsPool reports whether a loss has taken a service of a pool, and says that clients may be slow.
+func (t *sources) slowsPool(l *loss, pool string) bool {
+	for id, services := range l.services {
+		inPool := func(service string) bool { return record.Assignment(t.in.State.Node(id), service).GetPool() == pool }
+		if slices.ContainsFunc(services, inPool) {
+			return harm.Among(l.Effects, reasons.EffectMayBeSlow, reasons.EffectBelowFloor)
+		}
+	}
+	return false
 }
 
 // withAbsent completes the advice to add nodes. Drained nodes may make it needless. The size of the
 // pool includes its nodes that are down, so it lacks more if they stay away.
-func (t *sentenceWriter) withAbsent(limit *v1.Reason) *v1.Reason {
+func (t *sources) withAbsent(limit *v1.Reason) *v1.Reason {
 	if limit.GetCode() != reasons.PoolLacksNodes {
 		return limit
 	}
@@ -46,9 +74,9 @@ func (t *sentenceWriter) withAbsent(limit *v1.Reason) *v1.Reason {
 	return reasons.With(named, limit.GetDetails()...)
 }
 
-// addMissingFigures names the nodes that lack the metric by which their pool scales. That does not
+// missingFigures returns the nodes that lack the metric by which their pool scales. That does not
 // degrade the cluster: the pool keeps its nodes.
-func (t *sentenceWriter) addMissingFigures() {
+func (t *sources) missingFigures() (all []*problem) {
 	for _, missing := range t.in.MissingMetrics {
 		scale := slice.Find(t.in.effective().GetPools(), (*v1.Pool).GetName, missing.GetPool()).GetScale()
 		if scale == nil {
@@ -57,10 +85,11 @@ func (t *sentenceWriter) addMissingFigures() {
 		live := slice.Filter(missing.GetNodes(), func(id string) bool { return record.Live(t.in.State.Node(id)) })
 		sends := func(id string) bool { return record.SendsFigures(t.in.State.Node(id)) }
 		if old := slices.DeleteFunc(slices.Clone(live), sends); len(old) > 0 {
-			t.addNew(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))
+			all = append(all, note(reasons.New(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))))
 		}
 		if others := slice.Filter(live, sends); len(others) > 0 {
-			t.add(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others))
+			all = append(all, note(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others)))
 		}
 	}
+	return all
 }

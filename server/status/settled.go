@@ -3,10 +3,9 @@ package status
 import (
 	"slices"
 
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm/record"
 )
 
 // settled reports whether nothing moves and nothing will move soon. This requires that:

@@ -6,11 +6,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/proto/reasons"
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
 )
 
 // standIn lists the services that a node runs for a pool without a slot there.
@@ -21,19 +20,26 @@ type standIn struct {
 	ready    bool
 	since    *timestamppb.Timestamp
 	reason   *v1.Reason
-	wanted   bool // by standInNeeded, or because a floor still depends on it
+	needed   bool // by standInNeeded
+	wanted   bool // it is needed, or a floor still depends on it
 }
 
-// addActionsTaken reports what Roster has done about losses.
-func (t *sentenceWriter) addActionsTaken() {
-	if r := t.s.GetRollout().GetReverted(); r != nil {
-		t.add(r)
-	}
-	addEach(t, t.standIns(), t.standIn)
-	t.addSizes()
+// standInProblems returns the stand-ins. One that is still needed degrades the cluster.
+func (t *sources) standInProblems() []*problem {
+	return some(t.standIns(), func(l standIn) *problem {
+		p := faultIf(l.needed, t.standIn(l))
+		p.Planned, p.Priority = t.f.drainsAreHarmless, late
+		if p.Cause.GetCode() == reasons.StandInLeftOver {
+			p.Follows(keptOn(l.node.GetId())...)
+		}
+		if len(t.s.GetShortages())+len(t.losses) > 0 {
+			p.Effects, p.Priority = nil, 0 // those say what users notice
+		}
+		return p.Follows(lossOfNode(namedIn(p.Cause)...)...)
+	})
 }
 
-func (t *sentenceWriter) standIn(l standIn) *v1.Reason {
+func (t *sources) standIn(l standIn) *v1.Reason {
 	args := t.since(l.since, "node", l.node.GetId(), "services", reasons.List(l.services), "pool", l.pool)
 	if l.pool != "" && !l.wanted {
 		return reasons.With(reasons.New(reasons.StandInLeftOver, args...), t.keptFor(l))
@@ -48,7 +54,7 @@ func (t *sentenceWriter) standIn(l standIn) *v1.Reason {
 
 // keptFor explains why an unneeded stand-in still runs: a node has returned, but has not
 // been up long enough to count as stable. It names the node that will be stable last.
-func (t *sentenceWriter) keptFor(l standIn) *v1.Reason {
+func (t *sources) keptFor(l standIn) *v1.Reason {
 	var last *v1.Node
 	var until time.Time
 	for _, n := range t.f.recentlyReturned(l.node, l.pool) {
@@ -64,7 +70,7 @@ func (t *sentenceWriter) keptFor(l standIn) *v1.Reason {
 
 // standIns returns the services that running nodes serve without a slot, with one entry
 // for each node and pool.
-func (t *sentenceWriter) standIns() (standIns []standIn) {
+func (t *sources) standIns() (standIns []standIn) {
 	for _, n := range t.f.nodes {
 		if isDown(n) {
 			continue
@@ -83,7 +89,9 @@ func (t *sentenceWriter) standIns() (standIns []standIn) {
 			l.services = append(l.services, a.GetService())
 			l.ready = l.ready && record.Ready(n, a.GetService())
 			row := t.s.GetServices()[a.GetService()]
-			l.wanted = l.wanted || t.f.standInNeeded(n, a) || slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce()
+			keepsFloor := slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce()
+			l.needed = l.needed || t.f.standInNeeded(n, a)
+			l.wanted = l.wanted || l.needed || keepsFloor
 			if a.GetChangeTime().AsTime().Before(l.since.AsTime()) {
 				l.since = a.GetChangeTime()
 			}
@@ -92,8 +100,8 @@ func (t *sentenceWriter) standIns() (standIns []standIn) {
 	return standIns
 }
 
-// losses are the services that pools have lost, and the nodes that returned recently.
-type losses struct {
+// gaps are the services that pools have lost, and the nodes that returned recently.
+type gaps struct {
 	// slots are the nodes that have a slot in the pool, but have lost the service.
 	slots map[poolService][]*v1.Node
 	// back are the nodes of each pool that have returned, but do not count as stable yet.
@@ -102,11 +110,11 @@ type losses struct {
 
 type poolService struct{ pool, service string }
 
-func (f *facts) findLosses() *losses {
-	if f.losses != nil {
-		return f.losses
+func (f *facts) findGaps() *gaps {
+	if f.gaps != nil {
+		return f.gaps
 	}
-	f.losses = &losses{slots: map[poolService][]*v1.Node{}, back: map[string][]*v1.Node{}}
+	f.gaps = &gaps{slots: map[poolService][]*v1.Node{}, back: map[string][]*v1.Node{}}
 	for _, n := range f.nodes {
 		lately := f.cameBackLately(n)
 		for _, a := range n.GetAssignments() {
@@ -115,14 +123,14 @@ func (f *facts) findLosses() *losses {
 				continue
 			}
 			if at := (poolService{pool, a.GetService()}); record.Lost(n, a.GetService(), f.policy, f.now) {
-				f.losses.slots[at] = append(f.losses.slots[at], n)
+				f.gaps.slots[at] = append(f.gaps.slots[at], n)
 			}
-			if lately && !slices.Contains(f.losses.back[pool], n) {
-				f.losses.back[pool] = append(f.losses.back[pool], n)
+			if lately && !slices.Contains(f.gaps.back[pool], n) {
+				f.gaps.back[pool] = append(f.gaps.back[pool], n)
 			}
 		}
 	}
-	return f.losses
+	return f.gaps
 }
 
 func (f *facts) cameBackLately(n *v1.Node) bool {
@@ -141,7 +149,7 @@ func (f *facts) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 	if f.standIns[n.GetId()][a.GetService()] == "" {
 		return false
 	}
-	lost := f.findLosses().slots[poolService{a.GetPool(), a.GetService()}]
+	lost := f.findGaps().slots[poolService{a.GetPool(), a.GetService()}]
 	return f.short[a.GetPool()] || f.floorShort[a.GetService()] != nil || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
 }
 
@@ -154,7 +162,7 @@ func (f *facts) kept(n *v1.Node, a *v1.Assignment) bool {
 // services.
 func (f *facts) missing(beside *v1.Node, pool string, services []string) (ids []string) {
 	for _, service := range services {
-		for _, n := range f.findLosses().slots[poolService{pool, service}] {
+		for _, n := range f.findGaps().slots[poolService{pool, service}] {
 			if n != beside {
 				ids = append(ids, n.GetId())
 			}
@@ -167,7 +175,7 @@ func (f *facts) missing(beside *v1.Node, pool string, services []string) (ids []
 // recentlyReturned returns the nodes, among n and those of the pool, that have returned
 // but are not stable yet. n keeps its stand-ins for the pool until they are stable.
 func (f *facts) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
-	back := f.findLosses().back[pool]
+	back := f.findGaps().back[pool]
 	if f.cameBackLately(n) && !slices.Contains(back, n) {
 		back = append(slices.Clone(back), n)
 	}

@@ -9,9 +9,11 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 )
 
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
@@ -68,10 +70,10 @@ func TestAStandInNamesTheNodesThatItReplaces(t *testing.T) {
 		{"nothing is lost", []*v1.Node{handMade("node-5", "web", false, "webdav")}, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: noon.Add(10 * time.Minute)}, f: facts{now: noon.Add(10 * time.Minute), nodes: c.nodes, standIns: c.standIns, policy: policy}}
+			w := &sources{s: &v1.Status{}, in: Input{Now: noon.Add(10 * time.Minute)}, f: facts{now: noon.Add(10 * time.Minute), nodes: c.nodes, standIns: c.standIns, policy: policy}}
 			w.f.short = map[string]bool{"web": strings.HasPrefix(c.name, "a pool that is short")}
-			w.addActionsTaken()
-			if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
+			sentences := problems.Link(w.standInProblems()).Sentences()
+			if got := strings.Join(reasons.Keys(sentences), "\n"); got != c.want {
 				t.Errorf("got\n%s\nnot\n%s", got, c.want)
 			}
 		})
@@ -102,7 +104,7 @@ func TestAStandInForAFlappingNodeShowsItsEnd(t *testing.T) {
 		back.ReturnTime, back.Flaps = minutes(3), flaps
 		now := minutes(3).AsTime().Add(30 * time.Second)
 		substitute := handMade("node-7", "web", true, "webdav")
-		w := &sentenceWriter{in: Input{Now: now}, f: facts{now: now, nodes: []*v1.Node{back, substitute}, policy: policy}}
+		w := &sources{in: Input{Now: now}, f: facts{now: now, nodes: []*v1.Node{back, substitute}, policy: policy}}
 		if got := reasons.Key(w.keptFor(standIn{node: substitute, pool: "web"})); got != want {
 			t.Errorf("%d times: %q, not %q", flaps, got, want)
 		}
@@ -126,11 +128,11 @@ func TestPlansAskForApprovalWithTheExactCommand(t *testing.T) {
 		v1.PlanState_PLAN_STATE_APPROVED: "",
 		v1.PlanState_PLAN_STATE_REJECTED: "",
 	} {
-		w := &sentenceWriter{s: &v1.Status{
+		w := &sources{s: &v1.Status{
 			Topology: &v1.StatusTopology{}, Plans: []*v1.ProposedPlan{{Id: "ab12", Cause: v1.Cause_CAUSE_REPAIR, State: state, Plan: move}},
 		}}
-		w.addFixes()
-		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != want {
+		sentences := problems.Link(w.plans()).Sentences()
+		if got := strings.Join(reasons.Keys(sentences), "\n"); got != want {
 			t.Errorf("%v: got\n%s\nnot\n%s", state, got, want)
 		}
 	}
@@ -143,9 +145,9 @@ func TestABackoffIsReportedUntilItEnds(t *testing.T) {
 		4:  "SERVICE_IN_BACKOFF failures=2 left=6m node=node-3 service=imap until=2026-05-04T12:10:00Z (QUOTED text=no greeting)",
 		10: "",
 	} {
-		w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: facts{nodes: []*v1.Node{n}}}
-		w.addWaits()
-		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != want {
+		w := &sources{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: facts{nodes: []*v1.Node{n}}}
+		sentences := slice.Map(w.backoffs(), func(p *problem) *v1.Reason { return p.Cause })
+		if got := strings.Join(reasons.Keys(sentences), "\n"); got != want {
 			t.Errorf("after %d minutes: got\n%s\nnot\n%s", after, got, want)
 		}
 	}
@@ -160,18 +162,10 @@ func TestABackoffIsNotReportedWhereTheServiceIsNotWanted(t *testing.T) {
 		mailbox []string
 		want    int
 	}{{[]string{"imap", "webdav"}, 1}, {[]string{"imap"}, 0}} {
-		w := &sentenceWriter{in: Input{Now: minutes(1).AsTime()}, f: facts{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
+		w := &sources{in: Input{Now: minutes(1).AsTime()}, f: facts{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
 		if got := len(w.f.backoffs(w.in.Now)); got != c.want {
 			t.Errorf("the pool has %q: %d backoffs are reported, want %d", c.mailbox, got, c.want)
 		}
-	}
-}
-
-func TestALongListIsCutWithANumber(t *testing.T) {
-	w := &sentenceWriter{}
-	addEach(w, make([]*v1.Reason, maxSimilar+3), itself)
-	if len(w.sentences) != maxSimilar+1 || reasons.Key(w.sentences[maxSimilar]) != "MORE_LIKE_THIS more=3" {
-		t.Errorf("%q", w.sentences)
 	}
 }
 
@@ -199,9 +193,9 @@ func TestANodeIsNotRecommendedForHandingOverWhereThatWouldStopWhatItServes(t *te
 			"FIX_ADD_TO_POOL node=node-3",
 		},
 	} {
-		w := &sentenceWriter{s: &v1.Status{Topology: &v1.StatusTopology{}}, f: facts{now: noon, nodes: []*v1.Node{n}, held: c.held}}
-		w.addFixes()
-		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
+		w := &sources{s: &v1.Status{Topology: &v1.StatusTopology{}}, f: facts{now: noon, nodes: []*v1.Node{n}, held: c.held}}
+		sentences := present(slice.Map(w.unusedNodes(), func(p *problem) *v1.Reason { return p.Advice })...)
+		if got := strings.Join(reasons.Keys(sentences), "\n"); got != c.want {
 			t.Errorf("got\n%s\nnot\n%s", got, c.want)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"roster/cmd/internal/table"
-	"roster/internal/errtext"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +27,7 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
 			text, complete = longer, complete+1
 		} else if look.height(text)+2 <= lines {
-			text += "• " + errtext.Line(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
+			text += "• " + table.Cut(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
 		}
 	}
 	if complete < len(all) {
@@ -82,6 +81,9 @@ func (l Look) finding(f *v1.Finding) string {
 		return out.String()
 	}
 	out.WriteString("\n")
+	if f.GetSeverity() == v1.Severity_SEVERITY_WARNING {
+		out.WriteString(l.Paint.Warn("This is a warning. It does not change the state.") + "\n")
+	}
 	add(l.Paint.Bold("Users:  "), f.GetEffects()...)
 	add(l.Paint.Bold("Cause:  "), f.GetCause())
 	add(l.Paint.Dim("Roster: "), f.GetActions()...)

@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"roster/cmd/internal/table"
@@ -42,14 +41,7 @@ func Modes(s *v1.Status) []string {
 	if s.GetSafeMode() != nil && s.GetState() != v1.StatusState_STATUS_STATE_SAFE_MODE {
 		modes = append(modes, "safe mode")
 	}
-	if s.GetState() == v1.StatusState_STATUS_STATE_OK && slices.ContainsFunc(s.GetFindings(), risksMail) {
-		modes = append(modes, "mailboxes at risk") // the state stays OK for monitoring
-	}
 	return modes
-}
-
-func risksMail(f *v1.Finding) bool {
-	return slices.ContainsFunc(f.GetEffects(), func(r *v1.Reason) bool { return r.GetCode() == reasons.EffectMailAtRisk })
 }
 
 func plannedWork(s *v1.Status) []string {

@@ -10,9 +10,9 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/harm"
 	"roster/internal/slice"
 	"roster/proto/english"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -60,7 +60,7 @@ func Headline(look Look, s *v1.Status) string {
 }
 
 func headline(look Look, s *v1.Status, remarks []string) []string {
-	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(reasons.State(s.GetState())))}
+	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(harm.Headline(s)))}
 	parts = append(parts, slice.Map(remarks, look.Paint.Warn)...)
 	if topology := s.GetTopology(); topology != nil {
 		parts = append(parts, topologyTitle(topology))

@@ -17,9 +17,9 @@ export function findings(status) {
   ];
 }
 
-function fault({ effects, cause, actions, fix }) {
+function fault({ effects, cause, actions, fix, severity }) {
   const row = (name, reasons) => reasons[0] && [h("dt", null, name), h("dd", null, reasons.map((reason) => h("p", null, reason.text)))];
-  return h("dl", { class: "finding" }, row("Users", effects), row("Cause", [cause]), row("Roster", actions), row("Next", [fix]));
+  return h("dl", { class: "finding" }, row(severity === "warning" ? "Warning" : "Users", effects), row("Cause", [cause]), row("Roster", actions), row("Next", [fix]));
 }
 
 function note({ cause, fix }) {

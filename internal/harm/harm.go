@@ -1,0 +1,72 @@
+// Package harm compares effects on users, and gives the first words of a status. It is pure, and must not
+// decide what is wrong.
+package harm
+
+import (
+	"slices"
+
+	"roster/internal/slice"
+	"roster/proto/english"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// effects has the codes of all effects, the worst one last.
+var effects = []string{
+	reasons.EffectNone,
+	reasons.EffectServed,
+	reasons.EffectMayBeSlow,
+	reasons.EffectMailWaits,
+	reasons.EffectBelowFloor,
+	reasons.EffectUnknown,
+	reasons.EffectMayFail,
+	reasons.EffectMailAtRisk,
+	reasons.MailboxesAway,
+	reasons.UsersOffline,
+	reasons.EffectUnserved,
+}
+
+// Rank is greater for a worse effect. It is 0 for any other code.
+func Rank(code string) int { return slices.Index(effects, code) + 1 }
+
+// Of returns the rank of the worst among some effects.
+func Of(all ...*v1.Reason) int { return Rank(Worst(all...).GetCode()) }
+
+// Worst returns the first of the worst effects, or nil.
+func Worst(all ...*v1.Reason) (worst *v1.Reason) {
+	for _, effect := range all {
+		if Rank(effect.GetCode()) > Rank(worst.GetCode()) {
+			worst = effect
+		}
+	}
+	return worst
+}
+
+// Among reports whether one of some effects has one of the codes.
+func Among(all []*v1.Reason, codes ...string) bool {
+	return slices.ContainsFunc(all, func(r *v1.Reason) bool { return slices.Contains(codes, r.GetCode()) })
+}
+
+// Headline returns the state for people. It promises nothing that a finding contradicts.
+func Headline(s *v1.Status) string {
+	faults := slice.Filter(s.GetFindings(), func(f *v1.Finding) bool { return len(f.GetEffects()) > 0 })
+	switch {
+	case s.GetState() == v1.StatusState_STATUS_STATE_OK && len(faults) > 0:
+		return "OK, with " + english.Count(len(faults), "warning")
+	case s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED && lacksNodes(s):
+		return "DEGRADED"
+	}
+	return reasons.State(s.GetState())
+}
+
+// lacksNodes reports whether a service has not reached its floor, or some users have no node.
+func lacksNodes(s *v1.Status) bool {
+	for _, row := range s.GetServices() {
+		if row.GetReady() < row.GetFloor() {
+			return true
+		}
+	}
+	return slices.ContainsFunc(s.GetFindings(), func(f *v1.Finding) bool {
+		return Among(f.GetEffects(), reasons.EffectUnserved, reasons.MailboxesAway)
+	})
+}

@@ -1,0 +1,73 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// backoffs returns the services that are not placed on a node for now. A backoff is a fault while planned
+// work lacks nodes, since it may be the cause.
+func (t *sources) backoffs() []*problem {
+	lacksNodes := len(t.s.GetShortages())+len(t.f.away) > 0 || voteMissing(t.s) || slices.ContainsFunc(t.f.nodes, t.f.standsIn)
+	all := some(t.f.backoffs(t.in.Now), func(b nodeBackoff) *problem {
+		p := faultIf(t.f.workInProgress && lacksNodes && !isDrained(t.in.State.Node(b.node)), t.inBackoff(b))
+		p.NoSentence, p.Alike, p.Priority = t.f.hasOtherSource(p.Cause), problems.Except(p.Cause, "service"), late
+		p.Advises(reasons.New(reasons.FixRetryService, "node", b.node))
+		return p.Follows(lossOfNode(b.node)...)
+	})
+	return adviseOnce(all)
+}
+
+// retry returns how to end the first backoff, or nil.
+func (t *sources) retry() *v1.Reason {
+	if all := t.f.backoffs(t.in.Now); len(all) > 0 {
+		return reasons.New(reasons.FixRetryService, "node", all[0].node)
+	}
+	return nil
+}
+
+// nodeBackoff is a service that is not placed on a node for now.
+type nodeBackoff struct {
+	node    string
+	backoff *v1.Backoff
+	until   time.Time
+}
+
+func (f *facts) backoffs(now time.Time) (all []nodeBackoff) {
+	for _, n := range f.nodes {
+		for _, backoff := range n.GetBackoffs() {
+			if until, ok := record.BackoffUntil(n, backoff.GetService(), now); ok && f.suits(n, backoff.GetService()) {
+				all = append(all, nodeBackoff{n.GetId(), backoff, until})
+			}
+		}
+	}
+	return all
+}
+
+// suits reports whether a node may get a service back after the backoff. This is true if
+// the node is in a pool that has the service, or is in no pool.
+func (f *facts) suits(n *v1.Node, service string) bool {
+	elsewhere := false
+	for _, a := range n.GetAssignments() {
+		if a.GetPool() == "" || a.GetStandIn() {
+			continue
+		}
+		if slices.Contains(f.pools[a.GetPool()], service) {
+			return true
+		}
+		elsewhere = true
+	}
+	return !elsewhere
+}
+
+func (t *sources) inBackoff(b nodeBackoff) *v1.Reason {
+	return reasons.With(reasons.New(reasons.ServiceInBackoff, t.until(timestamppb.New(b.until),
+		"service", b.backoff.GetService(), "node", b.node, "failures", reasons.Number(b.backoff.GetFailures()))...), b.backoff.GetReason())
+}

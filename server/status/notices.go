@@ -1,0 +1,47 @@
+package status
+
+import (
+	"slices"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/internal/taskreload"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// notices returns what the agents warn of, and what they cannot observe.
+func (t *sources) notices() []*problem {
+	all := slice.Map(slices.Concat(slice.Map(slice.Filter(t.f.nodes, record.Live), record.Notices)...), t.notice)
+	// A refused reload keeps all running nodes from taking a lost task. So its fix is the next step of that loss.
+	refused := slice.Filter(all, func(p *problem) bool { return slices.Contains(p.From, lossOfTask) })
+	if len(refused) > 0 {
+		why := reasons.Merged(slice.Map(refused, func(p *problem) *v1.Reason { return p.Shown }))[0]
+		_, fix := reasons.CutFix(why)
+		refused[0].Adds = problems.Addition{Actions: present(why), Next: always(fix), Rank: rankReload}
+	}
+	return problems.Limited(all)
+}
+
+func (t *sources) notice(notice record.Notice) *problem {
+	n := t.in.State.Node(notice.Node)
+	p := faultIf(notice.MayHideFailure() && !record.Observes(n), notice.Reason())
+	p.Planned, p.Priority = t.f.away[notice.Node], late
+	p.Shown = reasons.OfNotice(notice.Notice, "", reasons.List(notice.Services))
+	p.Shown.Args["nodes"] = notice.Node
+	p.Alike = problems.Except(p.Shown, "nodes")
+	switch {
+	case p.Cause.GetArgs()["what"] == "health":
+		same := faultOf(n, notice.GetText())
+		p.Alike = "health " + same
+		p.Follows(lossWithFault(notice.Node + " " + same)...)
+	case subject.Flaps(p.Cause):
+		p.Follows(lossOfNode(notice.Node)...)
+	case notice.GetCode() == taskreload.Fails:
+		p.Priority = early
+		p.Follows(lossOfTask)
+	}
+	return p
+}

@@ -1,0 +1,138 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// causeOfOutage returns why some users of Dovecot are offline.
+func causeOfOutage(outage *v1.Reason) *v1.Reason { return outage.GetDetails()[0] }
+
+// offlineUsers returns the users of Dovecot who cannot log in.
+func (t *sources) offlineUsers() []*problem {
+	return some(t.f.users.Outages, func(outage *v1.Reason) *problem {
+		why := causeOfOutage(outage)
+		p := &problem{Cause: outage, Shown: why, Severity: problems.FloorBroken, Effects: present(bare(outage))}
+		p.Fix = problems.Fix{Command: run(listNodes), Checks: subject.Is(why, reasons.PeerUnreached, reasons.PeerUntrusted)}
+		for _, l := range t.losses {
+			if slices.Contains(l.outages, outage) {
+				return p.Follows(l.key)
+			}
+		}
+		return p.Is(offlineAt(sortedList(subject.Nodes(why)))...)
+	})
+}
+
+// failingOwners returns a loss for each Dovecot that fails while it runs only for its users.
+func (t *sources) failingOwners(known []*loss) (all []*loss) {
+	for _, why := range slice.Map(t.f.users.Outages, causeOfOutage) {
+		node := why.GetArgs()["node"]
+		if why.GetCode() != reasons.UserHostFails || slices.ContainsFunc(known, func(l *loss) bool { return l.has(node) }) {
+			continue
+		}
+		p := &problem{Cause: bare(why), NoSentence: true, Fix: problems.Fix{Command: run(agentCheck, "on", node)}}
+		all = append(all, &loss{problem: p, services: map[string][]string{node: nil}})
+	}
+	return all
+}
+
+// explainsOutage reports whether some users are offline because of a loss.
+func (t *sources) explainsOutage(l *loss, outage *v1.Reason) bool {
+	if subject.Has(outage, reasons.OldUserHost) && len(l.failures) > 0 {
+		return false // those daemons are on the new machine
+	}
+	if !subject.Has(outage, reasons.UsersArrive, reasons.NoNodeForUsers) {
+		return l.isNamedIn(outage)
+	}
+	return slices.ContainsFunc(t.in.State.UserTable(outage.GetArgs()["store"]).GetHosts(), func(h *v1.UserHost) bool {
+		wasFenced := h.GetOff() && l.has(h.GetNode())
+		hasUsers := func(service string) bool { return record.HasUsers(t.in.State.Node(h.GetNode()), service) }
+		return wasFenced || slices.ContainsFunc(l.services[h.GetNode()], hasUsers)
+	})
+}
+
+// describeOutage says in a loss what its users wait for. If that is the operator, it is the next step.
+func (t *sources) describeOutage(l *loss) {
+	own := max(slices.IndexFunc(l.outages, l.isNamedIn), 0)
+	why, next := reasons.CutFix(causeOfOutage(l.outages[own]))
+	if why.GetCode() != reasons.UserHostFails {
+		l.Actions = slices.Insert(l.Actions, 0, why)
+	}
+	if isBeingFenced := why.GetArgs()["by"] != ""; isBeingFenced && next == nil {
+		next = run(watchStatus)
+	}
+	if why.GetCode() == reasons.UsersStillOpen && t.hasJustFailed(l) {
+		return // its agent is closing the mailboxes, so nobody should power the host off
+	}
+	if next != nil && t.s.GetSafeMode() == nil { // in safe mode, the cause is probably not on this host
+		l.Fix.Step = next
+	}
+}
+
+// closingTakes is how long the agent of a failing Dovecot may need to give its users up.
+const closingTakes = time.Minute
+
+// hasJustFailed reports whether a service of a loss was still ready a short time ago.
+func (t *sources) hasJustFailed(l *loss) bool {
+	return slices.ContainsFunc(l.failures, func(x serviceFailure) bool {
+		since := record.Assignment(t.in.State.Node(x.node), x.service).GetUnreadyTime()
+		return t.in.Now.Sub(since.AsTime()) < closingTakes
+	})
+}
+
+// isFenced reports whether the host of a node is known to be off.
+func (t *sources) isFenced(id string) bool {
+	n := t.in.State.Node(id)
+	hosts := t.in.State.UserTable(record.Users(n).GetStore()).GetHosts()
+	return !t.in.State.Retired(id, n.GetInstance()) && slice.Find(hosts, (*v1.UserHost).GetInstance, n.GetInstance()).GetOff()
+}
+
+// userFaults returns what is wrong with guards, fences and the links between Dovecots.
+func (t *sources) userFaults() []*problem {
+	return problems.Limited(append(slice.Map(t.f.users.Faults, t.userFault), notes(t.f.users.Notes...)...))
+}
+
+func (t *sources) userFault(r *v1.Reason) *problem {
+	p, nodes := fault(r), subject.Nodes(r)
+	if subject.Is(r, reasons.NoUserGuard, reasons.UserHostSilent) {
+		p.Follows(lossOfNode(nodes...)...)
+		p.Adds = problems.Addition{Actions: present(r), Rank: rankGuard}
+	}
+	if r.GetCode() != reasons.NoUserGuard {
+		return p
+	}
+	if opensOthers(r) {
+		p.Effects = present(reasons.New(reasons.EffectMailAtRisk))
+	} else if slices.ContainsFunc(nodes, t.mayOpenOthers) {
+		p.Effects = present(reasons.New(reasons.EffectUnknown))
+	}
+	p.Priority = early
+	p.Fix.Checks = p.Fix.Checks && len(r.GetDetails()) > 0 // otherwise its advice is that command
+	return p.Is(anyGuard).Is(guardOf(nodes...)...)
+}
+
+// opensOthers reports whether a fault is a Dovecot that runs without its guard.
+func opensOthers(r *v1.Reason) bool {
+	return r.GetCode() == reasons.NoUserGuard && r.GetArgs()["runs"] != ""
+}
+
+// mayOpenOthers reports whether a node serves a store with groups, and its guard is not proven.
+func (t *sources) mayOpenOthers(id string) bool {
+	n := t.in.State.Node(id)
+	return !record.Users(n).GetGuard().GetProven() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
+		return record.IsDovecot(n, c) && record.Serving(n, c.GetName()) && usergroup.On(t.in.State.UserTable(c.GetStorage()).GetGrouping())
+	})
+}
+
+// mixedUsers warns of Dovecots that share a store without groups. A proxy of the operator may make that safe.
+func (t *sources) mixedUsers() []*problem {
+	return some(record.MixedUsers(t.f.nodes), func(r *v1.Reason) *problem { return newProblem(problems.Warning, r) })
+}
