@@ -12,6 +12,8 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/internal/subject"
+	"roster/internal/waits"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -19,22 +21,21 @@ import (
 
 // obstacle finds out whether a wait can only end after an operator does something.
 type obstacle struct {
-	// why is the obstacle of the last read, or nil. since is when the reads began to show one.
-	why   *v1.Reason
+	// block is that of the last read. since is when the reads began to show one.
+	block
 	since time.Time
 }
 
-// confirm returns why the wait should end now, or nil if it may continue. found is the
-// current obstacle, or nil.
-func (o *obstacle) confirm(found *v1.Reason) *v1.Reason {
-	if o.why == nil || patienceFor(o.why) != patienceFor(found) {
+// confirm returns why the wait should end now, or nil if it may continue.
+func (o *obstacle) confirm(found block) *v1.Reason {
+	if o.why == nil || o.patience != found.patience {
 		o.since = time.Now()
 	}
-	o.why = found
-	if time.Since(o.since) < patienceFor(found) {
+	o.block = found
+	if time.Since(o.since) < found.patience {
 		return nil
 	}
-	return found
+	return found.why
 }
 
 // atDeadline returns the obstacle for which a wait has reached its deadline, or nil.
@@ -46,48 +47,52 @@ func (o *obstacle) atDeadline(ctx context.Context) *v1.Reason {
 }
 
 // settleObstacle returns why a cluster cannot settle until an operator does something, or until
-// after the deadline of the wait. It returns nil if the cluster may settle.
-func settleObstacle(ctx context.Context, s *v1.Status) *v1.Reason {
+// after the deadline of the wait.
+func settleObstacle(ctx context.Context, s *v1.Status) block {
 	if why := pauseReason(s); why != nil {
-		return why
+		return block{why: why}
 	}
-	return surestObstacle(ctx, s, waitsOf(s))
+	return surestBlock(ctx, s, waits.Problems(s))
 }
 
 // drainObstacle returns why a draining node cannot become empty: it is down, no other node can
-// take over its services, or no move may be made there. It returns nil if the node can become
-// empty.
-func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
+// take over its services, or no move may be made there.
+func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) block {
 	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		// Only its agent can end its services, which may still run.
-		return reasons.With(eligible.NodeReason(eligible.Down, node),
+		why := reasons.With(eligible.NodeReason(eligible.Down, node),
 			reasons.New(reasons.FixStartAgents, "nodes", node.GetId()), reasons.New(reasons.FixRemoveNode, "node", node.GetId()))
+		return block{why, aMoment}
 	}
 	if code := eligible.AgentBlocks(node); code != eligible.Yes {
-		return eligible.NodeReason(code, node)
+		return block{eligible.NodeReason(code, node), aMoment}
 	}
 	needsMove, forbidden := movesLeft(ctx, node, s)
 	if forbidden != nil {
-		return forbidden
+		return block{forbidden, aMoment}
 	}
 	if why := pauseReason(s); why != nil && len(needsMove) > 0 {
-		return why
+		return block{why: why}
 	}
-	// Status lists only the first queues.
-	waits := record.AwaitedQueues(node, time.Time{})
-	if record.RunningQueueMove(node) != nil {
-		waits = nil
+	var holding []*v1.Problem
+	moves := record.RunningQueueMove(node) != nil || slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), node.GetId())
+	})
+	if !moves { // status lists only the first queues
+		for _, queue := range record.AwaitedQueues(node, time.Time{}) {
+			holding = append(holding, &v1.Problem{Cause: queue, Wait: waits.Of(queue)})
+		}
 	}
-	for _, r := range waitsOf(s) {
-		if !holdsDrain(r, node, needsMove) {
+	for _, p := range waits.Problems(s) {
+		if !holdsDrain(p.GetCause(), node, needsMove) {
 			continue
 		}
-		if r.GetCode() == reasons.FloorShort && !bringsNodeBack(s.GetMaintenance()) {
-			return r // no node can take the service
+		if p.GetCause().GetCode() == reasons.FloorShort && !bringsNodeBack(s.GetMaintenance()) {
+			return block{sentenceOf(s, p), aMoment} // no node can take the service
 		}
-		waits = append(waits, r)
+		holding = append(holding, p)
 	}
-	return surestObstacle(ctx, s, waits)
+	return surestBlock(ctx, s, holding)
 }
 
 // movesLeft returns the next move of each service of a draining node, or why one of them is forbidden.
@@ -108,17 +113,17 @@ func movesLeft(ctx context.Context, node *v1.Node, s *v1.Status) (_ map[string]v
 			return nil, why
 		}
 		for _, f := range s.GetFreezes() {
-			if why := freeze.Reason(f); freeze.Covers(f.GetScope(), node, move) && outlastsWait(ctx, why) {
-				return nil, why
+			if freeze.Covers(f.GetScope(), node, move) && outlastsWait(ctx, f.GetExpireTime()) {
+				return nil, freeze.Reason(f)
 			}
 		}
 	}
 	return needsMove, nil
 }
 
-// holdsDrain reports whether the drain of a node depends on what a sentence names.
+// holdsDrain reports whether the drain of a node depends on a cause.
 func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) bool {
-	serves := slices.ContainsFunc(servicesOf(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
+	serves := slices.ContainsFunc(subject.Services(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
 	here := r.GetArgs()["node"] == node.GetId() && len(needsMove) > 0
 	starts := r.GetArgs()["action"] == enum.Word(v1.Action_ACTION_START) && serves // the replacement
 	switch r.GetCode() {
@@ -133,7 +138,7 @@ func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) boo
 	case reasons.UsersMove, reasons.UsersOffline:
 		return node.GetUserGroups() > 0 && r.GetArgs()["store"] == record.Users(node).GetStore()
 	case reasons.MoveHeld:
-		mayBeAmongThem := hasDetail(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
+		mayBeAmongThem := subject.Has(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
 		return here || starts || mayBeAmongThem
 	}
 	return here || starts
@@ -146,10 +151,6 @@ func pauseReason(s *v1.Status) *v1.Reason {
 		return nil
 	}
 	return reasons.With(reasons.New(reasons.RolloutPaused, "actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())), p.GetReason())
-}
-
-func hasDetail(r *v1.Reason, code string) bool {
-	return slices.ContainsFunc(r.GetDetails(), func(detail *v1.Reason) bool { return detail.GetCode() == code })
 }
 
 // otherSentences returns the sentences of a status that have a different reason code.

@@ -1,22 +1,24 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/maintenance"
 	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/internal/waits"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// This file has the rule for all waits. A wait needs an operator if a decision holds it. It also does
-// if a fault holds it, and Roster does nothing that could end this fault.
+// This file has the rule for exit code 5. A wait needs an operator if a decision holds it. It also does
+// if it needs a repair, and Roster does nothing that could bring one.
 
 // How long a wait must see an obstacle before it ends.
 const (
@@ -28,166 +30,81 @@ const (
 	wholeWait = time.Duration(math.MaxInt64)
 )
 
-// faults has the patience for each fault that can hold a wait.
-var faults = map[string]time.Duration{
-	reasons.FloorBlocksMove: aMoment,
-	reasons.LastNodeOfStore: aMoment,
-	reasons.LastNodeInDNS:   aMoment,
-	reasons.NothingPlaced:   aMoment,
-
-	reasons.OthersUnproven:       nextChecks,
-	reasons.SickNodesNeedIt:      nextChecks,
-	reasons.LastValidCertificate: nextChecks,
-	reasons.SenderFault:          nextChecks,
-	reasons.UsersNotBegun:        nextChecks,
-	reasons.UsersMove:            nextChecks,
-	reasons.UsersOffline:         nextChecks,
-	reasons.EvidenceHolds:        nextChecks,
-	reasons.VerifyAwaited:        nextChecks,
-
-	reasons.ServiceCheckFails: wholeWait,
+// block is something that only an operator can end. The zero value means that there is none.
+type block struct {
+	why      *v1.Reason
+	patience time.Duration
 }
 
-// decisions hold a move until an operator takes them back, or approves.
-var decisions = []string{
-	reasons.RolloutPaused, reasons.PolicyOff, reasons.PolicyNeedsApproval, reasons.SafeModeHolds,
-	reasons.NodeFrozenByHost, reasons.NodeAhead, reasons.NodeCordoned, reasons.ServiceNeverStopped,
-}
-
-// work has the codes of all that ends by itself, and may then end a fault.
-var work = []string{
-	reasons.ServiceStarting, reasons.ServiceUnchecked, reasons.SenderUnchecked, reasons.StartRetried,
-	reasons.DNSPending, reasons.BalancersPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceStays,
-	reasons.SlotAtStake, reasons.NodeSuspect, reasons.NodeNotHeard, reasons.NodeUnconfirmed,
-	reasons.CanaryBegins, reasons.CanaryRuns, reasons.Frozen,
-}
-
-// keepUsers has the causes for which Dovecot's users get no other node without an operator.
-var keepUsers = []string{
-	reasons.NoNodeForUsers, reasons.NoFence, reasons.NodeObserves, reasons.UserHostSilent, reasons.OldUserHost, reasons.PeerUnreached, reasons.PeerUntrusted,
-}
-
-func patienceFor(obstacle *v1.Reason) time.Duration {
-	if obstacle.GetCode() == reasons.RolloutPaused {
-		return 0
-	}
-	if hasDetail(obstacle, reasons.ServiceCheckFails) {
-		return nextChecks
-	}
-	if patience, isFault := faults[obstacle.GetCode()]; isFault {
-		return patience
-	}
-	return aMoment
-}
-
-// waitsOf returns the reasons of a status that may hold a wait.
-func waitsOf(s *v1.Status) []*v1.Reason {
-	// Status names every node that receivers would refuse. The rollout names those that it waits for.
-	isSender := func(r *v1.Reason) bool { return r.GetCode() == reasons.SenderFault }
-	waits := slice.Filter(s.GetRollout().GetWaiting(), isSender)
-	for _, r := range s.GetSentences() {
-		keepsNoService := r.GetCode() == reasons.QueueLeft && !keepsAService(s, r)
-		if !isSender(r) && !keepsNoService {
-			waits = append(waits, r)
+// surestBlock returns the one of some problems that needs an operator and has the least patience.
+func surestBlock(ctx context.Context, s *v1.Status, problems []*v1.Problem) (surest block) {
+	for _, p := range problems {
+		if !needsOperator(ctx, s, p) {
+			continue
 		}
-	}
-	return waits
-}
-
-// keepsAService reports whether a service cannot stop before a queue is empty.
-func keepsAService(s *v1.Status, queue *v1.Reason) bool {
-	codes := codesAbout(s, queue)
-	return codes[reasons.ServiceQueued] || codes[reasons.ServiceDraining]
-}
-
-// codesAbout returns the codes of the sentences about the messages on the node of a queue.
-func codesAbout(s *v1.Status, queue *v1.Reason) map[string]bool {
-	codes := map[string]bool{}
-	for _, r := range s.GetSentences() {
-		if r.GetArgs()["node"] == queue.GetArgs()["node"] && r.GetArgs()["messages"] != "" {
-			codes[r.GetCode()] = true
-		}
-	}
-	return codes
-}
-
-// surestObstacle returns the one of some reasons that needs an operator and has the least patience, or nil.
-func surestObstacle(ctx context.Context, s *v1.Status, waits []*v1.Reason) (surest *v1.Reason) {
-	for _, r := range waits {
-		r = withFailingChecks(s, r)
-		surer := surest == nil || patienceFor(r) < patienceFor(surest)
-		if surer && needsOperator(ctx, s, r) {
-			surest = r
+		if patience := patienceFor(s, p); surest.why == nil || patience < surest.patience {
+			surest = block{sentenceOf(s, p), patience}
 		}
 	}
 	return surest
 }
 
-// withFailingChecks adds the failing checks of its service to a lack of nodes, which ends if they pass.
-func withFailingChecks(s *v1.Status, r *v1.Reason) *v1.Reason {
-	if faults[r.GetCode()] != aMoment && r.GetCode() != reasons.FloorBroken {
-		return r
+// sentenceOf returns the cause of a problem together with its advice.
+func sentenceOf(s *v1.Status, p *v1.Problem) *v1.Reason {
+	return cmp.Or(slice.Find(s.GetSentences(), reasons.Key, reasons.Key(p.GetCause())), p.GetCause())
+}
+
+func patienceFor(s *v1.Status, p *v1.Problem) time.Duration {
+	switch cause := p.GetCause(); {
+	case cause.GetCode() == reasons.ServiceCheckFails:
+		return wholeWait
+	case subject.Is(cause, reasons.MoveHeld, reasons.StartsWaitForNode, reasons.QueueLeft):
+		return aMoment
+	case waits.LacksANode(cause) && !checkFails(s, serviceOf(p)):
+		return aMoment
 	}
-	checks := slice.Filter(s.GetSentences(), func(check *v1.Reason) bool {
-		return check.GetCode() == reasons.ServiceCheckFails && slices.Contains(servicesOf(check), r.GetArgs()["service"])
+	return nextChecks
+}
+
+func checkFails(s *v1.Status, service string) bool {
+	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+		return p.GetCause().GetCode() == reasons.ServiceCheckFails && concerns(p, service)
 	})
-	if len(checks) == 0 {
-		return r
-	}
-	return reasons.With(proto.CloneOf(r), checks...)
 }
 
-// needsOperator reports whether a reason holds a wait until an operator acts.
-func needsOperator(ctx context.Context, s *v1.Status, r *v1.Reason) bool {
-	decided := func(why *v1.Reason) bool { return outlastsWait(ctx, why) }
-	_, isFault := faults[r.GetCode()]
-	switch r.GetCode() {
-	case reasons.MoveHeld, reasons.StartsWaitForNode:
-		return slices.ContainsFunc(r.GetDetails(), decided)
-	case reasons.QueueLeft:
-		return r.GetArgs()["held"] != "" && !codesAbout(s, r)[reasons.QueueMoving]
-	case reasons.VerifyAwaited:
-		isFault = r.GetArgs()["stuck"] != ""
-	case reasons.FloorBroken:
-		isFault = hasDetail(r, reasons.FloorShort)
-	case reasons.UsersMove, reasons.UsersOffline:
-		if within(r, decided) {
-			return true
-		}
-		isFault = within(r, func(why *v1.Reason) bool { return slices.Contains(keepUsers, why.GetCode()) })
+// needsOperator reports whether a problem holds a wait until an operator acts.
+func needsOperator(ctx context.Context, s *v1.Status, p *v1.Problem) bool {
+	w := p.GetWait()
+	switch {
+	case !w.GetBlocks(), p.GetCause().GetCode() == reasons.RolloutPaused: // pauseReason has the pause
+		return false
+	case w.GetEndedBy() == waits.ByTime:
+		return outlastsWait(ctx, w.GetFreezeEndTime())
+	case w.GetEndedBy() == waits.ByRepair:
+		return !mayRepair(ctx, s, p)
 	}
-	return isFault && !mayEnd(ctx, s, r)
+	return true
 }
 
-// outlastsWait reports whether the cause of a held move ends only by an operator's action, or
-// after the deadline of the wait.
-func outlastsWait(ctx context.Context, why *v1.Reason) bool {
-	if why.GetCode() != reasons.Frozen {
-		return slices.Contains(decisions, why.GetCode())
-	}
-	end, err := time.Parse(time.RFC3339, why.GetArgs()["until"])
+// outlastsWait reports whether a freeze ends after the deadline of the wait.
+func outlastsWait(ctx context.Context, end *timestamppb.Timestamp) bool {
 	deadline, bounded := ctx.Deadline()
-	return err == nil && bounded && end.After(deadline)
+	return bounded && end != nil && end.AsTime().After(deadline)
 }
 
-// mayEnd reports whether Roster does something that could end a fault.
-func mayEnd(ctx context.Context, s *v1.Status, fault *v1.Reason) bool {
+// mayRepair reports whether Roster does something that could end a fault.
+func mayRepair(ctx context.Context, s *v1.Status, fault *v1.Problem) bool {
 	if bringsNodeBack(s.GetMaintenance()) {
 		return true
 	}
-	isWork := func(r *v1.Reason) bool {
-		forbidden := within(r, func(why *v1.Reason) bool { return outlastsWait(ctx, why) })
-		return !forbidden && slices.Contains(work, r.GetCode())
-	}
 	anyService := dependsOnOthers(s, fault)
-	return slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool {
-		if r.GetCode() == reasons.MoreReasons {
+	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+		if p.GetCause().GetCode() == reasons.MoreReasons {
 			return mayHideWork(s)
 		}
-		services := servicesOf(r)
-		concerns := anyService || len(services) == 0 || slices.Contains(services, fault.GetArgs()["service"])
-		repairs := r.GetArgs()["replaceable"] != "" || within(r, isWork)
-		return concerns && repairs
+		goesOn := p.GetWait().GetEndedBy() == waits.ByTime && !outlastsWait(ctx, p.GetWait().GetFreezeEndTime())
+		helps := anyService || len(p.GetSubject().GetServices()) == 0 || concerns(p, serviceOf(fault))
+		return goesOn && helps
 	})
 }
 
@@ -199,19 +116,19 @@ func bringsNodeBack(m *v1.Maintenance) bool {
 
 // dependsOnOthers reports whether work on other services may end a fault. It may if the fault concerns
 // several services, or if a move of its service waits for its turn.
-func dependsOnOthers(s *v1.Status, fault *v1.Reason) bool {
-	service := fault.GetArgs()["service"]
-	if service == "" || fault.GetArgs()["restarts"] != "" {
+func dependsOnOthers(s *v1.Status, fault *v1.Problem) bool {
+	if serviceOf(fault) == "" || fault.GetCause().GetArgs()["restarts"] != "" {
 		return true
 	}
-	return slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool {
-		otherDrain := r.GetCode() == reasons.DrainsPending && r.GetArgs()["node"] != fault.GetArgs()["node"]
-		pending := otherDrain || r.GetCode() == reasons.StartsPending
-		return pending && slices.Contains(servicesOf(r), service)
+	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+		elsewhere := !slices.Equal(p.GetSubject().GetNodes(), fault.GetSubject().GetNodes())
+		otherDrain := p.GetCause().GetCode() == reasons.DrainsPending && elsewhere
+		pending := otherDrain || p.GetCause().GetCode() == reasons.StartsPending
+		return pending && concerns(p, serviceOf(fault))
 	})
 }
 
-// mayHideWork reports whether the reasons that a status leaves out may name a start or a drain.
+// mayHideWork reports whether the problems that a status leaves out may name a start or a drain.
 func mayHideWork(s *v1.Status) bool {
 	for _, row := range s.GetServices() {
 		if row.GetReady() < row.GetWanted() {
@@ -221,12 +138,9 @@ func mayHideWork(s *v1.Status) bool {
 	return slices.ContainsFunc(s.GetNodes(), func(n *v1.NodeStatus) bool { return len(n.GetDraining()) > 0 })
 }
 
-func servicesOf(r *v1.Reason) []string {
-	names := r.GetArgs()["service"] + "," + r.GetArgs()["services"]
-	return strings.FieldsFunc(names, func(c rune) bool { return c == ',' })
-}
+// serviceOf returns the one service of a problem, or "".
+func serviceOf(p *v1.Problem) string { return p.GetCause().GetArgs()["service"] }
 
-// within reports whether a reason or one of its details matches, at any depth.
-func within(r *v1.Reason, matches func(*v1.Reason) bool) bool {
-	return matches(r) || slices.ContainsFunc(r.GetDetails(), func(detail *v1.Reason) bool { return within(detail, matches) })
+func concerns(p *v1.Problem, service string) bool {
+	return slices.Contains(p.GetSubject().GetServices(), service)
 }
