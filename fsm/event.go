@@ -22,7 +22,7 @@ const eventOverhead = 512
 // limits.eventBytes. The result must be the same in every build.
 func eventSize(e *v1.Event) int {
 	return eventOverhead + len(e.GetKind()) + len(e.GetActor()) + len(e.GetRequestId()) + len(e.GetNode()) + len(e.GetService()) +
-		len(e.GetPool()) + len(e.GetMember())
+		len(e.GetPool()) + len(e.GetMember()) + incidentSize(e.GetIncident())
 }
 
 // emit records an event of the current command. The caller sets the fields that

@@ -114,6 +114,13 @@ const (
 	EventFenceConfirmed = "fence.confirmed"
 )
 
+// Kinds of the events that NoteIncident records.
+const (
+	eventIncidentBegan   = "incident.began"
+	eventIncidentChanged = "incident.changed"
+	eventIncidentEnded   = "incident.ended"
+)
+
 // Kinds of the events that NoteAccess records.
 const (
 	EventSnapshotSaved = "snapshot.saved"

@@ -181,7 +181,7 @@ func (s commandGenerator) failover(id string) proto.Message {
 		table := &storev1.PutUserTable{Table: &v1.UserTable{Store: id, Epoch: s.m.State().Cluster().GetEpoch(), Version: 1, Hosts: []*v1.UserHost{{Node: id}}}}
 		return rapid.SampledFrom([]proto.Message{
 			&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}, zone, table, &storev1.ConfirmFenced{Id: id},
-			failedRound(freeze, id, within.GetSeconds()), &storev1.ForgetVerifier{Name: freeze},
+			failedRound(freeze, id, within.GetSeconds()), &storev1.ForgetVerifier{Name: freeze}, lostHost(id, true, false),
 		}).Draw(s.t, "report")
 	case 0:
 		return &storev1.DrainNode{Id: id, Drained: rapid.Bool().Draw(s.t, "drained"), Timeout: within}

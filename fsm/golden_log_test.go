@@ -53,6 +53,7 @@ func goldenLog(t *testing.T) []logEntry {
 	b.mustDo(failedRound("office", "node-1", 2))
 	b.mustDo(failedRound("home", "node-1", 1))
 	b.mustDo(&storev1.ForgetVerifier{Name: "home"})
+	b.mustDo(lostHost("node-1", true, true))
 	return b.log
 }
 

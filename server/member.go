@@ -67,6 +67,8 @@ type Member struct {
 	// unreachableLogged keeps locate from logging the same warning repeatedly.
 	unreachableLogged atomic.Bool
 
+	leaderSeen leaderSeen
+
 	abandoned atomic.Bool
 }
 

@@ -34,7 +34,7 @@ Exit codes:
 
 "roster status --check" and "roster verify" have the exit codes of monitoring plugins instead.`,
 		newStatus(sh), newTop(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
-		newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newVerify(sh), newExplain(sh),
+		newIncident(sh), newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newVerify(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),
 		newUI(sh), newDev(sh), newServer(sh),
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),

@@ -22,6 +22,7 @@ var catalogs = []map[string]string{
 	maintenanceTexts,
 	statusTexts,
 	findingTexts,
+	incidentTexts,
 	noticeTexts,
 	dnsTexts,
 	rendererTexts,

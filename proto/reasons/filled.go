@@ -48,6 +48,7 @@ func (f filler) fill(m protoreflect.Message) (protoreflect.Message, bool) {
 	if e, ok := m.Interface().(*v1.Event); ok && e.GetMessage().GetText() == "" {
 		filled := proto.CloneOf(e)
 		filled.Message, filled.Reason = Filled(Event(e)), Filled(e.GetReason())
+		filled.Incident = Filled(e.GetIncident())
 		return filled.ProtoReflect(), true
 	}
 	result := m

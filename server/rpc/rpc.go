@@ -105,6 +105,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterUserGroupServiceServer(s, &userGroupServer{Member: m})
 	v1.RegisterClusterServiceServer(s, cluster)
 	v1.RegisterEventServiceServer(s, &Events{Member: m})
+	v1.RegisterIncidentServiceServer(s, &incidentServer{Member: m})
 	v1.RegisterPlanServiceServer(s, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(s, &Freezes{Member: m})
 	v1.RegisterQueueServiceServer(s, &Queues{Member: m})

@@ -1,0 +1,196 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/cmd/internal/table"
+	"roster/cmd/internal/word"
+	"roster/internal/harm"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/proto/duration"
+	"roster/proto/english"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Incidents returns a table with one row for each incident, from old to new.
+func Incidents(look Look, r *v1.ListIncidentsResponse) string {
+	look = look.forText()
+	t := look.table(">ID", "BEGAN (UTC)", ">LASTED", "STATE", "USERS", "CAUSE")
+	for _, i := range slices.Backward(r.GetIncidents()) {
+		t.Row(i.GetId(), i.GetStartTime().AsTime().Format("01-02 15:04:05"), roughly(between(i.GetStartTime(), i.GetEndTime(), r.GetTime())),
+			incidentState(look, i), table.Paint(look.effectStyle(i.GetEffect()), shortEffect(i, r.GetTime())), shortCause(i))
+	}
+	if len(r.GetIncidents()) == 0 {
+		return "There was no incident.\n"
+	}
+	return t.String() + look.Paint.Dim("Details and timeline: `roster incident get ID`") + "\n"
+}
+
+// Incident returns an incident and its timeline.
+func Incident(look Look, r *v1.GetIncidentResponse) string {
+	look = look.forText()
+	i, now := r.GetIncident(), r.GetTime()
+	title := fmt.Sprint("Incident ", i.GetId())
+	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {
+		title = fmt.Sprint("Planned work ", i.GetId())
+	}
+	head := []string{look.Paint.Bold(title), incidentState(look, i).String(), "began " + word.Time(i.GetStartTime())}
+	head = append(head, "lasted "+roughly(between(i.GetStartTime(), i.GetEndTime(), now)))
+	if i.GetOccurrences() > 1 {
+		head = append(head, fmt.Sprintf("happened %d times", i.GetOccurrences()))
+	}
+	var out strings.Builder
+	look.flow(&out, "", head, " · ")
+	out.WriteString("\n")
+	look.text(&out, look.Paint.Bold("Users:  "), longEffect(i, now))
+	look.text(&out, look.Paint.Bold("Cause:  "), strings.Join(reasons.Texts(i.GetCauses()), "; "))
+	if i.GetEndTime() == nil {
+		look.text(&out, look.Paint.Note("Next:   "), "run `roster status`")
+	}
+	section(&out, timeline(look, r))
+	if n := r.GetOmittedSteps(); n > 0 {
+		fmt.Fprintf(&out, "%s: `roster event list --since %s`\n", english.Count(n, "more step"), reasons.Time(i.GetStartTime().AsTime()))
+	}
+	return out.String()
+}
+
+func timeline(look Look, r *v1.GetIncidentResponse) *table.Table {
+	t := look.table("TIME", ">AFTER", "BY", "WHAT")
+	for _, s := range r.GetSteps() {
+		after := s.GetTime().AsTime().Sub(r.GetIncident().GetStartTime().AsTime()).Round(time.Second)
+		by, what := word.Who(s.GetActor()), reasons.Text(s.GetMessage())
+		if s.GetAutomatic() {
+			by = "Roster"
+		} else if by == "local" { // a cluster without certificates knows no names
+			by = "operator"
+		}
+		if s.GetCount() > 1 {
+			what += ", and again later"
+		}
+		t.Row(word.Clock(s.GetTime()), roughly(after), by, what)
+	}
+	return t
+}
+
+func incidentState(look Look, i *v1.Incident) table.Styled {
+	isActive := slices.ContainsFunc(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return p.GetEndTime() == nil })
+	switch {
+	case i.GetEndTime() != nil:
+		return table.Paint(look.Paint.Dim, "over")
+	case i.GetOccurrences() > 2:
+		return table.Paint(look.Paint.Warn, "flaps")
+	case !isActive:
+		return table.Paint(look.Paint.Warn, "ending")
+	}
+	return table.Paint(look.Paint.Warn, "ongoing")
+}
+
+func (l Look) effectStyle(effect *v1.Reason) func(string) string {
+	switch {
+	case isHarmless(effect):
+		return l.Paint.Good
+	case harm.Of(effect) > harm.Rank(reasons.EffectMayFail):
+		return l.Paint.Bad
+	}
+	return l.Paint.Warn
+}
+
+func isHarmless(effect *v1.Reason) bool {
+	return subject.Is(effect, reasons.EffectNone, reasons.EffectServed)
+}
+
+// effectWords has a few words for each effect.
+var effectWords = map[string]string{
+	reasons.EffectNone:       "not affected",
+	reasons.EffectServed:     "moved to other nodes",
+	reasons.EffectMayBeSlow:  "maybe slow",
+	reasons.EffectBelowFloor: "maybe slow",
+	reasons.EffectMailWaits:  "mail delayed",
+	reasons.EffectUnknown:    "unknown",
+	reasons.EffectMayFail:    "some errors",
+	reasons.EffectMailAtRisk: "mail at risk",
+	reasons.MailboxesAway:    "some offline",
+	reasons.EffectUnserved:   "outage",
+}
+
+func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
+	effect := i.GetEffect()
+	words := cmp.Or(effectWords[effect.GetCode()], reasons.Text(effect))
+	if effect.GetCode() == reasons.UsersOffline {
+		words = effect.GetArgs()["percent"] + " % offline"
+	}
+	if isHarmless(effect) {
+		return words
+	}
+	return words + " for " + totalOf(worstPeriods(i), now)
+}
+
+func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
+	periods := worstPeriods(i)
+	if i.GetEffect().GetCode() == reasons.EffectNone {
+		return effectWords[reasons.EffectNone]
+	}
+	if isHarmless(i.GetEffect()) || len(periods) == 0 {
+		return reasons.Text(i.GetEffect()) + "; clients may have failed for some seconds before Roster noticed"
+	}
+	until := "now"
+	if end := periods[len(periods)-1].GetEndTime(); end != nil {
+		until = word.Clock(end)
+	}
+	return fmt.Sprintf("for %s between %s and %s: %s", totalOf(periods, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
+}
+
+func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {
+	return slice.Filter(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return p.GetEffect().GetCode() == i.GetEffect().GetCode() })
+}
+
+// totalOf returns how long some periods lasted together.
+func totalOf(periods []*v1.IncidentPeriod, now *timestamppb.Timestamp) string {
+	var total time.Duration
+	for _, p := range periods {
+		total += between(p.GetStartTime(), p.GetEndTime(), now)
+	}
+	if slices.ContainsFunc(periods, (*v1.IncidentPeriod).GetMerged) {
+		return "up to " + roughly(total)
+	}
+	return roughly(total)
+}
+
+// shortCause returns the main cause of an incident. It leaves out a long message.
+func shortCause(i *v1.Incident) string {
+	const longest = 100
+	text := table.Cut(reasons.Text(cmp.Or(i.GetCauses()...)), longest)
+	if more := len(i.GetCauses()) - 1; more > 0 {
+		text += ", and " + english.Count(more, "more cause")
+	}
+	if i.GetOccurrences() > 1 {
+		text = fmt.Sprintf("%d times: %s", i.GetOccurrences(), text)
+	} else if slices.ContainsFunc(i.GetObstacles(), subject.Flaps) {
+		text = "again and again: " + text
+	}
+	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {
+		text = "planned: " + text
+	}
+	return text
+}
+
+// between returns the time from start to end, or to now if end is nil. It is at least a second.
+func between(start, end, now *timestamppb.Timestamp) time.Duration {
+	return max(cmp.Or(end, now).AsTime().Sub(start.AsTime()), time.Second)
+}
+
+// roughly returns a duration with at most two units.
+func roughly(d time.Duration) string {
+	if d >= time.Hour {
+		return duration.Text(d.Round(time.Minute))
+	}
+	return duration.Text(d.Round(time.Second))
+}

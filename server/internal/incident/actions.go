@@ -1,0 +1,128 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/client/identity"
+	"roster/fsm"
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// This file chooses the ordinary events that a timeline shows.
+
+// orders are the commands of operators that can cause, hold or end an incident.
+var orders = []string{
+	fsm.EventTopologyApplied, fsm.EventTopologyRolledBack, fsm.EventRolloutPaused, fsm.EventRolloutResumed, fsm.EventRolloutAborted,
+	fsm.EventNodeDrain, fsm.EventNodeUndrain, fsm.EventNodeCordoned, fsm.EventNodeUncordoned, fsm.EventNodeActivated, fsm.EventNodeAdopted,
+	fsm.EventNodeRetried, fsm.EventNodeReplaced, fsm.EventNodeRemoved, fsm.EventFenceConfirmed, fsm.EventQueueMove,
+	fsm.EventFreezeCreated, fsm.EventFreezeEnded, fsm.EventSafeModeOverridden, fsm.EventPlanApproved, fsm.EventPlanRejected,
+	fsm.EventMaintenanceStarted, fsm.EventMaintenanceResumed, fsm.EventMaintenanceAborted,
+	fsm.EventMemberRemoved, fsm.EventRendererForgotten,
+}
+
+// reactions are what Roster does about a failure.
+var reactions = []string{
+	fsm.EventFenceDone, fsm.EventFenceFailed, fsm.EventSafeModeEntered, fsm.EventSafeModeExited, fsm.EventCanaryFailed,
+	fsm.EventMaintenanceStopped, fsm.EventTopologyRolledBack, fsm.EventFreezeExpired,
+}
+
+// progress shows how far planned work is.
+var progress = []string{fsm.EventMaintenanceGranted, fsm.EventMaintenanceNodeDone, fsm.EventMaintenanceStopped}
+
+// actions returns what operators and Roster did, and when nodes came back. events has the oldest first.
+func actions(i *v1.Incident, events []*v1.Event) (all []step) {
+	standIns := map[string]bool{}
+	for _, e := range events {
+		s := newStep(e.GetTime(), reasons.Event(e))
+		isOwn := slices.Contains(i.GetNodes(), e.GetNode())
+		// Roster may react before the next status shows the fault.
+		early := i.GetStartTime().AsTime().Sub(e.GetTime().AsTime())
+		reacts := slices.Contains(reactions, e.GetKind()) || e.GetKind() == fsm.EventAssignmentStandIn
+		reactsEarly := reacts && early < 2*time.Second
+		switch kind := e.GetKind(); {
+		case slices.Contains(orders, kind) && !byMember(e):
+			s.Actor, s.minor = e.GetActor(), !isOwn
+		case early > 0 && !reactsEarly:
+			continue
+		case i.GetKind() == Planned && slices.Contains(progress, kind):
+			s.Automatic, s.minor = true, kind == fsm.EventMaintenanceGranted
+		case isOwn && (kind == fsm.EventNodeUp || kind == fsm.EventNodeDrained):
+			s.Automatic = kind == fsm.EventNodeDrained
+		case i.GetKind() == Planned:
+			continue
+		case reactsTo(i, e):
+			s.Automatic = true
+		case startsFor(i, e):
+			standIns[e.GetNode()+" "+e.GetService()] = true
+			s.Message = reasons.New(reasons.IncidentStandIn, "nodes", e.GetNode(), "services", e.GetService(),
+				"stand_in", reasons.Flag(kind == fsm.EventAssignmentStandIn))
+			s.Automatic = true
+		case kind == fsm.EventServiceReady && (isOwn || standIns[e.GetNode()+" "+e.GetService()]):
+			delete(standIns, e.GetNode()+" "+e.GetService())
+			s.Message = reasons.New(reasons.IncidentReady, "nodes", e.GetNode(), "services", e.GetService(), "again", reasons.Flag(isOwn))
+		default:
+			continue
+		}
+		all = appendStep(all, s)
+	}
+	return all
+}
+
+func byMember(e *v1.Event) bool {
+	who, err := identity.Parse(e.GetActor())
+	return err == nil && who.Role == identity.Member
+}
+
+// reactsTo reports whether an event is something that Roster did about an incident.
+func reactsTo(i *v1.Incident, e *v1.Event) bool {
+	if !slices.Contains(reactions, e.GetKind()) {
+		return false
+	}
+	if e.GetNode() != "" {
+		return slices.Contains(i.GetNodes(), e.GetNode())
+	}
+	return nearAChange(i, e)
+}
+
+// nearAChange reports whether the effect of an incident changed at about the time of an event.
+func nearAChange(i *v1.Incident, e *v1.Event) bool {
+	isNear := func(at *timestamppb.Timestamp) bool { return at.AsTime().Sub(e.GetTime().AsTime()).Abs() < together }
+	return slices.ContainsFunc(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return isNear(p.GetStartTime()) || isNear(p.GetEndTime()) })
+}
+
+// startsFor reports whether an event starts a service in the place of a node of an incident.
+func startsFor(i *v1.Incident, e *v1.Event) bool {
+	if e.GetKind() != fsm.EventAssignmentStandIn && e.GetKind() != fsm.EventAssignmentStart {
+		return false
+	}
+	for _, why := range subject.WithDetails(e.GetReason()) {
+		isReplaced := func(node string) bool { return node != e.GetNode() && slices.Contains(i.GetNodes(), node) }
+		if slices.ContainsFunc(subject.Values(why, "node", "nodes", "missing"), isReplaced) {
+			return true
+		}
+	}
+	return slices.Contains(subject.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
+}
+
+// appendStep adds a step. Services that start or become ready together are one step.
+func appendStep(all []step, s step) []step {
+	if !subject.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
+		return append(all, s)
+	}
+	for _, earlier := range slices.Backward(all) {
+		if s.GetTime().AsTime().Sub(earlier.GetTime().AsTime()) > sameStep {
+			break
+		}
+		a, b := earlier.GetMessage(), s.GetMessage()
+		if a.GetCode() == b.GetCode() && a.GetArgs()["again"] == b.GetArgs()["again"] {
+			earlier.Message = withNames(a, b, "nodes", "services")
+			return all
+		}
+	}
+	return append(all, s)
+}

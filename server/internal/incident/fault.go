@@ -1,0 +1,186 @@
+package incident
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"roster/internal/harm"
+	"roster/internal/maintenance"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// fault is the part of a finding that concerns one node, one member or one other subject. A finding may
+// have nodes that failed hours apart, so incidents consist of faults.
+type fault struct {
+	// key stays the same while the fault lasts, also when its cause becomes better known.
+	key string
+	// node may be empty.
+	node string
+	*origin
+}
+
+// origin is what the faults of one finding share.
+type origin struct {
+	kind          v1.IncidentKind
+	cause, effect *v1.Reason
+	obstacles     []*v1.Reason
+	// firstStart means that some service has not reached its floor yet.
+	firstStart bool
+}
+
+// serviceFaults all say that a node does not serve. One outage of a node goes through several of them.
+var serviceFaults = []string{
+	reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.DaemonFails, reasons.ServiceHasGrade, reasons.ObservationUnknown,
+	reasons.UserHostLost, reasons.UserHostSilent, reasons.UserHostFails, reasons.UsersStillOpen, reasons.VerifyFails, reasons.BalancerCannotUse,
+}
+
+// consequences can have their own findings for a moment before and after that of their cause.
+var consequences = []string{
+	reasons.FloorBroken, reasons.FloorNotReached, reasons.FloorShort, reasons.PoolShort, reasons.StandInServes, reasons.ServiceInBackoff,
+	reasons.SafeModeOn, reasons.UsersArrive, reasons.NoNodeForUsers, reasons.UsersWithoutNode, reasons.PoolOverloaded,
+}
+
+// symptoms show that something is wrong before Roster knows what.
+var symptoms = []string{
+	reasons.NodeSuspect, reasons.ObservationUnknown, reasons.ServiceHasGrade, reasons.UserHostLost, reasons.UserHostFails,
+	reasons.UsersStillOpen, reasons.VerifyFails, reasons.BalancerCannotUse, reasons.MembersSilent, reasons.MemberSilent,
+}
+
+// isSilence reports whether a cause is a host that is not heard. That is another fault than a sick daemon there.
+func isSilence(cause *v1.Reason) bool {
+	return subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost, reasons.MembersSilent)
+}
+
+// weight is greater for a cause that explains more.
+func weight(cause *v1.Reason) int {
+	switch {
+	case subject.Is(cause, consequences...):
+		return 0
+	case subject.Is(cause, symptoms...):
+		return 1
+	}
+	return 2
+}
+
+// patience returns how long a fault must last to be recorded. Agents restart and services start for the
+// first time without any harm.
+func (o *origin) patience() time.Duration {
+	switch {
+	case weight(o.cause) == 0 && o.firstStart:
+		return 30 * time.Second
+	case weight(o.cause) == 0, subject.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
+		return 5 * time.Second
+	case o.kind == Fault && subject.Is(o.effect, reasons.EffectNone, reasons.EffectUnknown):
+		return 5 * time.Second
+	}
+	return 0
+}
+
+// faultsIn returns the faults and the planned work in a status, the worst first.
+func faultsIn(s *v1.Status) (all []fault) {
+	for _, f := range s.GetFindings() {
+		needsOperator := f.GetSeverity() >= problems.Degraded || f.GetCause().GetCode() == reasons.MaintenanceStopped
+		if needsOperator && len(f.GetEffects()) > 0 && !f.GetPlanned() {
+			all = append(all, faultsOf(s, f)...)
+		}
+	}
+	return append(all, plannedWork(s)...)
+}
+
+func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
+	o := &origin{
+		kind:       Fault,
+		cause:      stored(f.GetCause()),
+		effect:     stored(harm.Worst(f.GetEffects()...)),
+		obstacles:  slice.Map(slice.Filter(f.GetActions(), isObstacle), stored),
+		firstStart: slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool { return subject.Is(p.GetCause(), reasons.FloorNotReached) }),
+	}
+	about := f.GetSubject()
+	o.obstacles = append(o.obstacles, flapsOf(s, about.GetNodes())...)
+	if o.cause.GetCode() == reasons.NodeSuspect {
+		o.effect = effectOfSilence(s, about.GetNodes())
+	}
+	class := o.cause.GetCode() + o.cause.GetArgs()["warning"]
+	if subject.Is(o.cause, serviceFaults...) {
+		class = "node"
+	}
+	for _, node := range about.GetNodes() {
+		all = append(all, fault{class + " " + node, node, o})
+	}
+	for _, member := range about.GetMembers() {
+		all = append(all, fault{"member " + member, "", o})
+	}
+	if len(all) == 0 {
+		all = append(all, fault{o.cause.GetCode() + " " + cmp.Or(about.GetPool(), about.GetStore(), about.GetOther()), "", o})
+	}
+	return all
+}
+
+// flapsOf returns the warnings of agents that keep a service closed because its check flaps. Status shows
+// such a node as failing without a pause.
+func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
+	for _, cause := range slice.Map(s.GetProblems(), (*v1.Problem).GetCause) {
+		if subject.Flaps(cause) && slices.Contains(nodes, cause.GetArgs()["node"]) {
+			all = append(all, stored(cause))
+		}
+	}
+	return all
+}
+
+// effectOfSilence returns what users notice while some nodes are suspect. Clients may still be sent there.
+func effectOfSilence(s *v1.Status, nodes []string) *v1.Reason {
+	var services []string
+	for _, row := range s.GetNodes() {
+		if row.GetState() == v1.NodeState_NODE_STATE_SUSPECT && slices.Contains(nodes, row.GetId()) {
+			services = append(services, row.GetServices()...)
+		}
+	}
+	if len(services) == 0 {
+		return reasons.New(reasons.EffectNone)
+	}
+	return reasons.New(reasons.EffectMayFail, "services", reasons.List(problems.Sorted(services)))
+}
+
+// isObstacle reports whether an action of a finding says why Roster does not repair it.
+func isObstacle(action *v1.Reason) bool {
+	switch action.GetCode() {
+	case reasons.RepairHeld, reasons.NoReplacement:
+		return true
+	case reasons.NodesStandIn:
+		return action.GetArgs()["none"] != ""
+	case reasons.UserHostLost:
+		return len(action.GetDetails()) > 0
+	}
+	return subject.Flaps(action)
+}
+
+// plannedWork returns the running maintenance, and the drains beside it. Their harm to users is a fault.
+func plannedWork(s *v1.Status) (all []fault) {
+	m, none := s.GetMaintenance(), reasons.New(reasons.EffectNone)
+	if m.GetState() == maintenance.Running {
+		cause := reasons.With(reasons.New(reasons.IncidentMaintenance, "count", reasons.Number(len(m.GetNodes())), "actor", m.GetActor()), m.GetReason())
+		all = append(all, fault{"maintenance " + reasons.Number(m.GetId()), "", &origin{kind: Planned, cause: cause, effect: none}})
+	}
+	for _, row := range s.GetNodes() {
+		isDrained := row.GetDrained() || row.GetBeingDrained()
+		if isDrained && maintenance.Find(m, row.GetId()) == nil {
+			cause := reasons.New(reasons.IncidentDrain, "nodes", row.GetId())
+			all = append(all, fault{"drain " + row.GetId(), row.GetId(), &origin{kind: Planned, cause: cause, effect: none}})
+		}
+	}
+	return all
+}
+
+// stored returns a reason as an event keeps it: without its text, and without distances from now.
+func stored(r *v1.Reason) *v1.Reason {
+	args := maps.Clone(r.GetArgs())
+	delete(args, "age")
+	delete(args, "left")
+	return &v1.Reason{Code: r.GetCode(), Args: args, Details: slice.Map(r.GetDetails(), stored)}
+}

@@ -1,0 +1,155 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/harm"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// mostSteps lets a timeline fit on a screen.
+	mostSteps = 14
+	// leadTime is how long before an incident an operator's command may have caused it.
+	leadTime = time.Minute
+	// sameStep is the time within which the starts of services are one step.
+	sameStep = 10 * time.Second
+)
+
+// step is a line of a timeline. A minor one is left out first.
+type step struct {
+	*v1.IncidentStep
+	minor bool
+}
+
+func newStep(at *timestamppb.Timestamp, message *v1.Reason) step {
+	return step{IncidentStep: &v1.IncidentStep{Time: at, Message: message, Count: 1}}
+}
+
+// During reports whether an event may belong to the timeline of an incident.
+func During(i *v1.Incident, e *v1.Event) bool {
+	if e.GetIncident() != nil {
+		return true // it may be written long after what it describes
+	}
+	at := e.GetTime().AsTime()
+	isLater := i.GetEndTime() != nil && at.After(i.GetEndTime().AsTime())
+	return !isLater && i.GetStartTime().AsTime().Sub(at) < leadTime
+}
+
+// Timeline returns what happened in an incident, and how many steps it has left out. events are those for
+// which [During] is true, newest first.
+func Timeline(i *v1.Incident, events []*v1.Event) (steps []*v1.IncidentStep, omitted int) {
+	events = slices.Clone(events)
+	slices.Reverse(events)
+	all := slices.Concat(findings(i, events), actions(i, events), effects(i))
+	slices.SortStableFunc(all, func(a, b step) int { return a.GetTime().AsTime().Compare(b.GetTime().AsTime()) })
+	all = counted(all)
+	omitted = max(len(all)-mostSteps, 0)
+	return slice.Map(shortened(all), func(s step) *v1.IncidentStep { return s.IncidentStep }), omitted
+}
+
+// findings returns when Roster noticed each cause and each obstacle, and the times without a leader.
+func findings(i *v1.Incident, events []*v1.Event) (all []step) {
+	if i.GetKind() == Planned {
+		return nil // the operator's command is the first step
+	}
+	named := map[string]bool{}
+	var lastGap uint32
+	for _, e := range events {
+		then := e.GetIncident()
+		if then.GetKind() == Unknown {
+			if overlap(i, then) && then.GetId() != lastGap { // a gap has two events
+				all = append(all, newStep(then.GetStartTime(), then.GetCauses()[0]))
+			}
+			lastGap = then.GetId()
+			continue
+		}
+		if then.GetId() != i.GetId() {
+			continue
+		}
+		at := e.GetTime()
+		if len(named) == 0 {
+			at = i.GetStartTime()
+		}
+		for _, r := range slices.Concat(then.GetCauses(), then.GetObstacles()) {
+			if !named[r.GetCode()] {
+				named[r.GetCode()] = true
+				all = append(all, newStep(at, noticed(r)))
+			}
+		}
+	}
+	return all
+}
+
+func noticed(r *v1.Reason) *v1.Reason {
+	if isObstacle(r) {
+		return withoutFix(r)
+	}
+	if r.GetCode() == reasons.DaemonFails {
+		r = &v1.Reason{Code: r.GetCode(), Args: r.GetArgs()} // the incident has the message
+	}
+	return reasons.With(reasons.New(reasons.IncidentNoticed), withoutFix(r))
+}
+
+// overlap reports whether a gap lies in an incident, or has ended as it began.
+func overlap(i, gap *v1.Incident) bool {
+	isLater := i.GetEndTime() != nil && gap.GetStartTime().AsTime().After(i.GetEndTime().AsTime())
+	return !isLater && i.GetStartTime().AsTime().Sub(gap.GetEndTime().AsTime()) < together
+}
+
+// effects returns what users noticed from when on, and the end.
+func effects(i *v1.Incident) (all []step) {
+	var before *v1.Reason
+	for _, p := range i.GetPeriods() {
+		code := reasons.IncidentEffect
+		if subject.Is(p.GetEffect(), reasons.EffectServed, reasons.EffectBelowFloor) && harm.Of(before) <= harm.Rank(reasons.EffectMayFail) {
+			code = reasons.IncidentClientsMoved
+		}
+		if subject.Is(before, reasons.EffectServed, reasons.EffectBelowFloor) && before.GetCode() != p.GetEffect().GetCode() {
+			code = reasons.IncidentEffect // they have moved already
+		}
+		isNews := p.GetEffect().GetCode() != reasons.EffectNone || harm.Of(before) > harm.Rank(reasons.EffectServed)
+		if i.GetKind() == Fault && isNews {
+			all = append(all, newStep(p.GetStartTime(), reasons.With(reasons.New(code), p.GetEffect())))
+		}
+		before = p.GetEffect()
+	}
+	if i.GetEndTime() != nil {
+		all = append(all, newStep(i.GetEndTime(), reasons.New(reasons.IncidentOver)))
+	}
+	return all
+}
+
+// counted keeps only the first of equal steps, with their number.
+func counted(all []step) (kept []step) {
+	first := map[string]step{}
+	for _, s := range all {
+		key := s.GetActor() + " " + reasons.Key(s.GetMessage())
+		if known, repeats := first[key]; repeats {
+			known.Count++
+			continue
+		}
+		first[key] = s
+		kept = append(kept, s)
+	}
+	return kept
+}
+
+// shortened leaves out the last minor steps, and then those in the middle.
+func shortened(all []step) []step {
+	for at := len(all) - 1; at >= 0 && len(all) > mostSteps; at-- {
+		if all[at].minor {
+			all = slices.Delete(all, at, at+1)
+		}
+	}
+	if len(all) > mostSteps {
+		all = slices.Delete(all, mostSteps/2, len(all)-mostSteps/2)
+	}
+	return all
+}

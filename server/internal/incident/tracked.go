@@ -1,0 +1,117 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/harm"
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// update adds its present faults to an incident, and returns their effect. taken has the effects of newer incidents.
+func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) {
+	var origins []*origin
+	nodes := map[*origin][]string{}
+	for _, f := range i.faults {
+		if !slices.Contains(origins, f.origin) {
+			origins = append(origins, f.origin)
+		}
+		if f.node != "" {
+			nodes[f.origin] = append(nodes[f.origin], f.node)
+		}
+		i.Keys = append(i.Keys, f.key)
+	}
+	for _, o := range origins {
+		addCause(i.Incident, onlyAbout(o.cause, nodes[o]))
+		if weight(o.cause) > 0 {
+			i.Nodes = append(i.Nodes, nodes[o]...)
+		}
+		effect = worse(effect, o.effect)
+	}
+	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
+
+	getsWorse := isActive(i.Incident) && harm.Of(effect) > harm.Of(lastPeriod(i.Incident).GetEffect())
+	if getsWorse && harm.Of(taken...) >= harm.Of(effect) {
+		return effect
+	}
+	for _, o := range origins {
+		addObstacles(i.Incident, o.obstacles)
+	}
+	setEffect(i.Incident, effect, now)
+	return effect
+}
+
+// onlyAbout returns a cause without the nodes of other incidents.
+func onlyAbout(cause *v1.Reason, nodes []string) *v1.Reason {
+	if len(nodes) == 0 || len(subject.Values(cause, "nodes")) <= len(nodes) {
+		return cause
+	}
+	cause = proto.CloneOf(cause)
+	cause.Args["nodes"] = reasons.List(problems.Sorted(nodes))
+	delete(cause.Args, "place")
+	return cause
+}
+
+// quieten ends an incident without faults, once it has been quiet for long enough. That time doubles with
+// each return, so a fault that flaps soon stops causing events.
+func (i *tracked) quieten(now time.Time) {
+	endPeriod(i.Incident, now)
+	if i.changed.IsZero() {
+		i.changed = now
+	}
+	end := lastPeriod(i.Incident).GetEndTime()
+	if now.Sub(end.AsTime()) >= doubled(10*time.Second, int(i.GetOccurrences())-1, returnsWithin) {
+		i.EndTime = end
+	}
+}
+
+// doubled returns a duration that has doubled some times, up to a limit.
+func doubled(d time.Duration, times int, most time.Duration) time.Duration {
+	for ; times > 0 && d < most; times-- {
+		d *= 2
+	}
+	return min(d, most)
+}
+
+const (
+	// promptEvents is how many events of an incident are written without a pause.
+	promptEvents = 8
+	// longestPause is the longest time for which a change of an incident is not written.
+	longestPause = 10 * time.Minute
+)
+
+// Due returns the commands that bring the events up to date. Events before keptSince are deleted.
+func (t *Tracker) Due(now, keptSince time.Time) (all []*storev1.NoteIncident) {
+	for _, i := range t.recent {
+		if !i.isDue(now, keptSince) {
+			continue
+		}
+		next := proto.CloneOf(i.Incident)
+		next.Version++
+		wasOver := i.event == nil || i.event.GetIncident().GetEndTime() != nil
+		all = append(all, &storev1.NoteIncident{Incident: next, Begins: wasOver})
+	}
+	return all
+}
+
+// isDue reports whether an incident needs an event. Its beginning, its end and a worse effect never wait.
+func (i *tracked) isDue(now, keptSince time.Time) bool {
+	written, at := i.event.GetIncident(), i.event.GetTime().AsTime()
+	switch {
+	case written == nil, !proto.Equal(written.GetEndTime(), i.GetEndTime()), harm.Of(i.GetEffect()) > harm.Of(written.GetEffect()):
+		return true
+	case i.GetEndTime() == nil && at.Before(keptSince):
+		return true
+	case proto.Equal(written, i.Incident):
+		return false
+	case written.GetVersion() < promptEvents:
+		return true
+	}
+	return now.Sub(at) >= doubled(5*time.Second, int(written.GetVersion())-promptEvents, longestPause)
+}

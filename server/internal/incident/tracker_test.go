@@ -1,0 +1,162 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// night has a leader that observes once a second, and the events that it writes.
+type night struct {
+	tracker Tracker
+	now     time.Time
+	events  []*v1.Event
+}
+
+func newNight() *night { return &night{now: time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)} }
+
+func (n *night) pass(d time.Duration, found ...*v1.Finding) {
+	for end := n.now.Add(d); n.now.Before(end); n.now = n.now.Add(time.Second) {
+		n.tracker.Observe(&v1.Status{Findings: found}, n.now)
+		for _, note := range n.tracker.Due(n.now, time.Time{}) {
+			n.events = append(n.events, &v1.Event{Time: timestamppb.New(n.now), Incident: note.GetIncident()})
+			n.tracker.Learn(n.events[len(n.events)-1:])
+		}
+	}
+}
+
+func (n *night) changeLeader() {
+	n.tracker = Tracker{}
+	n.tracker.Learn(n.events)
+}
+
+// expect compares the incidents, oldest first: nodes, cause, effect, occurrences and duration.
+func (n *night) expect(t *testing.T, want ...string) {
+	t.Helper()
+	newestFirst := slices.Clone(n.events)
+	slices.Reverse(newestFirst)
+	var got []string
+	for _, i := range slices.Backward(In(newestFirst)) {
+		lasted := "open"
+		if i.GetEndTime() != nil {
+			lasted = i.GetEndTime().AsTime().Sub(i.GetStartTime().AsTime()).String()
+		}
+		got = append(got, fmt.Sprintf("%s %s %s %d %s", reasons.List(i.GetNodes()), i.GetCauses()[0].GetCode(), i.GetEffect().GetCode(), i.GetOccurrences(), lasted))
+		if steps, _ := Timeline(i, newestFirst); len(steps) == 0 || len(steps) > mostSteps {
+			t.Errorf("incident %d has %d steps", i.GetId(), len(steps))
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the incidents are %q, not %q", got, want)
+	}
+}
+
+func finding(code, nodes, effect string) *v1.Finding {
+	cause := reasons.New(code, "nodes", nodes)
+	return &v1.Finding{Cause: cause, Subject: subject.Of(cause), Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(effect, "services", "imap")}}
+}
+
+func down(nodes string) *v1.Finding { return finding(reasons.NodeDown, nodes, reasons.EffectServed) }
+func sick(nodes string) *v1.Finding { return finding(reasons.DaemonFails, nodes, reasons.EffectServed) }
+
+func storeOutage(nodes string) *v1.Finding {
+	return finding(reasons.DaemonFails, nodes, reasons.EffectUnserved)
+}
+
+func TestALostHostIsOneIncidentFromTheFirstDoubtAndOverLeaders(t *testing.T) {
+	n := newNight()
+	n.pass(10*time.Second, finding(reasons.NodeSuspect, "a", reasons.EffectUnknown))
+	n.pass(time.Minute, down("a"))
+	n.changeLeader()
+	n.pass(time.Minute, down("a"))
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 open")
+	n.pass(10*time.Second, finding(reasons.StandInServes, "spare", reasons.EffectNone))
+	n.changeLeader()
+	n.pass(time.Minute)
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 2m20s")
+}
+
+func TestHostsThatFailApartAreTwoIncidents(t *testing.T) {
+	n := newNight()
+	n.pass(time.Hour, down("a"))
+	n.pass(time.Minute, down("a,b"))
+	n.pass(time.Minute, down("a"))
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 open", "b NODE_DOWN EFFECT_SERVED 1 1m0s")
+}
+
+func TestAnOutageBelongsToTheIncidentThatBroughtIt(t *testing.T) {
+	n := newNight()
+	n.pass(time.Hour, down("a"))
+	n.pass(2*time.Second, down("a"), sick("b"))
+	n.pass(13*time.Second, finding(reasons.NodeDown, "a", reasons.EffectUnserved), storeOutage("b,c"))
+	n.pass(time.Minute, down("a"))
+	n.pass(time.Minute, down("a"), sick("b"))
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 open", "b,c DAEMON_FAILS EFFECT_UNSERVED 1 15s", "b DAEMON_FAILS EFFECT_SERVED 1 open")
+}
+
+func TestAFaultThatFlapsForHoursIsOneIncidentWithFewEvents(t *testing.T) {
+	for _, pause := range []time.Duration{10 * time.Second, 2 * time.Minute, 20 * time.Minute} {
+		n, times := newNight(), int(2*time.Hour/(pause+8*time.Second))
+		for i := range times {
+			n.pass(2*time.Second, sick("a"))
+			n.pass(6*time.Second, storeOutage("a,b,c"))
+			n.pass(pause)
+			if i == 1 {
+				n.changeLeader()
+			}
+		}
+		n.pass(time.Hour)
+		n.expect(t, fmt.Sprintf("a,b,c DAEMON_FAILS EFFECT_UNSERVED %d %s", times, time.Duration(times)*(pause+8*time.Second)-pause))
+		if len(n.events) > 40 {
+			t.Errorf("%d failures give %d events", times, len(n.events))
+		}
+	}
+}
+
+func TestARestartOfAnAgentAndAnElectionAreNoIncidents(t *testing.T) {
+	n := newNight()
+	n.tracker.NoLeader(n.now.Add(-2*time.Second), n.now)
+	n.pass(3*time.Second, finding(reasons.NodeSuspect, "a", reasons.EffectUnknown))
+	n.pass(time.Minute)
+	n.expect(t)
+	n.tracker.NoLeader(n.now.Add(-time.Minute), n.now)
+	n.pass(time.Second)
+	n.expect(t, " INCIDENT_NO_LEADER EFFECT_UNKNOWN 1 1m0s")
+}
+
+func TestAnIncidentIsWrittenAgainIfItOutlastsItsEvents(t *testing.T) {
+	n := newNight()
+	n.pass(time.Hour, down("a"))
+	if len(n.events) != 1 || len(n.tracker.Due(n.now, n.now.Add(-time.Minute))) != 1 {
+		t.Errorf("there are %d events, and none follows their deletion", len(n.events))
+	}
+}
+
+func TestAnOutageOfTheStoreDoesNotContinueTheIncidentOfOneNode(t *testing.T) {
+	n := newNight()
+	n.pass(time.Minute, down("a"))
+	n.pass(time.Minute)
+	n.pass(time.Second, sick("a"))
+	n.pass(15*time.Second, storeOutage("a,b,c"))
+	n.pass(time.Minute)
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 1m0s", "a,b,c DAEMON_FAILS EFFECT_UNSERVED 1 15s")
+}
+
+func TestAHostAndItsMemberAreOneIncidentAlsoAfterEarlierOnes(t *testing.T) {
+	host := down("a")
+	host.Subject.Members = []string{"m1"}
+	n := newNight()
+	for _, f := range []*v1.Finding{sick("a"), host, host} {
+		n.pass(time.Minute, f)
+		n.pass(time.Minute)
+	}
+	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 1 1m0s", "a NODE_DOWN EFFECT_SERVED 2 3m0s")
+}
