@@ -35,6 +35,7 @@ func (w *world) observe() {
 		Leader:    w.learnt.leader != nil, SafeMode: state.SafeMode() != nil, Canary: state.RolloutOrder().GetCanary() != nil,
 		Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()), Verified: w.stopVerifier != nil,
 	}
+	look.NoIncidents = w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 4
 	w.observeMembers(look)
 	if look.Leader {
 		look.Leads = w.learnt.leader.name
@@ -88,6 +89,7 @@ func (w *world) observeMembers(look *judge.Observation) {
 		if i := slices.IndexFunc(w.hosts, func(h *host) bool { return h.Member == m.name }); i >= 0 {
 			m.seen.Host = w.hosts[i].ID
 		}
+		look.Restoring = look.Restoring || m.id == ""
 		look.Members = append(look.Members, m.seen)
 		look.WrongClock = look.WrongClock || m.clock != 0
 	}

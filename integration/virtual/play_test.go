@@ -89,7 +89,7 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 		zero := time.Now()
 		w.log.say("status", "%s", enum.Word(w.lastStatus().GetState()))
 		w.play()
-		w.settle()
+		w.settle(zero)
 		if writes != nil {
 			writes.end()
 		}

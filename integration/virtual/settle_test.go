@@ -25,7 +25,7 @@ const (
 
 // settle waits until the cluster is as its topology says. Meanwhile the operator does only what
 // status asks for, so a wait that status does not show never ends.
-func (w *world) settle() {
+func (w *world) settle(zero time.Time) {
 	w.locked(func() { w.paths.closed = true })
 	w.await(w.ctx, insist, func() bool { return w.faults == 0 })
 	w.log.say("step", "all faults are repaired; the operator follows status")
@@ -41,6 +41,7 @@ func (w *world) settle() {
 	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
 		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
 	}
+	w.readIncidents(zero)
 	w.locked(func() {
 		w.strandHeld()
 		w.log.note(judge.Fact{Kind: judge.Ended})

@@ -16,6 +16,8 @@ type History struct {
 	// Stores are the stores that have users.
 	Stores []string
 	Facts  []Fact
+	// Incidents are those that Roster has told at the end.
+	Incidents []Incident
 }
 
 // Kind is the type of a fact. Facts of the same moment count in this order, which

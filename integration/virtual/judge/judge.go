@@ -28,12 +28,13 @@ const (
 
 // The promises of single features.
 const (
-	RuleLoad Rule = "load"
-	RuleSets Rule = "sets"
+	RuleLoad      Rule = "load"
+	RuleSets      Rule = "sets"
+	RuleIncidents Rule = "incidents"
 )
 
 // Rules has all rules.
-var Rules = []Rule{RuleClients, RuleFloor, RuleMail, RuleUsers, RuleStatus, RuleWork, RuleConsent, RuleSafeMode, RuleRepair, RuleProgress, RuleLoad, RuleSets}
+var Rules = []Rule{RuleClients, RuleFloor, RuleMail, RuleUsers, RuleStatus, RuleWork, RuleConsent, RuleSafeMode, RuleRepair, RuleProgress, RuleLoad, RuleSets, RuleIncidents}
 
 // Violation is one violation of a rule.
 type Violation struct {
@@ -132,6 +133,7 @@ type checker struct {
 	progressState
 	loadState
 	userState
+	incidentState
 }
 
 func newChecker(h History) *checker {
@@ -198,12 +200,14 @@ func (c *checker) applyFact(f Fact) {
 	case Ended:
 		c.undelivered()
 		c.settled()
+		c.invented()
 	}
 }
 
 func (c *checker) looked(look *Observation) {
 	c.before, c.look, c.nextPeriods = c.look, look, map[any]time.Time{}
 	c.noteFaults()
+	c.incidents()
 	c.noteEmptiedStores()
 	c.floors()
 	c.repair()

@@ -10,8 +10,9 @@ import (
 // builder builds a history by hand. Times are in seconds.
 type builder struct{ h History }
 
+// newBuilder begins a history whose whole time is one incident.
 func newBuilder() *builder {
-	return &builder{History{Heartbeat: 2 * time.Second, Stores: []string{"a", "b"}}}
+	return &builder{History{Heartbeat: 2 * time.Second, Stores: []string{"a", "b"}, Incidents: []Incident{{Unknown: true}}}}
 }
 
 func (b *builder) at(second float64, f Fact) *builder {

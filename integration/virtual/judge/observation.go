@@ -10,8 +10,10 @@ type Observation struct {
 	Members  []Member
 	// Faults is true while a step keeps a fault going. WrongClock is true while that is a member's clock.
 	Faults, WrongClock bool
-	// OldSchema is true while --max-schema keeps the cluster below schema 3.
-	OldSchema bool
+	// OldSchema is true while --max-schema keeps the cluster below schema 3, and NoIncidents below 4.
+	OldSchema, NoIncidents bool
+	// Restoring is true while the members join a restored one, which may lead without a majority of them.
+	Restoring bool
 	// Epoch changes with each restore.
 	Epoch uint64
 	// Verified is true while a verifier runs.

@@ -36,8 +36,9 @@ func (c *checker) status() {
 	}
 }
 
-// mustShow judges the newest status beside a failure.
+// mustShow judges the newest status and the incidents beside a failure.
 func (c *checker) mustShow(f failure, more ...ground) {
+	c.mustRecord(f, more)
 	c.tally.Cases[RuleStatus]++
 	if !c.saysFine() {
 		return

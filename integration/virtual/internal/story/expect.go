@@ -113,6 +113,9 @@ func (s *Story) subjects() map[string][][]string {
 		"event":    {events, append([]string{"-"}, nodes...), offered},
 		"refused":  {nil, nil},
 		"size":     {nil, nil},
+
+		"incidents": {nil},
+		"incident":  {{"fault", "planned", "unknown"}, nil, nil, nil},
 	}
 }
 

@@ -1,0 +1,60 @@
+package virtual
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"roster/integration/virtual/judge"
+	"roster/internal/harm"
+	"roster/proto/enum"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// readIncidents asks for the incidents of the whole run, as an operator does on the next morning.
+// zero is the time from which steps count.
+func (w *world) readIncidents(zero time.Time) {
+	ctx, cancel := context.WithTimeout(w.ctx, 30*time.Second)
+	defer cancel()
+	api := v1.NewIncidentServiceClient(w.api)
+	answer, err := api.ListIncidents(ctx, &v1.ListIncidentsRequest{})
+	if err != nil {
+		w.log.say("morning", "no incidents: %v", err) // the judge misses them, unless the schema is old
+		return
+	}
+	w.log.happens("incidents", strconv.Itoa(len(answer.GetIncidents())))
+	for _, i := range slices.Backward(answer.GetIncidents()) {
+		w.checkTexts(append(i.GetCauses(), i.GetEffect())...)
+		w.log.happens("incident", enum.Word(i.GetKind()), i.GetCauses()[0].GetCode(), i.GetEffect().GetCode(), reasons.List(i.GetNodes()))
+		w.log.say("morning", "incident %d, %d times: %s", i.GetId(), i.GetOccurrences(), reasons.Texts(i.GetCauses()))
+		one, err := api.GetIncident(ctx, &v1.GetIncidentRequest{Id: i.GetId()})
+		if err != nil {
+			w.log.breaks("incidents/no-timeline", "%v", err)
+		}
+		for _, step := range one.GetSteps() {
+			w.checkTexts(step.GetMessage())
+			w.log.say("morning", "  %s %s", step.GetTime().AsTime().Format(time.TimeOnly), reasons.Text(step.GetMessage()))
+		}
+		if i.GetKind() != v1.IncidentKind_INCIDENT_KIND_PLANNED {
+			w.log.noteIncident(i, zero)
+		}
+	}
+}
+
+func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
+	told := judge.Incident{
+		Start:   i.GetStartTime().AsTime(),
+		Unknown: i.GetKind() == v1.IncidentKind_INCIDENT_KIND_UNKNOWN,
+		Harm:    harm.Of(i.GetEffect()) >= harm.Rank(reasons.EffectMayFail),
+		Text:    reasons.Text(i.GetCauses()[0]),
+	}
+	if i.GetEndTime() != nil {
+		told.End = i.GetEndTime().AsTime()
+		told.BeforeSteps = told.End.Before(zero)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.history.Incidents = append(j.history.Incidents, told)
+}
