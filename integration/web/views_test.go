@@ -27,6 +27,7 @@ func TestEveryViewFitsAndKeepsThePolicy(t *testing.T) {
 	b.untilValue(`String(/^Users.+Cause.*node-4.+Next./.test(document.querySelector(".finding")?.textContent))`, "true")
 	for _, view := range [][2]string{
 		{"overview", "node-4 is down"}, {"load", "Pool web"}, {"history", "node-4"}, {"plan", "Show the plan"},
+		{"incidents", "node-4 is down"}, {"incidents/1", "noticed"},
 		{"whatif", "would break"}, {"topology", "node-4: down"}, {"node/node-1", "not assigned"},
 	} {
 		b.run("location.hash = '#/" + view[0] + "'")
@@ -35,7 +36,7 @@ func TestEveryViewFitsAndKeepsThePolicy(t *testing.T) {
 			b.prefer(scheme)
 			for _, width := range []int64{1200, 360} {
 				b.resize(width)
-				b.isSound(fmt.Sprint(strings.TrimPrefix(view[0], "node/"), "-", scheme, "-", width))
+				b.isSound(fmt.Sprint(strings.ReplaceAll(strings.TrimPrefix(view[0], "node/"), "/", "-"), "-", scheme, "-", width))
 			}
 		}
 	}

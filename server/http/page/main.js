@@ -4,6 +4,7 @@ import { h, show } from "./dom.js";
 import { follow } from "./live.js";
 import { clock } from "./words.js";
 import { history } from "./history.js";
+import { incidents } from "./incidents.js";
 import { load } from "./load.js";
 import { node } from "./node.js";
 import { overview } from "./overview.js";
@@ -16,6 +17,7 @@ import { whatif } from "./whatif.js";
 const views = {
   overview: { title: "Overview", content: overview },
   load: { title: "Load", content: load },
+  incidents: { title: "Incidents", content: incidents },
   history: { title: "History", content: history },
   plan: { title: "Plan", content: plan },
   whatif: { title: "What if", content: whatif },
