@@ -134,6 +134,7 @@ func (m *Member) newAPIServer(config *tls.Config, inner bool) *grpc.Server {
 		CheckMemberCall: m.services.CheckMemberCall, LocalUsers: m.cfg.Network.Users,
 	})
 	rpc.Register(server, m.services)
+	v1.RegisterDebugServiceServer(server, debugServer{m: m})
 	return server
 }
 

@@ -36,7 +36,7 @@ Exit codes:
 		newStatus(sh), newTop(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
 		newIncident(sh), newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newVerify(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),
-		newUI(sh), newDev(sh), newServer(sh),
+		newUI(sh), newDebug(sh), newDev(sh), newServer(sh),
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),
 	)
 	refuseArguments(root)

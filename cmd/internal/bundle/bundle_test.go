@@ -1,0 +1,25 @@
+package bundle
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+)
+
+func TestSecretsLeaveAndJSONStaysValid(t *testing.T) {
+	for _, message := range []string{
+		"cannot open postgres://mail:hunter2@db/mail",
+		"redis://:a@hunter2@db refuses",
+		"connect host=db password=hunter2 failed",
+		`PGPASSWORD="my hunter2" psql`,
+		"dnpass = 'my hunter2'",
+		"fence --password hunter2",
+		"Authorization: Bearer hunter2",
+		"-----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END",
+	} {
+		text, _ := json.Marshal(map[string]string{"detail": message, "node": "mail-1"})
+		if got := withoutSecrets(text); bytes.Contains(got, []byte("hunter2")) || !bytes.Contains(got, []byte("mail-1")) || !json.Valid(got) {
+			t.Errorf("%s becomes %s", text, got)
+		}
+	}
+}
