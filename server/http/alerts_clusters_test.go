@@ -64,11 +64,19 @@ type scraped struct {
 	// Prometheus' own series.
 	lost bool
 	up   string
+	// leaderLost means that only the follower is scraped. released members lack roster_current.
+	leaderLost, released bool
 }
 
 func (c scraped) series() (all []map[string]string) {
 	for member := range 2 {
+		if c.leaderLost && member == 0 {
+			continue
+		}
 		values := maps.Clone(healthy)
+		if !c.released {
+			values["roster_current{"] = 1
+		}
 		values["roster_leads{"] = 1 - member
 		values[fmt.Sprintf(`roster_info{cluster=%q,member="m%d",version="1",`, c.name, member)] = 1
 		values["up{"] = 1
@@ -127,6 +135,12 @@ func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
 		expect("the targets have just vanished", "5m", "RosterNoQuorum", labels, well, removed)
 		expect("the targets were removed", "25m", "", "", well, removed)
 	}
+	for _, rule := range file.Groups[0].Rules {
+		expect(rule.Alert+" without the leader", "2m", rule.Alert, labels, scraped{job: "roster", name: "sick", values: troubles[rule.Alert], leaderLost: true})
+		expect(rule.Alert+" of a release", "2m", rule.Alert, labels, scraped{job: "roster", name: "sick", values: troubles[rule.Alert], released: true})
+	}
+	expect("a follower is out of date", "2m", "", "",
+		scraped{job: "roster", name: "sick", values: map[string]int{"roster_current{": 0, "roster_safe_mode{": 1}, leaderLost: true})
 	expect("nothing was ever scraped", "2m", "RosterNoQuorum", "{}")
 
 	text, err := yaml.Marshal(map[string]any{"tests": tests})
