@@ -49,12 +49,14 @@ var consequences = []string{
 // symptoms show that something is wrong before Roster knows what.
 var symptoms = []string{
 	reasons.NodeSuspect, reasons.ObservationUnknown, reasons.ServiceHasGrade, reasons.UserHostLost, reasons.UserHostFails,
-	reasons.UsersStillOpen, reasons.VerifyFails, reasons.BalancerCannotUse, reasons.MembersSilent, reasons.MemberSilent,
+	reasons.UsersStillOpen, reasons.VerifyFails, reasons.BalancerCannotUse,
+	reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached,
 }
 
 // isSilence reports whether a cause is a host that is not heard. That is another fault than a sick daemon there.
 func isSilence(cause *v1.Reason) bool {
-	return subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost, reasons.MembersSilent)
+	return subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost,
+		reasons.MembersSilent, reasons.MemberUnreached)
 }
 
 // weight is greater for a cause that explains more.

@@ -43,8 +43,19 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	for _, o := range origins {
 		addObstacles(i.Incident, o.obstacles)
 	}
+	if i.beganWithItsMember(now) && effect.GetCode() == reasons.EffectMayFail {
+		i.Periods[0].Effect = effect
+	}
 	setEffect(i.Incident, effect, now)
 	return effect
+}
+
+// beganWithItsMember reports whether a silent host has so far shown only as a silent member. A new leader
+// gives agents time to reconnect, but clients have failed there meanwhile.
+func (i *tracked) beganWithItsMember(now time.Time) bool {
+	isNew := len(i.GetPeriods()) == 1 && now.Sub(i.GetStartTime().AsTime()) < together
+	onlySilence := !slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool { return !isSilence(cause) })
+	return isNew && onlySilence && i.GetEffect().GetCode() == reasons.EffectNone
 }
 
 // onlyAbout returns a cause without the nodes of other incidents.

@@ -160,3 +160,15 @@ func TestAHostAndItsMemberAreOneIncidentAlsoAfterEarlierOnes(t *testing.T) {
 	}
 	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 1 1m0s", "a NODE_DOWN EFFECT_SERVED 2 3m0s")
 }
+
+func TestClientsFailFromTheFirstSignOfTheLeadersLostHost(t *testing.T) {
+	member := finding(reasons.MemberUnreached, "", reasons.EffectNone)
+	n := newNight()
+	n.pass(9*time.Second, member)
+	n.pass(time.Second, member, finding(reasons.NodeDown, "a", reasons.EffectMayFail))
+	n.pass(time.Minute, down("a"))
+	n.expect(t, "a NODE_DOWN EFFECT_MAY_FAIL 1 open")
+	if periods := n.events[len(n.events)-1].GetIncident().GetPeriods(); periods[0].GetEffect().GetCode() != reasons.EffectMayFail {
+		t.Errorf("the periods are %v", periods)
+	}
+}
