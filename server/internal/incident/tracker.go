@@ -169,7 +169,8 @@ func (t *Tracker) admit(now time.Time) {
 			if now.Sub(s.first) < gather {
 				return false
 			}
-			if again[earlier] && isSilence(s.cause) == isSilence(earlier.GetCauses()[0]) {
+			isAlike := func(cause *v1.Reason) bool { return isSilence(cause) == isSilence(s.cause) }
+			if again[earlier] && slices.ContainsFunc(earlier.GetCauses(), isAlike) {
 				i, earlier.returned = earlier, s.first
 			}
 		}

@@ -172,3 +172,13 @@ func TestClientsFailFromTheFirstSignOfTheLeadersLostHost(t *testing.T) {
 		t.Errorf("the periods are %v", periods)
 	}
 }
+
+func TestAHostWhosePortsCloseBeforeItIsDownFlapsInOneIncident(t *testing.T) {
+	n := newNight()
+	for range 2 {
+		n.pass(2*time.Second, sick("a"))
+		n.pass(58*time.Second, down("a"))
+		n.pass(time.Minute)
+	}
+	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 2 3m0s")
+}
