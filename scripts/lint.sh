@@ -21,6 +21,7 @@ if installed shellcheck; then
   git ls-files .ci/run '*.sh' ':!*/templates/*' | xargs shellcheck --external-sources --severity=warning --exclude=SC2148
 fi
 if installed pyflakes3; then git ls-files '*.py' | xargs pyflakes3; fi
+if installed mypy && installed protoc-gen-mypy; then scripts/check-python-types.sh; fi
 go mod tidy -diff
 scripts/mutants.sh --check
 scripts/list-tests.sh promise >/dev/null # fails for a promise without a test

@@ -69,6 +69,7 @@ var mayImport = []struct {
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
 	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/errtext", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
+	{"scripts/examples", []string{"proto", "client"}}, // users copy them into their own modules
 	{"integration/checker", []string{"integration/checker"}},
 
 	// The top-level folders, the lowest first.

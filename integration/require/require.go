@@ -204,3 +204,9 @@ func UnderRace() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
+
+// ScriptTools skips the test without jq and gRPC for Python, which the examples need.
+func ScriptTools(t testing.TB) {
+	t.Helper()
+	installed(t, "/usr/bin/jq", "/usr/bin/protoc", "/usr/bin/grpc_python_plugin", "/usr/lib/python3/dist-packages/grpc")
+}

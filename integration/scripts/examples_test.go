@@ -34,10 +34,7 @@ func examples(t *testing.T, d *devCluster) {
 		}
 	})
 	t.Run("python", func(t *testing.T) {
-		_, err := exec.LookPath("grpc_python_plugin")
-		if err != nil || exec.CommandContext(t.Context(), systemPython, "-c", "import grpc").Run() != nil {
-			t.Skip("needs gRPC for Python (scripts/install-test-daemons.sh installs it)")
-		}
+		require.ScriptTools(t)
 		r := run(t, env, "examples/python.py", "node-1").ok(t)
 		for _, want := range []string{"status: STATUS_STATE_OK", " node.cordoned roster://", " node.uncordoned roster://"} {
 			if !strings.Contains(r.stdout, want) {

@@ -45,12 +45,7 @@ func run(t testing.TB, env []string, script string, args ...string) result {
 		program = systemPython
 	}
 	cmd := exec.CommandContext(ctx, program, append([]string{path}, args...)...)
-	for _, e := range os.Environ() {
-		if !strings.HasPrefix(e, "ROSTER_") {
-			cmd.Env = append(cmd.Env, e)
-		}
-	}
-	cmd.Env = append(cmd.Env, env...)
+	cmd.Env = environment(env)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	// The test must not wait for the output of processes that the script leaves
@@ -66,6 +61,17 @@ func run(t testing.TB, env []string, script string, args ...string) result {
 		t.Fatalf("run %s %v: %v\n%s%s", script, args, err, r.stdout, r.stderr)
 	}
 	return r
+}
+
+// environment returns the test's variables without those of Roster, and then the added ones.
+func environment(added []string) (env []string) {
+	for _, e := range os.Environ() {
+		if !strings.HasPrefix(e, "ROSTER_") {
+			env = append(env, e)
+		}
+	}
+	env = append(env, "PYTHONDONTWRITEBYTECODE=1") // a test adds no file to the tree
+	return append(env, added...)
 }
 
 func (r result) ok(t testing.TB) result {

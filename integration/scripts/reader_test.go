@@ -1,0 +1,159 @@
+package scripts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"roster/integration/cluster"
+	"roster/internal/manual"
+)
+
+// reader follows the guide for scripts in one language, in a folder outside the checkout.
+type reader struct {
+	t        *testing.T
+	language string
+	dir      string
+	env      []string
+	page     manual.Page
+	// own replaces the guide's addresses and its path of the clone.
+	own *strings.Replacer
+}
+
+// newReader follows the guide until the script is ready.
+func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	must(t, err)
+	bin := t.TempDir()
+	must(t, os.Symlink(cluster.Binary(t), filepath.Join(bin, "roster")))
+	must(t, os.Symlink(systemPython, filepath.Join(bin, "python3")))
+	r := &reader{
+		t: t, language: language, dir: t.TempDir(),
+		env:  append(adminOf(c), "PATH="+bin+":"+os.Getenv("PATH")),
+		page: manual.Read(t, root, "docs/operate/scripts.md"),
+		own: strings.NewReplacer("~/roster", root,
+			"m1.example.org:7401", c.Members[0].Address,
+			"m2.example.org:7401", c.Members[1].Address,
+			"m3.example.org:7401", c.Members[2].Address),
+	}
+	r.startShell(r.block("Create a certificate", "sh")).wait().ok(t)
+	r.dir = filepath.Join(r.dir, "deploy")
+	r.env = []string{"PATH=" + bin + ":" + os.Getenv("PATH")} // from here on, only the new certificate is known
+	r.start(language).wait().ok(t)
+	return r
+}
+
+// adminOf returns the variables with all members and the certificate of the first admin.
+func adminOf(c *cluster.Cluster) []string {
+	var addresses []string
+	for _, m := range c.Members {
+		addresses = append(addresses, m.Address)
+	}
+	files := c.Admin()
+	return []string{"ROSTER_MEMBERS=" + strings.Join(addresses, ","), "ROSTER_CA=" + files.CA, "ROSTER_CERT=" + files.Cert, "ROSTER_KEY=" + files.Key}
+}
+
+// block returns the first code block of a language after a heading.
+func (r *reader) block(heading, language string) string {
+	r.t.Helper()
+	for _, line := range r.page.Prose {
+		if !strings.HasPrefix(line.Text, "##") || !strings.HasSuffix(line.Text, " "+heading) {
+			continue
+		}
+		for _, b := range r.page.Blocks {
+			if b.Number > line.Number && b.Language == language {
+				return r.own.Replace(b.Text)
+			}
+		}
+	}
+	r.t.Fatalf("%s has no block of %s after %q", r.page.Path, language, heading)
+	return ""
+}
+
+// start types the commands after a heading.
+func (r *reader) start(heading string) *job {
+	r.t.Helper()
+	return r.startShell(r.block("Name all members", "sh") + r.block(heading, "sh"))
+}
+
+// job is a running shell.
+type job struct {
+	*reader
+	cmd            *exec.Cmd
+	stdout, stderr *os.File
+	ended          chan struct{}
+}
+
+func (r *reader) startShell(commands string) *job {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(r.t.Context(), bound)
+	cmd := exec.CommandContext(ctx, "bash", "-euc", commands)
+	j := &job{reader: r, cmd: cmd, stdout: tempFile(r.t), stderr: tempFile(r.t), ended: make(chan struct{})}
+	cmd.Dir, cmd.Env = r.dir, environment(r.env)
+	cmd.Stdout, cmd.Stderr = j.stdout, j.stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	r.t.Cleanup(cancel)
+	must(r.t, cmd.Start())
+	go func() {
+		_ = cmd.Wait() // ProcessState has the result
+		close(j.ended)
+	}()
+	r.t.Cleanup(func() { <-j.ended })
+	return j
+}
+
+// output returns what the job has printed so far.
+func (j *job) output() result {
+	stdout, err := os.ReadFile(j.stdout.Name())
+	must(j.t, err)
+	stderr, err := os.ReadFile(j.stderr.Name())
+	must(j.t, err)
+	return result{stdout: string(stdout), stderr: string(stderr)}
+}
+
+func (j *job) wait() result {
+	<-j.ended
+	r := j.output()
+	r.code = j.cmd.ProcessState.ExitCode()
+	return r
+}
+
+// mustRun fails the test if the job has ended.
+func (j *job) mustRun() {
+	j.t.Helper()
+	select {
+	case <-j.ended:
+		j.t.Fatalf("%s: the script has ended: %+v", j.language, j.wait())
+	default:
+	}
+}
+
+// prints waits for the end of the job, which must succeed. It returns an error for another output.
+func (j *job) prints(want string) error {
+	j.t.Helper()
+	if got := j.wait().ok(j.t).stdout; got != want {
+		return fmt.Errorf("%s: got %q, want %q", j.language, got, want)
+	}
+	return nil
+}
+
+func tempFile(t *testing.T) *os.File {
+	file, err := os.CreateTemp(t.TempDir(), "output")
+	must(t, err)
+	t.Cleanup(func() { file.Close() })
+	return file
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,6 @@
+from typing import MutableMapping, MutableSequence
+
+RepeatedCompositeFieldContainer = MutableSequence
+RepeatedScalarFieldContainer = MutableSequence
+MessageMap = MutableMapping
+ScalarMap = MutableMapping
