@@ -51,6 +51,18 @@ func TestEachPageThatAFileNamesExists(t *testing.T) {
 	}
 }
 
+// The pages for maintainers lead through the code by its paths.
+func TestEachPathInTheGuidesToTheCodeExists(t *testing.T) {
+	codePath := regexp.MustCompile("`((?:" + strings.Join(topLevel, "|") + ")/[a-z0-9_./-]+)`")
+	for _, name := range []string{"architecture.md", "extending.md", "decisions.md"} {
+		for _, m := range codePath.FindAllStringSubmatch(page(t, "docs/develop/"+name), -1) {
+			if !exists(t, m[1], "") {
+				t.Errorf("%s: there is no %s", name, m[1])
+			}
+		}
+	}
+}
+
 // exists reports whether a file exists, and has a heading with the anchor if there is one.
 func exists(t *testing.T, file, anchor string) bool {
 	if _, err := os.Stat(filepath.Join(root, file)); err != nil || anchor == "" {
