@@ -1,10 +1,10 @@
-// Package record answers questions about a service on one node from the node's record:
-// whether it is ready, still starting, or lost.
+// Package record answers questions from the records of nodes. Most are about one service on one
+// node: whether it is ready, still starting, or lost. Some compare the nodes of a store, such as
+// [HoldersOfTasks], or a node with a pool.
 //
-// The state machine, placement, rollout and what-if all use these functions, so they
-// always agree. Signals and grades are in internal/health. The package must not know floors. It is pure: it
-// takes the time as an argument and changes no message. Begin reading at [Ready] and
-// [Lost].
+// Apply calls many of these functions, so a change to those needs a schema. Signals and grades are
+// in internal/health. The package must not know floors. It is pure: it takes the time as an
+// argument and changes no message. Begin reading at [Ready] and [Lost].
 package record
 
 import (
@@ -17,7 +17,10 @@ import (
 
 // Ready reports whether a node counts for the floor of a service. The service must be
 // assigned to serve there, its last report must pass [Serves], and the node must be up or
-// suspect. The service must not be [Unplaced]. A ready service may still have a poor grade.
+// suspect. The service must not be [Unplaced].
+//
+// Ready does not mean that the service works: its check may never have passed, or its certificate
+// may have expired. To choose between nodes, or to let one leave, also ask internal/health.
 func Ready(n *v1.Node, service string) bool {
 	return Verdict(n, service) == v1.Verdict_VERDICT_READY && !Unplaced(n, service)
 }
