@@ -19,7 +19,7 @@ import (
 const zoneTicksPerSecond = 100
 
 // zoneDay is the longest time without a new version, and how far a restore sets the version
-// ahead of the clock.
+// ahead of the clock. The lost leader may have been ahead too, by a wrong clock or a burst of changes.
 const zoneDay = 24 * time.Hour
 
 // ZoneVersion returns the version of the DNS zone. Its low 32 bits are the serial. States with

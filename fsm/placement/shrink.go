@@ -14,6 +14,9 @@ const impaired = uint8(health.Impaired - health.Good)
 
 // findKept returns, by node, the members that a shrinking pool keeps even if its spread gets worse. These
 // are all but the impaired ones that no floor of a zone or another part needs. It is nil if the spread decides.
+//
+// The grade unknown does not count here. A drain can erase it, and the slot would then move back. The
+// rollout still keeps the good nodes that a floor needs.
 func (x *choice) findKept(k int) []bool {
 	if len(x.pools[k].GetSpread()) == 0 {
 		return nil

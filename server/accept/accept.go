@@ -3,7 +3,8 @@
 // limit for each caller applies.
 //
 // A Listener always accepts new connections. If a source has too many, the Listener
-// closes the oldest. So idle connections never block other callers.
+// closes the oldest. So idle connections never block other callers. With one limit for all
+// sources, a single client could keep the members from reaching each other.
 //
 // The package must not know what proves an identity: the port's server decides that, and
 // calls Proven. Begin reading at Listener.Accept. Everything exported is safe for

@@ -14,6 +14,7 @@ import (
 
 // Sessions describes IMAP. On SIGTERM a process sends `* BYE` and ends, which is how `doveadm kick` works.
 // That command is not used, because it also ends the user's POP3, submission and LMTP sessions.
+// It also reads a user's name as a pattern.
 var Sessions = mailserver.SessionProcesses{
 	Master: "dovecot", Session: "imap", Login: "imap-login", Users: imapUsers,
 	// Dovecot sends it only in IDLE. Its progress messages for long commands have other sizes.

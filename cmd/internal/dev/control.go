@@ -16,7 +16,7 @@ import (
 )
 
 // A running `roster dev` has its own socket for commands such as kill and break.
-// They do not belong in the API of a cluster.
+// They do not belong in the API of a cluster, which must not be able to cut a node off.
 
 // commands has what each verb does with its argument.
 type commands map[string]func(id string) error

@@ -130,6 +130,9 @@ func (r *risk) wasOnDisk(at time.Time) bool {
 
 // lastRead returns when the master of 2.4 last got new settings, or zero. It keeps them open as a file,
 // and gives them to new processes even if the rest of that reload has failed.
+//
+// Nothing else shows such a reload. The file's format is private, so only its time is read. If a release
+// renames the file, only this case is missed, and a test fails.
 func (in instance) lastRead() (at time.Time) {
 	links, _ := filepath.Glob(proc(in.master, "fd/*")) // the pattern is valid
 	for _, link := range links {
