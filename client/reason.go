@@ -78,7 +78,7 @@ func sentence(err error) string {
 	if !ok || s.Code() == codes.OK {
 		return err.Error()
 	}
-	text := s.Message()
+	text := withPlainFault(s.Message(), err)
 	// grpc quotes the errors of the transport, once per layer.
 	for {
 		const desc = "connection error: desc = "

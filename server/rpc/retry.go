@@ -156,7 +156,7 @@ func unknownOutcome(policy retryPolicy, err error) error {
 		advice = "look before you ask for it again"
 	}
 	return problem.New(codes.Unavailable, problem.UnknownOutcome,
-		"the leader was lost in the middle: the change may or may not have happened; %s (%v)", advice, err)
+		"the leader was lost in the middle: the change may or may not have happened; %s (%s)", advice, client.Sentence(err))
 }
 
 // leader returns the leader's client and its id. The client is nil if this member

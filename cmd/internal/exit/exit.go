@@ -82,7 +82,7 @@ func Sentence(err error) string {
 	}
 	text := wrapping.ReplaceAllString(client.Sentence(err), "")
 	// gRPC's text for a deadline depends on which side noticed it first.
-	if status.Code(err) == codes.DeadlineExceeded && (strings.Contains(text, "RST_STREAM") || strings.Contains(text, "context deadline exceeded")) {
+	if status.Code(err) == codes.DeadlineExceeded && strings.Contains(text, "context deadline exceeded") {
 		return "the deadline passed before a member answered"
 	}
 	return text
@@ -92,6 +92,9 @@ func Sentence(err error) string {
 // It returns "" for other errors, and if the cause is a certificate or the wrong port.
 func Advice(err error) string {
 	unanswered, is := errors.AsType[*client.UnansweredError](err)
+	if !is && status.Code(err) == codes.DeadlineExceeded {
+		return "\n  fix: the member may be busy; try again with a longer --timeout"
+	}
 	_, misdialled := errors.AsType[*client.DialError](err)
 	if !is || misdialled || client.Reason(unanswered) == client.NoLeader {
 		return ""

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -67,5 +68,22 @@ func TestSentenceReturnsTheMembersMessage(t *testing.T) {
 	}
 	if got := exit.Sentence(exit.Quiet(exit.Changes)); got != "" {
 		t.Errorf("a quiet end tells %q", got)
+	}
+}
+
+func TestNoErrorShowsTheWordsOfHTTP2(t *testing.T) {
+	const reset = "stream terminated by RST_STREAM with error code: CANCEL"
+	for _, code := range []codes.Code{codes.DeadlineExceeded, codes.Canceled, codes.Internal, codes.Unavailable} {
+		bare := status.Error(code, reset)
+		for _, err := range []error{
+			bare,
+			fmt.Errorf("read mail-1: %w", bare),
+			&client.UnansweredError{Faults: []client.Fault{{Address: "a:1", Err: bare}}},
+			&client.UnknownOutcomeError{Member: "a:1", Err: bare},
+		} {
+			if text := exit.Sentence(err) + client.Sentence(err); strings.Contains(text, "RST_STREAM") {
+				t.Errorf("%v in %T reads %q", code, err, text)
+			}
+		}
 	}
 }
