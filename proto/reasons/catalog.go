@@ -8,6 +8,7 @@ import (
 	"text/template"
 	"time"
 
+	"roster/proto/duration"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,6 +48,7 @@ var functions = template.FuncMap{
 	"either":  either,
 	"nodes":   nodes,
 	"pools":   pools,
+	"subject": subject,
 	"action":  action,
 	"part":    part,
 	"scope":   scope,
@@ -139,6 +141,14 @@ func nodes(data map[string]any, verb ...string) string {
 	return text + " " + verb[1]
 }
 
+// subject returns names with the right form of a verb: "imap is" or "imap and jmap are".
+func subject(names, one, more string) string {
+	if several(names) {
+		return list(names) + " " + more
+	}
+	return names + " " + one
+}
+
 // pools returns "pool mail wants" or "pools mail and web want".
 func pools(names, one, more string) string {
 	if strings.Contains(names, ",") {
@@ -191,6 +201,8 @@ func argumentText(r *v1.Reason, name string) string {
 		return clock(value, r.GetArgs()["age"])
 	case "until":
 		return clock(value, r.GetArgs()["left"])
+	case "duration", "slowest", "timeout":
+		return rounded(value)
 	case "actor":
 		if user := value[strings.LastIndexByte(value, '/')+1:]; user != "local" {
 			return user
@@ -198,6 +210,18 @@ func argumentText(r *v1.Reason, name string) string {
 		return "an operator" // a cluster without certificates knows no names
 	}
 	return value
+}
+
+// rounded returns a duration as people say it: 400ms, 1.1s or 1m12s.
+func rounded(exact string) string {
+	d, err := time.ParseDuration(exact)
+	switch {
+	case err != nil || d < time.Second:
+		return exact
+	case d < 10*time.Second:
+		return d.Round(time.Second / 10).String()
+	}
+	return duration.Seconds(d)
 }
 
 func clock(at, distance string) string {

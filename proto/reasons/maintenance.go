@@ -94,7 +94,7 @@ var maintenanceTexts = map[string]string{
 	NotRebooted:         `its host has not rebooted`,
 	MemberNotBack:       `member {{list .members}} does not answer or has not caught up`,
 	AgentLags:           `its agent has not confirmed the last change`,
-	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and still serves {{list .}}{{end}}` + afterColon,
+	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and {{list .}} had not begun to drain{{end}}` + afterColon,
 	WorkFailed:          `the work on {{.node}} failed` + afterColon,
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
 	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,

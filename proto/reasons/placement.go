@@ -103,7 +103,7 @@ var placementTexts = map[string]string{
 	NoOtherNode:          `no other node can serve {{.service}}`,
 
 	NothingPlaced: `the topology cannot work with any nodes`,
-	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: it can use {{.eligible}} of {{plural .registered "registered node"}}` +
+	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: it can use {{.eligible}} of {{plural .registered "node"}}` +
 		`{{if .pools}}, and {{pools .pools "needs" "need"}} them too{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorShort: `{{list .service}} {{if several .service}}each need{{else}}needs{{end}} {{plural .floor "node"}} for {{if several .service}}their{{else}}its{{end}} floor` +
 		`{{with .part}} in {{part .}}{{end}} and get{{if not (several .service)}}s{{end}} {{.got}}` +
@@ -115,7 +115,7 @@ var placementTexts = map[string]string{
 	SlotsStayOpen:      `slots stay open until {{nodes . "is" "are"}} back`,
 	NodesNotRegistered: `"{{.key}}" of pool {{.pool}} names {{nodes .}}, but no such node is registered{{if .similar}} (similar: {{list .similar}}){{end}}; register it, or remove the name`,
 
-	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "registered node"}}`,
+	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "node"}}`,
 	PoolLacksShare:   `pool {{.pool}} needs nodes that are in the share of {{list .pools}}`,
 	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many nodes` +
 		`{{if .pools}} while {{pools .pools "keeps its size" "keep their sizes"}}{{end}}`,

@@ -65,7 +65,7 @@ var samples = map[string]string{
 	"AGENT_REPORTS state": "failing", "DNS_SECONDARY_AHEAD serial": "43", "DNS_SPF_FIXED name": "_spf", "DNS_SPF_TOO_LONG name": "_spf.cluster.example.org",
 	"EVENT_FLOOR_RESTORED ready": "2", "EVENT_POOL_SHRINKS to": "4", "EVENT_RENDERER_FORGOTTEN name": "lb-1", "NO_SUCH_RENDERER name": "lb-1",
 	"FEW_NODES_SILENT registered": "40", "FIX_CHECK_NETWORK address": "10.0.0.1 7401", "MANY_CHECKS_FAIL silent": "1", "SAFE failing": "2", "SAFE silent": "2",
-	"NODE_DRAINING draining": "smtp-inbound", "POOL_EMPTY weights": "60", "POOL_WAITS needed": "5", "SERVICE_DRAINING task": leftOut, "SERVICE_QUEUED service": "smtp-inbound",
+	"NODE_DRAINING waiting": "jmap", "NODE_DRAINING draining": "smtp-inbound", "POOL_EMPTY weights": "60", "POOL_WAITS needed": "5", "SERVICE_DRAINING task": leftOut, "SERVICE_QUEUED service": "smtp-inbound",
 	"STOP_KEEPS_FLOOR ready": "2", "STOP_UNDER_FLOOR floor": "4", "SICK_NODES_NEED_IT ready": "2",
 	"HOST members": "m1", "MEMBER members": "m1", "PLANNED members": "m1", "USER by": "mail-1", "EVENT by": "mail-1", "STAND missing": "mail-1",
 
@@ -307,4 +307,13 @@ func examples(t *testing.T, code string) (_ []string, _, _ *v1.Reason) {
 		}
 	}
 	return args, bare, r
+}
+
+func TestADurationIsRoundedOnlyInTheText(t *testing.T) {
+	for exact, want := range map[string]string{"400ms": "400ms", "1s120ms": "1.1s", "2s": "2s", "1m11s900ms": "1m12s", "5m": "5m"} {
+		r := Filled(New(NotHeardFor, "duration", exact))
+		if !strings.HasSuffix(r.GetText(), " "+want) || r.GetArgs()["duration"] != exact {
+			t.Errorf("%s became %v", exact, r)
+		}
+	}
 }

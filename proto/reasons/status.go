@@ -136,7 +136,8 @@ var statusTexts = map[string]string{
 		`of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
 	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only{{if .down}} (unless only the agent is down){{end}}`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
-		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
+		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .waiting}}; {{subject . "does" "do"}} not run, and must still move{{end}}` +
+		`{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing` +
 		`{{if not .busy}} and can be stopped{{end}}`,

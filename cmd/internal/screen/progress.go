@@ -8,6 +8,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/terminal"
+	"roster/proto/duration"
 )
 
 // Progress shows what a slow command does, and for how long it has done so. A terminal gets
@@ -50,7 +51,7 @@ func (p *Progress) show(out io.Writer, inPlace bool) {
 	for {
 		select {
 		case <-time.After(wait):
-			line := fmt.Sprintf("%s (%v)", *p.text.Load(), time.Since(began).Truncate(time.Second))
+			line := fmt.Sprintf("%s (%s)", *p.text.Load(), duration.Text(time.Since(began).Truncate(time.Second)))
 			if columns, _ := terminal.Limits(out); columns > 0 {
 				line = table.Cut(line, columns) // only one line can be erased
 			}
