@@ -37,7 +37,7 @@ func TestAFirstTopologyThatTooFewNodesFillIsAppliedAgainOnlyIfANodeWasMissed(t *
 			}
 			defer func() { _ = api.Close() }()
 			member.Answer("ListNodes", nodes(up, 1), c.after, nodes(up, 4))
-			member.Refuse("ApplyTopology", codes.FailedPrecondition, string(problem.Shortage), "the registered nodes cannot fill this topology")
+			member.Refuse("ApplyTopology", codes.FailedPrecondition, string(problem.Shortage), "there are too few nodes for this topology")
 			member.Add("ApplyTopology", &v1.ApplyTopologyResponse{})
 			err = Session{Timeout: time.Minute}.apply(t.Context(), api, 2)
 			if c.again != (err == nil) || !c.again && client.Reason(err) != string(problem.Shortage) {

@@ -103,7 +103,7 @@ async function ask(draw) {
 
 const needs = {
   allow_stop: "Allow the stops in this plan.",
-  allow_shortage: "Apply it although the registered nodes cannot fill it.",
+  allow_shortage: "Apply it although the available nodes cannot fill it.",
   allow_below_floor: "Let services fall below their floor during the change.",
 };
 
