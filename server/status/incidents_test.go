@@ -388,7 +388,12 @@ func TestAHostThatClosesItsMailboxesIsNotPoweredOffAtOnce(t *testing.T) {
 			if first.GetActions()[0].GetCode() != reasons.UsersStillOpen || first.GetFix().GetCode() != want {
 				t.Errorf("the finding is %v", first)
 			}
-			time.Sleep(closingTakes)
+			// A maintenance prints this reason as it is.
+			outage := Input{State: s.Machine.State(), Now: time.Now()}.cluster().Users().Findings().Outages[0]
+			if _, fix := reasons.CutFix(outage); (fix != nil) != (want == reasons.Quoted) {
+				t.Errorf("the outage is %v", outage)
+			}
+			time.Sleep(time.Minute)
 		}
 	})
 }

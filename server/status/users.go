@@ -2,7 +2,6 @@ package status
 
 import (
 	"slices"
-	"time"
 
 	"roster/fsm/record"
 	"roster/internal/slice"
@@ -69,23 +68,9 @@ func (t *sources) describeOutage(l *loss) {
 	if isBeingFenced := why.GetArgs()["by"] != ""; isBeingFenced && next == nil {
 		next = run(watchStatus)
 	}
-	if why.GetCode() == reasons.UsersStillOpen && t.hasJustFailed(l) {
-		return // its agent is closing the mailboxes, so nobody should power the host off
-	}
 	if next != nil && t.s.GetSafeMode() == nil { // in safe mode, the cause is probably not on this host
 		l.Fix.Step = next
 	}
-}
-
-// closingTakes is how long the agent of a failing Dovecot may need to give its users up.
-const closingTakes = time.Minute
-
-// hasJustFailed reports whether a service of a loss was still ready a short time ago.
-func (t *sources) hasJustFailed(l *loss) bool {
-	return slices.ContainsFunc(l.failures, func(x serviceFailure) bool {
-		since := record.Assignment(t.in.State.Node(x.node), x.service).GetUnreadyTime()
-		return t.in.Now.Sub(since.AsTime()) < closingTakes
-	})
 }
 
 // isFenced reports whether the host of a node is known to be off.

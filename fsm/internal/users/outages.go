@@ -50,10 +50,21 @@ func (t *table) outages() (all []outage) {
 	for _, h := range t.hosts {
 		closing := h.open.Without(h.owned)
 		stuck := h.fails() || !closing.And(usergroup.From(t.GetMoving())).Empty()
-		add(closing, reasons.New(reasons.UsersStillOpen, "node", h.GetNode(), "stuck", reasons.Flag(stuck)))
+		add(closing, reasons.New(reasons.UsersStillOpen, "node", h.GetNode(), "stuck", reasons.Flag(stuck && !t.hasJustFailed(h))))
 	}
 	add(left, reasons.New(reasons.UsersArrive))
 	return all
+}
+
+// closingTakes is how long the agent of a failing Dovecot may need to give its users up.
+const closingTakes = time.Minute
+
+// hasJustFailed reports whether a failing host was still ready a short time ago. Its agent is closing the
+// mailboxes then, so nobody should power it off.
+func (t *table) hasJustFailed(h *host) bool {
+	return h.fails() && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		return t.c.Now.Sub(a.GetUnreadyTime().AsTime()) < closingTakes
+	})
 }
 
 // awaitsOwners reports whether a host has booted, and a recovery that may last keeps its groups from it.
