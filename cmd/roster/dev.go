@@ -79,10 +79,10 @@ With -o json, the command prints one JSON object for each change.`,
 	exclude(cmd, "model", "file")
 	exclude(cmd, "tasks", "file")
 	cmd.AddCommand(
-		newDevControl(sh, "kill ID", "Stop a node or a member of `roster dev` suddenly, as in a crash", "node-3", "m1"),
-		newDevControl(sh, "revive ID", "Restart a node or a member that `roster dev kill` stopped", "node-3", "m1"),
-		newDevControl(sh, "break NODE", "Cut a node of `roster dev` off from its mail store, while it still greets", "node-1"),
-		newDevControl(sh, "fix NODE", "Give a node its mail store back after `roster dev break`", "node-1"),
+		newDevControl(sh, "kill ID…", "Stop a node or a member of `roster dev` suddenly, as in a crash", "node-3", "m1"),
+		newDevControl(sh, "revive ID…", "Restart a node or a member that `roster dev kill` stopped", "node-3", "m1"),
+		newDevControl(sh, "break NODE…", "Cut a node of `roster dev` off from its mail store, while it still greets", "node-1"),
+		newDevControl(sh, "fix NODE…", "Give a node its mail store back after `roster dev break`", "node-1"),
 		newDevLoad(sh),
 	)
 	return cmd
@@ -159,6 +159,14 @@ func (f devFlags) topology(sh *shell, nodes []*v1.Node) (source []byte, name str
 	return source, model + ".yaml", err
 }
 
+// devResults has what each command says about a node or member when it is done.
+var devResults = map[string]string{
+	"kill":   "%s is killed. To start it again, run `roster dev revive %[1]s`.",
+	"revive": "%s runs again.",
+	"break":  "%s has lost its mail store. To give it back, run `roster dev fix %[1]s`.",
+	"fix":    "%s has its mail store again.",
+}
+
 func newDevControl(sh *shell, use, short string, exampleIDs ...string) *cobra.Command {
 	verb, _, _ := strings.Cut(use, " ")
 	examples := slice.Map(exampleIDs, func(id string) string { return "  roster dev " + verb + " " + id })
@@ -167,11 +175,17 @@ func newDevControl(sh *shell, use, short string, exampleIDs ...string) *cobra.Co
 		Short:   short,
 		Long:    short + ".\n\nIf several test clusters run, the command uses the one that \"roster status\" shows in the same shell.",
 		Example: strings.Join(examples, "\n"),
-		Args:    arguments(1, 1),
+		Args:    arguments(1, 1000),
 		RunE: sh.withLink(func(ctx context.Context, _ *connect.Link, args []string) error {
 			ctx, cancel := sh.connect.Long(ctx, time.Minute)
 			defer cancel()
-			return dev.Ask(ctx, verb, args[0], sh.connect.Members, sh.connect.ClusterID)
+			for _, id := range args {
+				if err := dev.Ask(ctx, verb, id, sh.connect.Members, sh.connect.ClusterID); err != nil {
+					return err
+				}
+				sh.printWrapped(devResults[verb], id)
+			}
+			return nil
 		}),
 	}
 }

@@ -78,6 +78,9 @@ func (t *sources) describe(l *loss, standIns []standIn) {
 	if len(l.outages) > 0 {
 		t.describeOutage(l)
 	}
+	if step := t.devStep(l); step != nil {
+		l.Fix.Step = step
+	}
 }
 
 // lossesOfNodes returns the losses, and the mail that is left on nodes that are down.

@@ -11,6 +11,7 @@ import (
 
 	"roster/client"
 	"roster/fsm"
+	"roster/internal/devcluster"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
@@ -59,7 +60,7 @@ func (c *Cluster) startMembers(ctx context.Context) error {
 	first := c.members[0]
 	_, err := raftnode.Init(first.dir, raftnode.InitOptions{
 		ClusterName: clusterName, MemberName: first.name, RaftAddress: first.raft, Address: first.address,
-		Profile: v1.TimingProfile_TIMING_PROFILE_RELAXED,
+		Profile: v1.TimingProfile_TIMING_PROFILE_RELAXED, MemberID: devcluster.MemberID(raftnode.NewMemberID()),
 	})
 	if err != nil {
 		return err
@@ -81,7 +82,7 @@ func (c *Cluster) startMembers(ctx context.Context) error {
 }
 
 func (c *Cluster) joinMember(ctx context.Context, api *client.Client, m *member) error {
-	id := raftnode.NewMemberID()
+	id := devcluster.MemberID(raftnode.NewMemberID())
 	answer, err := v1.NewClusterServiceClient(api).JoinMember(ctx, &v1.JoinMemberRequest{
 		RequestId: api.RequestID(),
 		Member:    &v1.Member{Id: id, Name: m.name, RaftAddress: m.raft, Address: m.address, MaxSchema: fsm.Schema, Version: c.options.Version},
