@@ -64,6 +64,9 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 	if late {
 		args = append(args, "why", t.lateCause(n, serving))
 	}
+	runs := func(service string) bool { return record.Runs(n, service) }
+	args = append(args, "waiting", reasons.List(slices.DeleteFunc(slices.Clone(serving), runs)))
+	serving = slice.Filter(serving, runs)
 	args = t.until(d.GetDeadlineTime(), append(args, "serving", reasons.List(serving), "draining", reasons.List(draining), "late", reasons.Flag(late))...)
 	return reasons.With(reasons.New(reasons.NodeDraining, args...), d.GetReason(), record.Ending(n).Reason(n.GetId()))
 }

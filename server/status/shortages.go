@@ -169,6 +169,8 @@ func (t *sources) askForNodes(p *problem) {
 		p.Is(shortageByCordon)
 	case subject.Has(p.Cause, reasons.ServiceInBackoff):
 		frees = t.retry()
+	case subject.Has(p.Cause, reasons.NodeObserves) && t.activateOne() != nil:
+		frees = t.activateOne()
 	case subject.Has(p.Cause, reasons.NodeDrained):
 		p.Fix.Command = run(listNodes)
 	}

@@ -15,12 +15,7 @@ import (
 func (t *sources) unusedNodes() []*problem {
 	var all []*problem
 	if r := t.aboutNodes(reasons.NodeObserves, record.Observes); r != nil {
-		p := note(r)
-		ready := t.nodeIDs(func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
-		if len(ready) > 0 && t.s.GetTopology() != nil {
-			p.Advises(reasons.New(reasons.FixActivateNode, "node", ready[0]))
-		}
-		all = append(all, p)
+		all = append(all, note(r).Advises(t.activateOne()))
 	}
 	lacksPool := func(n *v1.Node) bool { return len(record.UnplacedServices(n)) > 0 || t.withoutSlot(n) }
 	all = append(all, some(slice.Filter(t.f.nodes, lacksPool), t.unplaced)...)
@@ -28,6 +23,15 @@ func (t *sources) unusedNodes() []*problem {
 		all = append(all, note(r).Advises(t.uncordonOneOf(t.f.nodes)).Follows(shortageByCordon))
 	}
 	return all
+}
+
+// activateOne returns how to activate the first observing node that would lose no service, or nil.
+func (t *sources) activateOne() *v1.Reason {
+	ready := t.nodeIDs(func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
+	if len(ready) == 0 || t.s.GetTopology() == nil {
+		return nil
+	}
+	return reasons.New(reasons.FixActivateNode, "node", ready[0])
 }
 
 // unplaced returns the problem of a node that runs services for which it has no slot.
