@@ -44,7 +44,7 @@ The exit code is 1 if something is wrong. A daemon that does not run is not an e
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		if err := sh.print(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Mode()) }); err != nil {
+		if err := sh.printPlain(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Mode()) }); err != nil {
 			return err
 		}
 		if err := config.Tolerated(); err != nil {

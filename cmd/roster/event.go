@@ -25,9 +25,12 @@ func newEventList(sh *shell) *cobra.Command {
 	request := &v1.ListEventsRequest{}
 	var since string
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List what happened",
-		Long:    "List what happened. Tables have the oldest event first. JSON and YAML have the newest first.",
+		Use:   "list",
+		Short: "List what happened",
+		Long: `List what happened. Tables have the oldest event first. JSON and YAML have the newest first.
+
+If the same happens to several services of a node at once, they share a row. --wide shows each
+event, with its index.`,
 		Example: "  roster event list --since 8h\n  roster event list --limit 20 --kind node.",
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "only events after the one with this `index`")

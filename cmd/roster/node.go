@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -38,10 +39,18 @@ func newNodeGet(sh *shell) *cobra.Command {
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),
 	}
+	cmd.Flags().Bool("wide", false, "also show a row for each stopped service; in a pipe, keep each row on one line")
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, request)
-		return show(sh, response, err, view.Node, response)
+		if err != nil {
+			return err
+		}
+		var s *v1.Status
+		if sh.format == output.Table && view.MayHaveFault(response) {
+			s, _ = sh.status(ctx, link, request.GetStale()) // the node is shown also without its findings
+		}
+		return sh.print(response, func(look view.Look) string { return view.Node(look, response, s) })
 	})
 }
 

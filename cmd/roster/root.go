@@ -40,6 +40,7 @@ Exit codes:
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),
 	)
 	refuseArguments(root)
+	addWideToLists(root)
 	shortenHelp(root)
 	root.SilenceErrors = true
 	root.SilenceUsage = true
@@ -54,7 +55,8 @@ Exit codes:
 	sh.connect.AddTo(flags)
 	addFormatFlag(root, flags, &sh.format, output.Formats())
 	must(root.RegisterFlagCompletionFunc("context", completeContext))
-	root.PersistentPreRunE = func(*cobra.Command, []string) error {
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		sh.wide, _ = cmd.Flags().GetBool("wide") // false for a command without that flag
 		return sh.connect.FromEnvironment(flags)
 	}
 	return root
@@ -67,6 +69,16 @@ func refuseArguments(cmd *cobra.Command) {
 			sub.Args = arguments(0, 0)
 		}
 		refuseArguments(sub)
+	}
+}
+
+// addWideToLists adds --wide to each command "list" below cmd.
+func addWideToLists(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		if sub.Name() == "list" {
+			sub.Flags().Bool("wide", false, "show every column and row; in a pipe, keep each row on one line")
+		}
+		addWideToLists(sub)
 	}
 }
 

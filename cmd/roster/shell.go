@@ -28,6 +28,8 @@ type shell struct {
 	out, err io.Writer
 	connect  connect.Flags
 	format   output.Format
+	// wide is the value of --wide, which only some commands have.
+	wide bool
 }
 
 func newShell() *shell {
@@ -43,7 +45,13 @@ func lookOf(w io.Writer) view.Look {
 // print writes an answer in the chosen format. The name of the cluster that
 // answered stands above a table.
 func (sh *shell) print(message proto.Message, table func(view.Look) string) error {
-	return sh.printPlain(message, func(look view.Look) string { return sh.clusterLine(look) + table(look) })
+	return sh.printPlain(message, func(look view.Look) string { return sh.fitted(look, table) })
+}
+
+// fitted returns a view below the cluster's name, in the width of its stream.
+func (sh *shell) fitted(look view.Look, table func(view.Look) string) string {
+	look.Wide = sh.wide
+	return sh.clusterLine(look) + view.Fitted(look, table)
 }
 
 // clusterLine returns a line with the name of the cluster that answered, if any did.
@@ -58,12 +66,12 @@ func (sh *shell) clusterLine(look view.Look) string {
 // as sentences.
 func (sh *shell) printPreview(table func(view.Look) string) error {
 	look := lookOf(sh.messageStream())
-	_, err := io.WriteString(sh.messageStream(), sh.clusterLine(look)+table(look))
+	_, err := io.WriteString(sh.messageStream(), sh.fitted(look, table))
 	return err
 }
 
-// printPlain is like print, without the cluster's name. It is for sentences,
-// files, and tables that contain the name.
+// printPlain is like print, but adds no name of a cluster, and wraps nothing. It is for files,
+// and for views that do both themselves.
 func (sh *shell) printPlain(message proto.Message, table func(view.Look) string) error {
 	return output.Print(sh.out, sh.format, message, func() string { return table(lookOf(sh.out)) })
 }
@@ -147,7 +155,7 @@ func addStaleFlag(cmd *cobra.Command, stale *bool) {
 // printResult prints the answer to a write: a sentence for the table format, or else
 // the response.
 func (sh *shell) printResult(response proto.Message, format string, a ...any) error {
-	return sh.printPlain(response, func(view.Look) string { return fmt.Sprintf(format+"\n", a...) })
+	return sh.printPlain(response, func(look view.Look) string { return view.Prose(look, fmt.Sprintf(format+"\n", a...)) })
 }
 
 // printData prints the result of a command as JSON or YAML. In the table format it prints

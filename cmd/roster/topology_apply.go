@@ -22,13 +22,13 @@ If the cluster changes before you answer, it shows the new plan and asks again.
 In a script, add one of these flags:
 
 - --yes applies the topology without a question.
-- --plan BASIS applies it only if the plan is still the one that "roster topology plan"
-  showed. Copy BASIS from the line "Basis" of that output.
+- --plan ID applies it only if the plan is still the one that "roster topology plan"
+  showed. That output has the ID.
 
 The command fails if the cluster would not survive a failure that is listed under "survives"
 in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 --allow-below-floor.`,
-		Example: "  roster topology apply -f mail.yaml --wait\n  roster topology apply -f mail.yaml --plan BASIS",
+		Example: "  roster topology apply -f mail.yaml --wait\n  roster topology apply -f mail.yaml --plan ID",
 	}
 	addFileFlag(cmd, &path, "topology `file`; - reads standard input, and then needs --yes or --plan")
 	change.addTo(cmd)

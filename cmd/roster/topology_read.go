@@ -32,7 +32,7 @@ func newTopologyGet(sh *shell) *cobra.Command {
 		if defaults {
 			source = response.GetEffectiveSource()
 		}
-		return sh.printResult(response, "%s", strings.TrimSuffix(string(source), "\n"))
+		return sh.printPlain(response, func(view.Look) string { return strings.TrimSuffix(string(source), "\n") + "\n" })
 	})
 }
 

@@ -92,3 +92,28 @@ func TestWrappingLosesNoWord(t *testing.T) {
 		}
 	})
 }
+
+func TestATableFitsItsWidthAndLosesNoWord(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		cell := rapid.StringMatching("([x-z]{1,30} |`[x-z]{9} [x-z]{18}` ){0,4}")
+		tab := table.New("A", ">B", "C", "D")
+		var cells []string
+		for _, row := range rapid.SliceOfN(rapid.SliceOfN(cell, 4, 4), 1, 3).Draw(t, "rows") {
+			tab.Row(row[0], row[1], row[2], row[3])
+			cells = append(cells, row...)
+		}
+		tab.Width = rapid.IntRange(40, 120).Draw(t, "width")
+		rest := tab.String()
+		for line := range strings.SplitSeq(rest, "\n") {
+			if table.Width(line) > tab.Width {
+				t.Fatalf("this is too wide: %s", line)
+			}
+		}
+		for _, word := range table.Words(strings.Join(cells, " ")) {
+			var found bool
+			if _, rest, found = strings.Cut(rest, word); !found {
+				t.Fatalf("%s is lost:\n%s", word, tab)
+			}
+		}
+	})
+}

@@ -25,8 +25,7 @@ func Size(stream any) (columns, lines int) {
 	return 80, 24
 }
 
-// Limits returns the size of a terminal. For files and pipes, it returns 0, so that their
-// text is not cut or wrapped.
+// Limits returns the size of a terminal. For files and pipes, it returns 0.
 func Limits(stream any) (columns, lines int) {
 	if !Is(stream) {
 		return 0, 0

@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,7 +26,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 	}
 	for _, a := range node.GetAssignments() {
 		if a.GetWanted() != v1.Wanted_WANTED_DRAINING {
-			left = append(left, a.GetService()+" still serves: "+drainDelayReason(node, a.GetService(), s))
+			left = append(left, beforeDrain(node, a.GetService())+": "+drainDelayReason(node, a.GetService(), s))
 		} else if !down { // otherwise its counts are old
 			left = append(left, a.GetService()+" drains"+draining(node, a))
 		}
@@ -46,6 +45,14 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 		}
 	}
 	return append(left, reasons.Texts(record.AwaitedQueues(node, time.Time{}))...) // an age would change the line all the time
+}
+
+// beforeDrain says what a service does whose drain has not begun.
+func beforeDrain(node *v1.Node, service string) string {
+	if r := record.Report(node, service); r != nil && !record.Runs(node, service) {
+		return service + " is " + word.Of(r.GetState()) + ", and does not drain yet"
+	}
+	return service + " still serves"
 }
 
 // Runs reports whether a service still runs.
@@ -117,38 +124,4 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 		return "safe mode holds it; to go on, run `roster safe-mode exit --reason TEXT`"
 	}
 	return "it waits for its turn, or for its replacement"
-}
-
-// StopCheck returns whether nodes or members may be stopped, why, and how many
-// ready nodes would be left.
-func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckStopResponse) string {
-	var out strings.Builder
-	look = look.forText()
-	what, when := word.List(asked), "now"
-	if afterDrain {
-		when = "after a drain"
-	}
-	if response.GetOk() {
-		fmt.Fprintf(&out, "%s %s may be stopped %s.\n", look.Paint.Bold(look.Paint.Good("Yes:")), what, when)
-	} else {
-		fmt.Fprintf(&out, "%s %s must not be stopped now.\n", look.Paint.Bold(look.Paint.Bad("No:")), what)
-	}
-	look.sentences(&out, "", reasons.Texts(reasons.Folded(response.GetReasons())))
-	if members := response.GetMembers(); len(members) > 0 {
-		look.sentences(&out, "", []string{"Members that would stop too: " + word.List(members) + "."})
-	}
-	look.warnings(&out, response.GetWarnings())
-	t := look.table("SERVICE", ">READY NODES LEFT")
-	for _, service := range slices.Sorted(maps.Keys(response.GetReady())) {
-		t.Row(service, response.GetReady()[service])
-	}
-	section(&out, t)
-	return look.Wrapped(out.String())
-}
-
-// warnings writes each reason as a warning.
-func (l Look) warnings(out *strings.Builder, all []*v1.Reason) {
-	for _, text := range reasons.Texts(all) {
-		l.text(out, l.Paint.Warn("Warning:")+" ", text)
-	}
 }

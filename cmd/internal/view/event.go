@@ -5,25 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// Events returns a table with one event per line, from old to new.
-func Events(look Look, events []*v1.Event) string {
-	t := look.table(">INDEX", "TIME", "EVENT", "BY", "WHAT")
-	for _, event := range slices.Backward(events) {
-		t.Row(event.GetIndex(), word.Time(event.GetTime()), table.Paint(look.EventStyle(event), event.GetKind()),
-			word.Who(event.GetActor()), EventText(event))
-	}
-	if slices.ContainsFunc(events, func(e *v1.Event) bool { return word.Who(e.GetActor()) == "local" }) {
-		return t.String() + look.Paint.Dim(`A cluster without certificates calls every user and agent "local".`) + "\n"
-	}
-	return orNone(t, "No event matches.")
-}
 
 // EventLines returns one event per line, in the given order, without a header.
 func EventLines(look Look, events []*v1.Event) string {

@@ -68,7 +68,7 @@ func Freezes(look Look, freezes []*v1.Freeze) string {
 	for _, f := range freezes {
 		t.Row(f.GetScope(), table.Paint(look.Paint.Warn, word.Time(f.GetExpireTime())), word.Time(f.GetCreateTime()), word.Who(f.GetActor()), f.GetId(), word.YesNo(!f.GetNoRestart()), reasons.Text(f.GetReason()))
 	}
-	return orNone(t, "Nothing is frozen.")
+	return orNone(look.narrowed(t, "SINCE"), "Nothing is frozen.")
 }
 
 // SafeMode returns whether Roster is in safe mode and why, and whether an

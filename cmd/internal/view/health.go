@@ -15,29 +15,39 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// nodeHealth writes the grade and the signals of each service. Each signal that is not true also gets a sentence.
+// nodeHealth writes the grade and the signals of each service. Services with the same ones share a row.
+// Each signal that is not true also gets a sentence.
 func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
-	t := look.table("SERVICE", "GRADE", "SIGNALS")
+	t := look.table("GRADE", "SIGNALS", "SERVICES")
+	for _, same := range GroupBy(all, func(h *v1.ServiceHealth) string { return gradeText(h) + signalList(h) }) {
+		grade := table.Paint(look.StateStyle(same[0].GetGrade()), gradeText(same[0]))
+		t.Row(grade, signalList(same[0]), word.List(slice.Map(same, (*v1.ServiceHealth).GetService)))
+	}
+	section(out, t)
 	var faults namesByText
 	var parts triedParts
 	for _, h := range all {
 		parts.addService(h.GetService(), h.GetParts())
-		var signals []string
 		for _, s := range h.GetSignals() {
-			if s.GetValue() == health.True {
-				signals = append(signals, s.GetName())
-				continue
+			if s.GetValue() != health.True {
+				faults.add(signalText(s, true)+passedNowhere(h, s), h.GetService())
 			}
-			signals = append(signals, s.GetName()+": "+word.Of(s.GetValue()))
-			faults.add(signalText(s, true)+passedNowhere(h, s), h.GetService())
 		}
-		t.Row(h.GetService(), table.Paint(look.StateStyle(h.GetGrade()), gradeText(h)), strings.Join(signals, ", "))
 	}
-	section(out, t)
-	for _, text := range faults.texts {
-		look.forText().text(out, "• ", strings.Join(faults.names[text], ", ")+": "+text)
-	}
+	faults.shorten(len(all), "all services")
+	faults.writeItems(out, look, "")
+	parts.shorten(len(all), "all services")
 	parts.write(out, look, "")
+}
+
+// signalList names the signals of a service, with each value that is not true.
+func signalList(h *v1.ServiceHealth) string {
+	return word.List(slice.Map(h.GetSignals(), func(s *v1.Signal) string {
+		if s.GetValue() == health.True {
+			return s.GetName()
+		}
+		return s.GetName() + ": " + word.Of(s.GetValue())
+	}))
 }
 
 // passedNowhere says why a false signal has not made a service impaired, or returns "".
@@ -115,20 +125,4 @@ func knownText(spare *v1.Spare) string {
 		return "known to work"
 	}
 	return "known to work for some services"
-}
-
-// namesByText groups names by a text about them. texts keeps the order in which they came.
-type namesByText struct {
-	texts []string
-	names map[string][]string
-}
-
-func (g *namesByText) add(text, name string) {
-	if g.names == nil {
-		g.names = map[string][]string{}
-	}
-	if g.names[text] == nil {
-		g.texts = append(g.texts, text)
-	}
-	g.names[text] = append(g.names[text], name)
 }

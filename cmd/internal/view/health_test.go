@@ -31,5 +31,5 @@ func TestANodeShowsItsGradesAndEachFaultOnce(t *testing.T) {
 		{Service: "imap", Grade: health.Impaired, Signals: []*v1.Signal{heard, fault}},
 		{Service: "pop3", Grade: health.Impaired, Signals: []*v1.Signal{heard, fault}},
 		{Service: "submission", Grade: health.Good, Idle: true, Signals: []*v1.Signal{heard}},
-	}}))
+	}}, nil))
 }

@@ -8,29 +8,42 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// Assignments returns a table with one service on one node per line.
+// Assignments returns a table with the services of each node.
 func Assignments(look Look, nodes []*v1.NodeAssignments) string {
 	t := look.table("NODE", "SERVICE", "WANTED", "READY", "POOL", "SINCE", ">REVISION", "WHY")
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.NodeAssignments) int {
 		return placement.Compare(a.GetNode(), b.GetNode())
 	})
 	for _, node := range nodes {
-		for _, a := range node.GetAssignments() {
+		for _, same := range alikeAssignments(look, node) {
+			a := same[0]
 			ready := table.Paint(look.Paint.Warn, "no")
 			if slices.Contains(node.GetReady(), a.GetService()) {
 				ready = table.Paint(look.Paint.Good, "yes")
 			}
-			t.Row(node.GetNode(), a.GetService(), wantedState(a), ready, word.Or(a.GetPool()),
+			t.Row(node.GetNode(), word.List(slice.Map(same, (*v1.Assignment).GetService)), wantedState(a), ready, word.Or(a.GetPool()),
 				word.Time(a.GetChangeTime()), a.GetRevision(), reasons.Text(a.GetReason()))
 		}
 	}
-	return orNone(t, "Nothing is assigned.")
+	return orNone(look.narrowed(t, "REVISION", "SINCE"), "Nothing is assigned.")
+}
+
+// alikeAssignments groups the assignments of a node whose rows would differ only in the service.
+func alikeAssignments(look Look, node *v1.NodeAssignments) [][]*v1.Assignment {
+	return GroupBy(node.GetAssignments(), func(a *v1.Assignment) string {
+		if look.Wide {
+			return a.GetService()
+		}
+		isReady := slices.Contains(node.GetReady(), a.GetService())
+		return fmt.Sprintln(wantedState(a), isReady, a.GetPool(), word.Time(a.GetChangeTime()), a.GetRevision(), reasons.Key(a.GetReason()))
+	})
 }
 
 // wantedState returns the wanted state of an assignment, and whether it is a stand-in.
@@ -81,7 +94,7 @@ func Revisions(look Look, revisions []*v1.TopologyRevision) string {
 			note = fmt.Sprintf("rollback to %d", of)
 		}
 		t.Row(revision.GetRevision(), revision.GetTopology().GetName(), word.Time(revision.GetCreateTime()),
-			word.Or(revision.GetActor()), note)
+			word.Who(revision.GetActor()), note)
 	}
 	return orNone(t, "No topology was applied yet.")
 }

@@ -71,5 +71,5 @@ func Members(look Look, members []*v1.Member) string {
 		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), member.GetRaftAddress(),
 			memberRole(look, member, members), word.Or(member.GetVersion()))
 	}
-	return orNone(t, "No member is known.")
+	return orNone(look.narrowed(t, "RAFT ADDRESS"), "No member is known.")
 }

@@ -36,7 +36,5 @@ func (t *triedParts) write(out *strings.Builder, look Look, indent string) {
 		return
 	}
 	out.WriteString("\n" + indent + look.Paint.Bold("What the check tries:") + "\n")
-	for _, text := range t.texts {
-		look.forText().text(out, indent+"• ", strings.Join(t.names[text], ", ")+": "+text)
-	}
+	t.writeItems(out, look, indent)
 }

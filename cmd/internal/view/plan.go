@@ -12,6 +12,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/whatif"
+	"roster/internal/shortage"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -33,7 +34,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	shortages(out, look, plan)
 	for _, notice := range plan.GetNotices() {
 		if notice.GetCode() != reasons.ServiceEnds { // this is the last line
-			out.WriteString(look.Paint.Warn("Mind: ") + reasons.Text(notice) + "\n")
+			out.WriteString(look.Paint.Warn("Note: ") + reasons.Text(notice) + "\n")
 		}
 	}
 	if broken := reasons.Texts(plan.GetUnkept()); len(broken) > 0 {
@@ -43,6 +44,9 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	out.WriteString(planSummary(look, response) + "\n")
 	for _, need := range plan.GetNeeds() {
 		out.WriteString(look.Paint.Warn("Apply needs "+NeedFlag(need)) + ": " + NeedWhy(plan, need) + ".\n")
+	}
+	if slices.Contains(plan.GetNeeds(), whatif.NeedAllowShortage) {
+		out.WriteString(look.Paint.Note("Next: ") + shortage.Fix(plan) + ".\n")
 	}
 	if len(plan.GetUnkept()) > 0 {
 		out.WriteString(look.Paint.Bad("Apply refuses it") + ": it would not keep what it promises.\n")
@@ -115,7 +119,7 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 		text += "\n" + takes(plan.GetExpectedDuration(), longest) + ", unless queued mail has to wait."
 	}
 	if plan.GetBasis() != "" {
-		text += "\n" + look.Paint.Dim("Basis: "+plan.GetBasis()) + "\n" + look.Paint.Dim("Give that id to `apply --plan` to apply exactly this plan or nothing. `--wide` shows every move.")
+		text += "\n" + look.Paint.Dim("To apply exactly this plan or nothing, use `--plan "+plan.GetBasis()+"`. `--wide` shows every move.")
 	}
 	return text
 }
@@ -178,7 +182,7 @@ func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
 // shortages writes what the current nodes cannot fill, and what the plan waits for.
 func shortages(out *strings.Builder, look Look, plan *v1.Plan) {
 	short := slices.DeleteFunc(slices.Clone(plan.GetShortages()), waiting)
-	for _, c := range plan.GetConflicts() {
+	for _, c := range shortage.Conflicts(plan) {
 		why := c.GetReason()
 		same := func(s *v1.Shortage) bool {
 			return why.GetCode() == reasons.PoolsWantTooMany && s.GetReason().GetCode() == reasons.PoolShort && s.GetPool() == why.GetArgs()["pools"]
@@ -190,7 +194,7 @@ func shortages(out *strings.Builder, look Look, plan *v1.Plan) {
 		conflict(out, look, why, c.GetRules())
 	}
 	for _, s := range short {
-		out.WriteString(look.Paint.Warn("Short: ") + reasons.Text(s.GetReason()) + "\n")
+		out.WriteString(look.Paint.Warn("Shortage: ") + reasons.Text(s.GetReason()) + "\n")
 	}
 	for _, why := range reasons.Folded(slice.Map(slice.Filter(plan.GetShortages(), waiting), (*v1.Shortage).GetReason)) {
 		out.WriteString(look.Paint.Warn("Waiting: ") + reasons.Text(why) + "\n")
@@ -225,7 +229,7 @@ func NeedWhy(plan *v1.Plan, need string) string {
 		}
 		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones for some mailboxes", english.Count(plan.GetSummary().GetStops(), "assignment"), whatif.MostStops)
 	case whatif.NeedAllowShortage:
-		return "the registered nodes cannot fill this topology"
+		return shortage.Cause(plan)
 	case whatif.NeedAllowBelowFloor:
 		return "every order of its moves takes a service below its floor"
 	default:

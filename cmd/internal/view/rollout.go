@@ -18,7 +18,7 @@ const mostWaiting = 20
 func Rollout(look Look, r *v1.Rollout) string {
 	var out strings.Builder
 	if r.GetState() == v1.RolloutState_ROLLOUT_STATE_UNSPECIFIED {
-		return "Nothing was ordered yet: `roster topology apply -f FILE` does.\n"
+		return "There has been no rollout. `roster topology apply -f FILE` starts one.\n"
 	}
 	out.WriteString(look.Paint.Bold("Rollout") + " " + rolloutHead(look, r) + "\n")
 	var sentences []string
@@ -100,12 +100,15 @@ func canary(c *v1.Canary) (sentences []string) {
 	case len(c.GetNodes()) == 0:
 		return []string{"It begins with a few nodes of each pool, and the rest waits for them."}
 	}
-	text := "First go " + ids(c.GetNodes())
+	text := "The canary runs on " + ids(c.GetNodes())
 	if c.GetPromoteTime() == nil && c.GetHealthyTime() != nil {
 		return []string{text + ": their checks have passed since " + word.Time(c.GetHealthyTime()) + "."}
 	}
 	if c.GetPromoteTime() == nil {
-		return []string{text + ": the rest follows when they have been well for a while."}
+		return []string{text + ": the rest follows when their checks have passed for the bake time."}
 	}
-	return []string{text + fmt.Sprintf(": well since %s, the rest follows at %s.", word.Time(c.GetHealthyTime()), word.Time(c.GetPromoteTime()))}
+	return []string{
+		text + ": their checks have passed since " + word.Time(c.GetHealthyTime()) + ".",
+		"The rest follows at " + word.Time(c.GetPromoteTime()) + ".",
+	}
 }

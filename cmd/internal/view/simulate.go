@@ -32,7 +32,7 @@ func Simulate(look Look, r *v1.SimulateResponse, wide bool) string {
 		out.WriteString(stageReady(look, stage).String())
 	}
 	if loss := r.GetLoss(); len(loss.GetServices()) > 0 {
-		out.WriteString("\n" + look.Paint.Bold("What it comes down to") + "\n")
+		out.WriteString("\n" + look.Paint.Bold("Result") + "\n")
 		t := look.table("SERVICE", ">READY AT ONCE", ">RECOVERED", ">FLOOR", "")
 		t.Indent = "  "
 		for _, s := range loss.GetServices() {

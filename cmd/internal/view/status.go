@@ -177,17 +177,18 @@ func conditions(drained, draining, cordoned bool, mode v1.AgentMode) (notes []st
 }
 
 func nodeServices(node *v1.NodeStatus) string {
-	var services []string
+	var services namesByText
 	for _, service := range node.GetServices() {
+		note := ""
 		if slices.Contains(node.GetStandIns(), service) {
-			service += " (stand-in)"
+			note = "stand-in"
 		}
-		services = append(services, service)
+		services.add(note, service)
 	}
-	for _, draining := range node.GetDraining() {
-		services = append(services, draining+" (draining)")
+	for _, service := range node.GetDraining() {
+		services.add("draining", service)
 	}
-	return word.List(services)
+	return services.line()
 }
 
 func statusEndpoints(out *strings.Builder, s *v1.Status) {

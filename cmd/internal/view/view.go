@@ -7,6 +7,7 @@ package view
 import (
 	"cmp"
 	"strings"
+	"unicode"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -22,6 +23,25 @@ type Look struct {
 	Width int
 	// Lines is the height of the terminal. 0 means no limit.
 	Lines int
+	// Wide means that no column or row is left out or folded.
+	Wide bool
+}
+
+// Fitted draws a view so that no line is wider than the terminal. A file or a pipe gets 100 columns,
+// or any number if the look is wide.
+func Fitted(look Look, draw func(Look) string) string {
+	if look.Width == 0 {
+		look = look.forText()
+	}
+	return look.Wrapped(draw(look))
+}
+
+// narrowed leaves out less important columns, in this order, until a table fits.
+func (l Look) narrowed(t *table.Table, columns ...string) *table.Table {
+	if l.Wide {
+		return t
+	}
+	return t.DropToFit(columns...)
 }
 
 func (l Look) table(columns ...string) *table.Table {
@@ -61,7 +81,9 @@ func (l Look) sentences(out *strings.Builder, indent string, sentences []string)
 const textWidth = 100
 
 func (l Look) forText() Look {
-	l.Width = min(cmp.Or(l.Width, textWidth), textWidth)
+	if !l.Wide {
+		l.Width = min(cmp.Or(l.Width, textWidth), textWidth)
+	}
 	return l
 }
 
@@ -74,9 +96,8 @@ func (l Look) text(out *strings.Builder, lead, text string) {
 func Prose(look Look, text string) string { return look.forText().Wrapped(text) }
 
 // Wrapped breaks the lines of a text that are wider than the terminal. A line continues below its
-// second word, or below the first if that is long.
+// first word, or after it if that is a label such as "Warning:", a mark or a number.
 func (l Look) Wrapped(text string) string {
-	const longestLead = len("Warning:")
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		words := table.Words(line)
@@ -85,12 +106,19 @@ func (l Look) Wrapped(text string) string {
 			continue
 		}
 		rest := strings.TrimLeft(line, " ")
-		if table.Width(words[0]) <= longestLead {
+		if isLabel(words[0]) {
 			rest = strings.TrimLeft(strings.TrimPrefix(rest, words[0]), " ")
 		}
 		l.text(&out, strings.TrimSuffix(line, rest), rest)
 	}
 	return out.String()
+}
+
+func isLabel(first string) bool {
+	const longest = len("Conflict:")
+	plain := table.Plain(first)
+	isWord := strings.ContainsFunc(plain, unicode.IsLetter) && !strings.HasSuffix(plain, ":")
+	return !isWord && table.Width(plain) <= longest
 }
 
 // flow writes items after lead, on as many lines as necessary.

@@ -28,7 +28,7 @@ func TestLongTextsFitATerminalAndLoseNothing(t *testing.T) {
 	for name, draw := range map[string]func(Look) string{
 		"event list":  func(l Look) string { return Events(l, events) },
 		"event watch": func(l Look) string { return EventLines(l, events) },
-		"node get":    func(l Look) string { return Node(l, &v1.GetNodeResponse{Node: node}) },
+		"node get":    func(l Look) string { return Node(l, &v1.GetNodeResponse{Node: node}, nil) },
 		"agent check": func(l Look) string { return AgentCheck(l, check, v1.AgentMode_AGENT_MODE_OBSERVE) },
 	} {
 		pipe, terminal := draw(Look{}), draw(Look{Width: 100})

@@ -63,7 +63,7 @@ var guides = map[string]guide{
 		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
 		{page: first, section: "7.", then: func(s *site) {
 			s.open("25", "mail-2", "mail-3")
-			s.until("mail-2", "roster status --all", `mail-3 .* smtp-inbound \(stand-in\)`, 1)
+			s.until("mail-2", "roster status --all", `mail-3 .* stand-in: smtp-inbound`, 1)
 			s.sh("mail-2", "roster status\n", "")
 		}},
 	})},

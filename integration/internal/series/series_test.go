@@ -174,7 +174,7 @@ func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	// The upgrade, as the manual describes it. A stopped node still counts.
 	s.CLI("freeze", "--no-restart", "--for", "1h", "--reason", "upgrade").OK(t)
 	cluster.Until(t, bound, "b stays stopped", func() error {
-		if s.kill("b"); !strings.Contains(s.CLI("node", "get", "b").Stdout, "not started") {
+		if s.kill("b"); !strings.Contains(s.CLI("node", "get", "b", "--wide").Stdout, "not started") {
 			return os.ErrExist
 		}
 		return nil

@@ -1,0 +1,69 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"roster/cmd/internal/word"
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/internal/health"
+	v1 "roster/proto/roster/v1"
+)
+
+// Nodes returns a table with one node per line.
+func Nodes(look Look, nodes []*v1.Node) string {
+	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "VERSION", "SERVICES")
+	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
+		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
+			nodeState(look, node.GetState(), nodeNotes(node)), word.Time(node.GetStateChangeTime()),
+			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(node))
+	}
+	t = look.narrowed(t.DropIfSame("VERSION"), "GENERATION", "CAPACITY", "SINCE")
+	return orNone(t, "No node has registered yet.")
+}
+
+func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
+
+// nodeNotes returns the special conditions of a node, one word or phrase each.
+func nodeNotes(node *v1.Node) (notes []string) {
+	settings := node.GetSettings()
+	notes = conditions(record.Drained(node), settings.GetDrain() != nil, settings.GetCordoned(), node.GetMode())
+	if node.GetHostFreeze() != "" {
+		notes = append(notes, "frozen by its host")
+	}
+	if node.GetAhead() != nil {
+		notes = append(notes, "ahead")
+	}
+	if node.GetUnconfirmed() {
+		notes = append(notes, "unconfirmed")
+	}
+	return notes
+}
+
+func assigned(node *v1.Node) string {
+	var services namesByText
+	for _, a := range node.GetAssignments() {
+		services.add(strings.Join(serviceNotes(node, a), ", "), a.GetService())
+	}
+	return services.line()
+}
+
+// serviceNotes returns the special conditions of a service. The reports of a node that is down are old.
+func serviceNotes(node *v1.Node, a *v1.Assignment) (notes []string) {
+	if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
+		return []string{"draining"}
+	}
+	if a.GetStandIn() {
+		notes = append(notes, "stand-in")
+	}
+	switch is := health.Of(node, a.GetService()); {
+	case !record.Live(node), is.Outlook == health.Good:
+		return notes
+	case is.Sick && is.Grade != health.Gone:
+		return append(notes, "sick")
+	default:
+		return append(notes, "grade "+word.Of(is.Grade))
+	}
+}

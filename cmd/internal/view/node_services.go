@@ -1,0 +1,108 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"roster/cmd/internal/table"
+	"roster/cmd/internal/word"
+	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// serviceNames returns the services that a node can run, should run, or reports.
+func serviceNames(node *v1.Node) []string {
+	names := slices.Concat(
+		slice.Map(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName),
+		slice.Map(node.GetAssignments(), (*v1.Assignment).GetService),
+		slice.Map(node.GetReports(), (*v1.ServiceReport).GetService),
+	)
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// serviceReports writes a row for each service in use, the agent's explanations, and one line for
+// the other services.
+func serviceReports(out *strings.Builder, look Look, node *v1.Node) {
+	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "ENDPOINTS")
+	var unused []string
+	var details namesByText
+	for _, name := range serviceNames(node) {
+		r, a := cmp.Or(record.Report(node, name), &v1.ServiceReport{}), record.Assignment(node, name)
+		if text := detail(r); text != "" {
+			details.add(text, name)
+		}
+		if a == nil && isStoppedAndEmpty(r) && !look.Wide {
+			unused = append(unused, name)
+			continue
+		}
+		endpoints := slice.Map(record.Claim(node, name).GetEndpoints(), Address)
+		t.Row(name, wantedState(a), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), reported(r)),
+			optional(r.Sessions), optional(r.QueuedMessages), word.List(endpoints))
+	}
+	out.WriteString("\n" + orNone(t, "It runs no service."))
+	if len(unused) > 0 {
+		look.text(out, look.Paint.Dim("Not in use: "), word.List(unused))
+	}
+	details.writeItems(out, look, "")
+}
+
+func isStoppedAndEmpty(r *v1.ServiceReport) bool {
+	isEmpty := r.GetSessions() == 0 && r.GetQueuedMessages() == 0
+	return r.GetState() == v1.ServiceState_SERVICE_STATE_STOPPED && isEmpty && !r.GetStandby()
+}
+
+// drivers says how the agent runs the services of a node.
+func drivers(node *v1.Node) []string {
+	var services namesByText
+	names := serviceNames(node)
+	for _, name := range names {
+		services.add(driverText(record.Claim(node, name)), name)
+	}
+	services.shorten(len(names), "all services")
+	return slice.Map(services.texts, func(text string) string { return text + ": " + word.List(services.names[text]) })
+}
+
+func driverText(claim *v1.ServiceClaim) string {
+	if claim == nil {
+		return "cannot run"
+	}
+	text := cmp.Or(claim.GetDriver(), unknown)
+	if daemon := claim.GetDaemon(); daemon != "" {
+		if daemon != claim.GetName() {
+			text += ", daemon " + daemon
+		}
+		text += ", change mode " + word.Of(claim.GetChangeMode())
+	}
+	if claim.GetNeverStop() {
+		text += ", never stopped"
+	}
+	return text
+}
+
+// reported returns the state that an agent reports.
+func reported(r *v1.ServiceReport) string {
+	state := word.Of(r.GetState())
+	if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(r).Sick {
+		state = "check fails"
+	}
+	if r.GetStandby() {
+		state += ", on standby"
+	}
+	if r.GetRefusesClients() {
+		state += ", gets no clients"
+	}
+	return state
+}
+
+// detail returns the agent's explanation for a service, and the time of the
+// next attempt.
+func detail(r *v1.ServiceReport) string {
+	if r.GetRetryTime() == nil {
+		return r.GetDetail()
+	}
+	return strings.TrimPrefix(r.GetDetail()+"; tries again at "+word.Time(r.GetRetryTime()), "; ")
+}

@@ -1,0 +1,75 @@
+package view
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"roster/cmd/internal/table"
+	"roster/cmd/internal/word"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/proto/english"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// StopCheck returns whether nodes or members may be stopped, why, and how many
+// ready nodes would be left.
+func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckStopResponse) string {
+	var out strings.Builder
+	look = look.forText()
+	what, when := english.And(asked), "now"
+	if afterDrain {
+		when = "after a drain"
+	}
+	if response.GetOk() {
+		fmt.Fprintf(&out, "%s %s may be stopped %s.\n", look.Paint.Bold(look.Paint.Good("Yes:")), what, when)
+	} else {
+		fmt.Fprintf(&out, "%s %s must not be stopped now.\n", look.Paint.Bold(look.Paint.Bad("No:")), what)
+	}
+	others := slices.DeleteFunc(slices.Clone(response.GetReasons()), keepsFloor)
+	look.sentences(&out, "", reasons.Texts(reasons.Folded(others)))
+	if members := response.GetMembers(); len(members) > 0 {
+		look.sentences(&out, "", []string{"Members that would stop too: " + word.List(members) + "."})
+	}
+	look.warnings(&out, response.GetWarnings())
+	breaksFloor := slice.Find(others, (*v1.Reason).GetCode, reasons.StopBreaksFloor) != nil
+	if breaksFloor && !afterDrain {
+		look.text(&out, look.Paint.Note("Next: "), "add `--drain` to see whether other nodes can take over first")
+	}
+	section(&out, readyLeft(look, response))
+	return look.Wrapped(out.String())
+}
+
+func keepsFloor(r *v1.Reason) bool { return r.GetCode() == reasons.StopKeepsFloor }
+
+// readyLeft returns the counts that no sentence has: those of the floors that are kept, and of the other services.
+func readyLeft(look Look, response *v1.CheckStopResponse) *table.Table {
+	t := look.table("SERVICE", ">READY NODES LEFT", ">FLOOR")
+	others := maps.Clone(response.GetReady())
+	for _, r := range response.GetReasons() {
+		args := r.GetArgs()
+		if keepsFloor(r) {
+			t.Row(Where(args["service"], args["part"]), args["ready"], args["floor"])
+		}
+		if subject.Is(r, reasons.StopKeepsFloor, reasons.StopBreaksFloor, reasons.StopUnderFloor) && args["part"] == "" {
+			delete(others, args["service"])
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(others)) {
+		t.Row(service, others[service])
+	}
+	if !slices.ContainsFunc(response.GetReasons(), keepsFloor) {
+		t.Drop("FLOOR")
+	}
+	return t
+}
+
+// warnings writes each reason as a warning.
+func (l Look) warnings(out *strings.Builder, all []*v1.Reason) {
+	for _, text := range reasons.Texts(all) {
+		l.text(out, l.Paint.Warn("Warning:")+" ", text)
+	}
+}
