@@ -84,8 +84,8 @@ func (s *site) followGuide(r *reader, revision int) {
 	})
 
 	file := filepath.Join(r.dir, "mail.yaml")
-	must(t, os.WriteFile(file, []byte("nmae: wrong"+unnamedTopology), 0o600))
-	if got := r.start("Apply a topology").wait(); got.code != 1 || !strings.Contains(got.stderr, "nmae") || got.stdout != "" {
+	must(t, os.WriteFile(file, []byte("no_such_key: wrong"+unnamedTopology), 0o600))
+	if got := r.start("Apply a topology").wait(); got.code != 1 || !strings.Contains(got.stderr, "no_such_key") || got.stdout != "" {
 		t.Errorf("%s applies a wrong file: %+v", r.language, got)
 	}
 	must(t, os.WriteFile(file, []byte("name: "+r.language+unnamedTopology), 0o600))
