@@ -106,3 +106,31 @@ func TestAPortThatNeverTrustedThisHostOnlyWarnsIfTheBalancerMayUseIt(t *testing.
 		}
 	}
 }
+
+// keepsBans is the driver of a daemon such as Stalwart.
+type keepsBans struct{ daemon.Driver }
+
+func (keepsBans) Software() daemon.Software { return daemon.Software{KeepsBans: true} }
+
+func TestABanIsNotSuspectedDuringASlowStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newFixture(t, "imap")
+		name := r.cfg.Daemons[0].GetName()
+		r.cfg.Drivers[name] = keepsBans{r.cfg.Drivers[name]}
+		r.cfg.Probe = func(ctx context.Context, e *v1.Endpoint) error {
+			if err := r.driver.probe(ctx, e); err != nil {
+				return err
+			}
+			return probe.ErrClosed
+		}
+		r.net.member(t, "127.0.0.1:1").sendSet(set(1, "imap", serving))
+		r.start()
+		for _, starts := range []bool{true, false} {
+			advance(45 * time.Second)
+			got := r.report("imap").GetNotices()
+			if len(got) != 1 || got[0].GetUnknown() != v1.Observed_OBSERVED_HEALTH || (got[0].GetCode() == mayStillStart) != starts {
+				t.Errorf("it may still start: %v; the notices are %v", starts, got)
+			}
+		}
+	})
+}

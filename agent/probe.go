@@ -42,7 +42,7 @@ type service struct {
 // resetProbes discards the results of an earlier process. If answered is false, the service starts now.
 func (s *service) resetProbes(answered bool) {
 	s.dropEarly()
-	s.probes, s.next, s.slowest = decide.Probes{Since: time.Now(), Answered: answered}, time.Time{}, 0
+	s.probes, s.next, s.slowest = decide.Probes{Since: time.Now(), Answered: answered, Greeted: answered}, time.Time{}, 0
 }
 
 // probeNow makes the probes of services due.
@@ -104,6 +104,9 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	r, pause := d.Probed(is, c, p, s.probes, usual)
 	if s.next = p.Ended.Add(pause); p.Err != nil && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
 		r.Detail, r.Notices = decide.Join(r.GetDetail(), p.Err.Error()), []*v1.Notice{unclearProbe(p.Err)}
+		if s.probes.MayStillStart(p.Ended) {
+			r.Notices = []*v1.Notice{unclearStart(p.Err)}
+		}
 	}
 	return r, pause
 }

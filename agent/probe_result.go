@@ -16,6 +16,9 @@ import (
 // warnPortNotTried is the code of the notice for errNotTried.
 const warnPortNotTried = "PORT_NOT_TRIED"
 
+// mayStillStart is the code of the notice of unclearStart. Members store a new text only with another code.
+const mayStillStart = "MAY_STILL_START"
+
 // errNotTried is for a port that may take connections only from the balancer.
 var errNotTried = errors.New("one port is not tried")
 
@@ -56,6 +59,13 @@ func worstProbe(results []error) (worst error) {
 		}
 	}
 	return worst
+}
+
+// unclearStart returns the notice for a new daemon that closes connections. It is too early to suspect a ban.
+func unclearStart(err error) *v1.Notice {
+	n := report.UnknownHealth(fmt.Errorf("the daemon may still be starting: %w", err))
+	n.Code = mayStillStart
+	return n
 }
 
 // unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.

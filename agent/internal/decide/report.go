@@ -97,6 +97,8 @@ type Probes struct {
 	// Since is when the service began to start. Answered is true if a probe has passed since.
 	Since    time.Time
 	Answered bool
+	// Greeted is like Answered, but does not count a connection that was closed without an answer.
+	Greeted bool
 	// Failures counts failed probes in a row. The first of them began at FailedAt.
 	Failures int
 	FailedAt time.Time
@@ -129,12 +131,17 @@ func (p Probe) passed() bool {
 // After returns the history after a probe.
 func (h Probes) After(p Probe) Probes {
 	if p.passed() {
-		return Probes{Since: h.Since, Answered: true}
+		return Probes{Since: h.Since, Answered: true, Greeted: h.Greeted || !errors.Is(p.Err, probe.ErrClosed)}
 	}
 	if h.Failures++; h.Failures == 1 {
 		h.FailedAt = p.Began
 	}
 	return h
+}
+
+// MayStillStart reports whether a new daemon has only closed connections so far, and still has time to start.
+func (h Probes) MayStillStart(now time.Time) bool {
+	return !h.Greeted && now.Sub(h.Since) < startTimeout
 }
 
 // Probed returns the report of a service after a probe, or nil if the last one stays. h includes
