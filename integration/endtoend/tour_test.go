@@ -10,31 +10,44 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/internal/manual"
 )
 
 // tourBound is the longest wait for the effect of a command.
 const tourBound = 3 * time.Minute
 
-// commandsOf returns the arguments of each call of ./roster in a page.
-func commandsOf(t *testing.T, page string) (commands []string) {
+// call is a call of ./roster in a page.
+type call struct {
+	command string
+	// shown is the output that the page shows for it, if any.
+	shown string
+}
+
+var callInPage = regexp.MustCompile(`(?m)(?:^|; )\./roster ([^;#\n]+)`)
+
+// callsOf returns the calls of a page. A block of text is the output of the call before it.
+func callsOf(t *testing.T, page string) (calls []call) {
 	t.Helper()
-	text, err := os.ReadFile("../../" + page)
-	if err != nil {
-		t.Fatal(err)
+	for _, block := range manual.Read(t, "../..", page).Blocks {
+		if block.Language == "text" {
+			calls[len(calls)-1].shown = block.Text
+			continue
+		}
+		for _, match := range callInPage.FindAllStringSubmatch(block.Text, -1) {
+			calls = append(calls, call{command: strings.TrimSpace(match[1])})
+		}
 	}
-	for _, match := range regexp.MustCompile(`(?m)(?:^|; )\./roster ([^;#\n]+)`).FindAllStringSubmatch(string(text), -1) {
-		commands = append(commands, strings.TrimSpace(match[1]))
-	}
-	return commands
+	return calls
 }
 
 // tourParts returns the commands for the first cluster of the tour, and for the second.
-func tourParts(t *testing.T) (first, second []string) {
+func tourParts(t *testing.T) (first, second []call) {
 	t.Helper()
-	all := commandsOf(t, "docs/start/tour.md")
-	at := slices.Index(all, "dev --model elastic")
+	all := callsOf(t, "docs/start/tour.md")
+	at := slices.Index(all, call{command: "dev --model elastic"})
 	if at < 0 {
 		t.Fatalf("the tour has no second cluster: %q", all)
 	}
@@ -45,26 +58,35 @@ func tourParts(t *testing.T) (first, second []string) {
 type effects map[string]func(*cluster.Status) error
 
 // followTour types the commands. The first one starts the cluster.
-func followTour(t *testing.T, commands []string, expected effects) {
+func followTour(t *testing.T, calls []call, expected effects) {
 	for command := range expected {
-		if !slices.Contains(commands, command) {
+		if !slices.Contains(calls, call{command: command}) {
 			t.Fatalf("the tour lacks `roster %s`", command)
 		}
 	}
-	c := cluster.Dev(t, strings.Fields(commands[0])[1:]...)
-	for _, command := range commands[1:] {
-		began := time.Now()
-		args := strings.Fields(strings.Replace(command, "-f ", "--yes -f ../../", 1))
+	c := cluster.Dev(t, strings.Fields(calls[0].command)[1:]...)
+	for _, next := range calls[1:] {
+		command, began := next.command, time.Now()
 		if command == "verify" {
 			verifyPasses(t, c)
-		} else {
-			c.CLI(args...).OK(t)
 		}
+		next.run(t, c)
 		if effect := expected[command]; effect != nil {
 			c.Until(tourBound, "the effect of "+command, effect)
 		}
 		t.Logf("roster %s: %v", command, time.Since(began).Round(time.Second/10))
 	}
+}
+
+// run types the command until it prints what the page shows, since the test does not sleep as a reader does.
+func (next call) run(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	args := strings.Fields(strings.Replace(next.command, "-f ", "--yes -f ../../", 1))
+	await.Within(t, tourBound, time.Second, "the output of "+next.command, func() error {
+		result := c.CLI(args...)
+		result.OK(t)
+		return manual.CompareOutput(next.shown, result.String())
+	})
 }
 
 // verifyPasses demands that `roster verify` passes without flags, on exactly the ready nodes.
@@ -108,9 +130,9 @@ func settledWith(service string, nodes int) func(*cluster.Status) error {
 }
 
 func TestTheTourBeginsWithTheQuickStart(t *testing.T) {
-	want := []string{"dev", "verify", "dev break node-1", "status", "verify"}
 	tour, _ := tourParts(t)
-	if readme := commandsOf(t, "README.md"); !slices.Equal(readme, want) || !slices.Equal(tour[:len(want)], want) {
+	tour = slices.DeleteFunc(tour, func(c call) bool { return c.command == "verify" })
+	if readme := callsOf(t, "README.md"); !slices.Equal(readme, tour[:3]) {
 		t.Errorf("README has %q, and the tour %q", readme, tour)
 	}
 }

@@ -2,6 +2,26 @@ package guides
 
 import "strings"
 
+// daemons lists the main processes of a host's mail servers.
+const daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
+
+// dovecotAndPostfix follows the guide for running hosts, which must restart no daemon.
+var dovecotAndPostfix = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
+	{page: "mail-servers/postfix.md", language: "sh", then: func(s *site) {
+		s.open("587", s.nodes...)
+		s.follow(Block{Where: "each node", Text: daemons + " >before"})
+	}},
+	{page: adoption},
+	{page: adoption, section: "1."},
+	{page: adoption, section: "2."},
+	{page: adoption, section: "3."},
+	{page: adoption, section: "4."},
+	{page: adoption, section: "5.", then: func(s *site) {
+		s.healthy()
+		s.follow(Block{Where: "each node", Text: daemons + " | diff before -"})
+	}},
+}}
+
 // adopting adopts five hosts on which daemons run, with one command each and no edited file.
 var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5"}, debian13: "mail-5", steps: []step{
 	{page: install},
@@ -41,10 +61,7 @@ systemctl start stalwart
 `
 
 func adopt(s *site) {
-	const (
-		answers = " --balancer 127.0.0.1 --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
-		daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
-	)
+	const answers = " --balancer 127.0.0.1 --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
 	services := map[string]int{"mail-1": 5, "mail-2": 3, "mail-3": 3, "mail-4": 6, "mail-5": 4}
 	before := map[string]string{}
 	for _, node := range s.nodes {

@@ -17,6 +17,8 @@ import (
 const (
 	install     = "start/install.md"
 	first       = "start/first-cluster.md"
+	adoption    = "start/adopting.md"
+	daily       = "mail-servers/stalwart-daily-work.md"
 	shared      = "mail-servers/README.md"
 	stalwart    = "mail-servers/stalwart.md"
 	stalwart015 = "mail-servers/stalwart-0.15.md"
@@ -49,15 +51,12 @@ type guide struct {
 	debian13 string
 }
 
-var threeMembers = []step{
-	{page: install},
-	{page: first, section: "1."},
-	{page: first, section: "2.", then: func(s *site) { s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3) }},
-	{page: first, section: "3."},
-}
-
 var guides = map[string]guide{
-	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: slices.Concat(threeMembers, []step{
+	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
+		{page: first},
+		{page: first, section: "1."},
+		{page: first, section: "2.", then: func(s *site) { s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3) }},
+		{page: first, section: "3."},
 		{page: first, section: "4."},
 		{page: first, section: "5."},
 		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
@@ -66,7 +65,7 @@ var guides = map[string]guide{
 			s.until("mail-2", "roster status --all", `mail-3 .* stand-in: smtp-inbound`, 1)
 			s.sh("mail-2", "roster status\n", "")
 		}},
-	})},
+	}},
 	"Dovecot":     preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
 	"Cyrus":       preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
 	"Apache":      preset("apache", "apache2", 1, "80"),
@@ -74,6 +73,7 @@ var guides = map[string]guide{
 	"Other":       preset("other", "exim4", 1, "25"),
 	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
 	"Adopting":    adopting,
+	"Running":     dovecotAndPostfix,
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
 	"Deferred":    deferring,
@@ -119,17 +119,14 @@ func stalwartGuide(version string) guide {
 	if version == "0.15" {
 		settings = step{page: stalwart015, section: "The config"}
 	}
-	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}, steps: threeMembers}.and(
+	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}}.and(
+		step{page: stalwart},
 		step{page: stalwart, section: "1.", then: func(s *site) {
 			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
 		}},
 		step{page: stalwart, section: "2."},
 		settings,
-		step{page: shared, section: "1."},
-		step{page: stalwart, section: "4."},
-		step{page: shared, section: "3.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
-		step{page: shared, section: "5."},
-		step{page: shared, section: "6."},
+		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
 		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
 	)
 	if version == "0.15" {
@@ -141,7 +138,7 @@ func stalwartGuide(version string) guide {
 		for _, node := range s.nodes {
 			s.sh(node, "cp /usr/local/bin/stalwart stalwart.new; echo >>stalwart.new", "")
 		}
-	}}, step{page: stalwart, section: "A patch version", then: func(s *site) {
+	}}, step{page: daily, section: "A patch version", then: func(s *site) {
 		s.sh("mail-3", "cmp stalwart.new /proc/$(pgrep -x -o stalwart)/exe", "")
 		s.sh("mail-2", "cmp /usr/local/bin/stalwart~ /proc/$(pgrep -x -o stalwart)/exe", "")
 		s.healthy()
@@ -155,11 +152,13 @@ func stalwartGuide(version string) guide {
 	if version == "0.15" { // its command must also edit the config
 		return g
 	}
-	g = g.and(step{page: stalwart, section: "A restart", then: func(s *site) {
+	g.hosts = append(g.hosts, "lb")
+	g = g.and(step{page: stalwart, section: "7.", then: func(s *site) { _ = s.logIn("lb").Close() }})
+	g = g.and(step{page: daily, section: "A restart", then: func(s *site) {
 		_ = s.logIn("mail-1").Close()
 		s.healthy()
-	}}, step{page: stalwart, section: "A call"})
-	return g.and(step{page: stalwart, section: "A new password", then: func(s *site) {
+	}}, step{page: daily, section: "A call"})
+	return g.and(step{page: daily, section: "A new password", then: func(s *site) {
 		s.healthy()
 		s.sh("mail-5", "grep -q walnut /etc/roster/stalwart-password; roster agent check", "")
 	}})
@@ -226,7 +225,7 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 
 func pages(t *testing.T) []string {
 	t.Helper()
-	all := []string{install, first}
+	all := []string{install, first, adoption}
 	files, err := filepath.Glob(filepath.Join(docs, "mail-servers", "*.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -237,6 +236,16 @@ func pages(t *testing.T) []string {
 		}
 	}
 	return all
+}
+
+// Package users follows the guide for Dovecot's failover, but with a member of its own.
+func TestTheFailoverGuideStartsMembersWithTestedCommands(t *testing.T) {
+	tested := BlocksOf(t, adoption)
+	for i, b := range BlocksOf(t, "mail-servers/dovecot-failover.md")[:3] {
+		if want := tested[i]; b.Text != want.Text || b.Output != want.Output {
+			t.Errorf("got %+v, want %+v", b, want)
+		}
+	}
 }
 
 // A new page or section needs a step here, and a renamed one must not drop out unnoticed.
@@ -252,7 +261,7 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 	}
 	for _, page := range pages(t) {
 		for _, b := range BlocksOf(t, page) {
-			if page == stalwart && b.Section == "Test messages" {
+			if page == daily && b.Section == "Test messages" {
 				continue // package stalwart follows it, with the real program
 			}
 			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {

@@ -3,6 +3,7 @@
 //
 //   - The last hosts in bold, such as **mail-1** or **each node**, say where a block belongs.
 //   - A block of sh is typed there.
+//   - A block after "You should see" is the output of the block before it, on its first host.
 //   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
 //     After "into `PATH`", a command has written it, and the file must have its values.
 //
@@ -29,6 +30,7 @@ type Block struct {
 	File          string // empty for commands
 	Add           bool   // the text is added to the file
 	Shown         bool   // the text shows what a command has put into the file
+	Output        string // what the page shows of the commands' output
 }
 
 var (
@@ -56,6 +58,10 @@ func BlocksOf(t *testing.T, page string) (all []Block) {
 		}
 		b := Block{Page: page, Section: section, Where: where, PerNode: strings.Contains(prose, "once for each node")}
 		b.Language, b.Text, _ = strings.Cut(parts[i], "\n")
+		if b.Language == "text" && strings.Contains(prose, "You should see") {
+			all[len(all)-1].Output = b.Text
+			continue
+		}
 		if where == "" {
 			t.Fatalf("%s does not say in bold on which hosts this belongs:\n%s", page, b.Text)
 		}

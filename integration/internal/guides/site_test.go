@@ -13,6 +13,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/netns"
 	"roster/integration/systemd"
+	"roster/internal/manual"
 )
 
 const (
@@ -79,6 +80,7 @@ var (
 	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer)-[\w-]{40,}`)
 	printedCommand = regexp.MustCompile(`(?m)^  (roster .*)`)
 	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back)`)
+	onlyReads      = regexp.MustCompile(`^roster (status|agent check)\n$`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
@@ -111,12 +113,31 @@ func (s *site) follow(b Block) {
 				}
 			}
 		case b.File == "":
-			s.sh(host, text, "")
+			out := s.sh(host, text, "")
+			if host == hosts[0] {
+				s.sees(host, b, out)
+			}
 		case b.Add:
 			s.sh(host, "cat >>"+b.File, text)
 		default:
 			s.sh(host, "cat >"+b.File, text)
 		}
+	}
+}
+
+// sees compares the output of a block with the page. A reader is slower than this test, so a
+// command that only reads is repeated until it matches.
+func (s *site) sees(host string, b Block, out string) {
+	s.t.Helper()
+	err := manual.CompareOutput(b.Output, out)
+	if err != nil && onlyReads.MatchString(b.Text) {
+		err = await.Holds(bound, pace, func() error {
+			again, _ := s.try(host, b.Text, "")
+			return manual.CompareOutput(b.Output, again)
+		})
+	}
+	if err != nil {
+		s.t.Errorf("%s, %q: %v", b.Page, b.Section, err)
 	}
 }
 
@@ -138,8 +159,8 @@ func (s *site) typed(host, text string) string {
 	})...).Replace(text)
 }
 
-// sh runs commands as root in root's home folder. They must succeed.
-func (s *site) sh(host, commands, input string) {
+// sh runs commands as root in root's home folder. They must succeed. It returns their output.
+func (s *site) sh(host, commands, input string) string {
 	s.t.Helper()
 	out, err := s.try(host, commands, input)
 	if err != nil || refusal.MatchString(out) {
@@ -154,6 +175,7 @@ func (s *site) sh(host, commands, input string) {
 	if strings.HasPrefix(commands, "roster ") && !strings.Contains(commands, "apt install") {
 		s.t.Logf("%s# %s%s", host, commands, out)
 	}
+	return out
 }
 
 func (s *site) try(host, commands, input string) (string, error) {

@@ -23,8 +23,8 @@ const (
 func takeover() guide {
 	var sessions []*mailbox
 	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
-		{page: install},
-		{page: install, on: "lb"},
+		{page: running},
+		{page: running, on: "lb"},
 		{page: stalwart, section: "1."},
 		{page: stalwart, section: "2.", then: func(s *site) {
 			s.startUnderUnits()

@@ -11,6 +11,7 @@ import (
 	"roster/integration/internal/guides"
 	"roster/integration/require"
 	"roster/integration/systemd"
+	"roster/internal/manual"
 )
 
 func TestThePageLeadsToTheFirstFailover(t *testing.T) {
@@ -48,6 +49,8 @@ func followPage(s *site, root string) {
 	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
 	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
+	// The site has its member already.
+	r.rest = slices.DeleteFunc(r.rest, func(b guides.Block) bool { return b.Section == "Start the members" })
 	s.start(s.nodes[0].address)
 
 	s.planned("steps 1 and 2", func() {
@@ -83,7 +86,7 @@ func followPage(s *site, root string) {
 		s.awaitOwners(s.nodes[:2]...)
 		s.everyUserWorks(s.nodes[:2]...)
 		s.awaitIdlers(s.nodes[:2]...)
-		r.followTo("node get")
+		r.followTo("roster status")
 	})
 	s.outage("the nodes trust two new addresses", r.trustNewHosts)
 	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
@@ -201,6 +204,9 @@ func (r *reader) follow(h *host, b guides.Block) {
 			r.token = token
 		} else if h == r.nodes[0] {
 			r.t.Logf("%s# %s%s", h.name, b.Text, out)
+			if err := manual.CompareOutput(b.Output, out); err != nil {
+				r.t.Errorf("%s, %q: %v", b.Page, b.Section, err)
+			}
 		}
 	}
 }
