@@ -2,10 +2,10 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 
 	"roster/agent/internal/balancer"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +18,7 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	}
 	l, err := a.cfg.listen(a.cfg.Balancer.GetListen())
 	if err != nil {
-		return nil, fmt.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
+		return nil, diagnosis.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}
 	var allow []netip.Prefix
 	for _, text := range a.cfg.Balancer.GetAllow() {

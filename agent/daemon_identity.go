@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/sender"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	traits "roster/internal/service"
 	"roster/proto/reasons"
@@ -73,17 +73,17 @@ func (w *daemonWatch) runSender(ctx context.Context) {
 func (w *daemonWatch) mayReload() error {
 	goal, _ := w.a.held.GoalOf(w.spec.Name)
 	if !goal.Known || slices.ContainsFunc(w.spec.Names(), func(name string) bool { return goal.Services[name].Blocked.Forbids(v1.Wanted_WANTED_SERVING) }) {
-		return errors.New("the agent only observes, or is frozen; fix: reload the daemon yourself")
+		return diagnosis.Errorf("the agent only observes, or is frozen; fix: reload the daemon yourself")
 	}
 	ack, acked := w.a.monitor.LastAck()
 	changed, shared := w.health.Report().GetChangedConfig(), w.permit != nil
 	switch {
 	case changed != "":
-		return fmt.Errorf("a reload would also apply the changes in %s; fix: reload the daemon yourself", changed)
+		return diagnosis.Errorf("a reload would also apply the changes in %s; fix: reload the daemon yourself", changed)
 	case shared && (!ack.GetGuardsReloads() || time.Since(acked) > decide.ConfirmedFor):
 		return errors.New("a reload reaches all nodes of the store, and no leader with schema 3 confirms that their files are valid")
 	case shared && len(ack.GetReloadHarms()) > 0:
-		return fmt.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(ack.GetReloadHarms(), ", "))
+		return diagnosis.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(ack.GetReloadHarms(), ", "))
 	}
 	return nil
 }

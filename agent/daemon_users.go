@@ -11,6 +11,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
 	"roster/agent/internal/users"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -85,9 +86,9 @@ func (w *daemonWatch) runUsers(ctx context.Context) {
 func (w *daemonWatch) putUsers(r *v1.UserReport, closed error, needed bool) {
 	var block report.Block
 	if errors.Is(closed, users.ErrNotYet) {
-		block = report.Block{Daemon: w.spec.Name, Why: closed.Error()}
+		block = report.Block{Daemon: w.spec.Name, Why: diagnosis.Of(closed)}
 	} else if closed != nil {
-		block = report.Block{Daemon: w.spec.Name, Why: "Dovecot may open the users of other nodes", Gone: true}
+		block = report.Block{Daemon: w.spec.Name, Why: diagnosis.Plain("Dovecot may open the users of other nodes"), Gone: true}
 	}
 	if w.health.PutUsers(needed, block) {
 		wake(w.a.daemons[w.spec.Name].changed)
@@ -99,7 +100,7 @@ func (w *daemonWatch) putUsers(r *v1.UserReport, closed error, needed bool) {
 // unsafe returns the value of decide.Daemon.Unsafe.
 func (d *daemonState) unsafe() string {
 	if _, block := d.health.Users(); block.Gone {
-		return block.Why
+		return block.Why.Cause
 	}
 	return ""
 }
@@ -128,7 +129,7 @@ func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec da
 			c.Faults = append(c.Faults, unconfirmedHost)
 		}
 	}
-	if fault := usergroup.Fault(c.GetUserGuard(), by); fault != "" {
+	if fault := usergroup.Fault(c.GetUserGuard(), by).String(); fault != "" {
 		c.Faults = append(c.Faults, fault)
 	}
 	if why := MixesUsers(c.GetConfig()); why != nil && !usergroup.On(by) {

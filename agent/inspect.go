@@ -16,6 +16,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
+	"roster/agent/internal/decide"
 	"roster/agent/internal/mailcert"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
@@ -104,7 +105,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
-	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
+	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, decide.Detail(seen).String()
 	prober := config.NewProber(d)
 	watch := a.certificateConfig(d, spec, server, prober)
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour

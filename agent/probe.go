@@ -12,6 +12,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -103,7 +104,8 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	s.probes = s.probes.After(p)
 	r, pause := d.Probed(is, c, p, s.probes, usual)
 	if s.next = p.Ended.Add(pause); p.Err != nil && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
-		r.Detail, r.Notices = decide.Join(r.GetDetail(), p.Err.Error()), []*v1.Notice{unclearProbe(p.Err)}
+		decide.AddDetail(r, diagnosis.Of(p.Err))
+		r.Notices = []*v1.Notice{unclearProbe(p.Err)}
 		if s.probes.MayStillStart(p.Ended) {
 			r.Notices = []*v1.Notice{unclearStart(p.Err)}
 		}
@@ -138,7 +140,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		if errors.Is(err, probe.ErrRefused) && s.acceptsBeside(ctx, e) {
 			// The service is sick and not gone. So one wrong port in all configs closes no node.
-			return errors.New(err.Error())
+			return diagnosis.Of(err).Wrap(nil)
 		}
 		if err != nil && !errors.Is(err, probe.ErrUnknown) {
 			return err

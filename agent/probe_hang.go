@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/decide"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -149,8 +149,8 @@ func (s *service) probeTwice(ctx context.Context, e *v1.Endpoint) error {
 }
 
 func (s *service) reportSilent(e *v1.Endpoint, since time.Time) {
-	detail := fmt.Sprintf("probe %s at port %d: %v; fix: read the log of the daemon", s.name, e.GetPort(), probe.ErrTimeout)
+	detail := diagnosis.Sprintf("probe %s at port %d: %v; fix: read the log of the daemon", s.name, e.GetPort(), probe.ErrTimeout)
 	if s.health.PutSilent(since, detail) {
-		s.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail)
+		s.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail.String())
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/report"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -71,10 +71,10 @@ func unclearStart(err error) *v1.Notice {
 // unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.
 func unclearProbe(err error) *v1.Notice {
 	if errors.Is(err, errNotTried) {
-		return &v1.Notice{Code: warnPortNotTried, Text: err.Error(), Advice: true}
+		return diagnosis.Of(err).Advice(warnPortNotTried)
 	}
-	if !strings.Contains(err.Error(), "fix: ") {
-		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
+	if diagnosis.Of(err).Fix == "" {
+		err = diagnosis.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
 	}
 	return report.UnknownHealth(err)
 }

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/queuecount"
+	"roster/internal/diagnosis"
 	"roster/proto/enum"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -60,8 +60,8 @@ func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
 		return nil
 	}
-	return fmt.Errorf("daemon %s does not run, although %s; fix: read its log and repair it; the agent keeps trying to start it",
-		w.name, decide.Join(d.Need.Why, d.Last.Why, d.Seen.Detail))
+	return diagnosis.Errorf("daemon %s does not run, although %s; fix: read its log and repair it; the agent keeps trying to start it",
+		w.name, diagnosis.Join(diagnosis.Plain(d.Need.Why), d.Last.Failure(), decide.Detail(d.Seen)))
 }
 
 // stillHolds reports whether a plan may be executed. It may not if its goal has changed, or if
@@ -105,7 +105,8 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		return
 	}
 	if err != nil {
-		w.retry.Why, w.retry.portTaken = err.Error(), errors.Is(err, daemon.ErrPortTaken)
+		why := diagnosis.Of(err)
+		w.retry.Why, w.retry.Fix, w.retry.portTaken = why.Cause, why.Fix, errors.Is(err, daemon.ErrPortTaken)
 		w.a.log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
 		return
 	}
@@ -141,7 +142,8 @@ func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
 			r.QueueKept = s.claim.GetLocalQueue() && d.LeavesMail()
 			r.Unplaced = d.Services[i].Asked.Unplaced
-			r.DaemonStopped, r.Detail = goal.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
+			r.DaemonStopped = goal.StopsDaemon && !d.Seen.Running
+			r.Detail, r.Diagnosis = diagnosis.Join(decide.Detail(d.Seen), diagnosis.Detail(r)).Fields()
 			if s.health.State() != r.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
 			}

@@ -9,6 +9,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/queuecount"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -121,7 +122,8 @@ func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 func (w *worker) rests() bool { return w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) }
 
 func (w *worker) assumeUnchanged(err error) daemon.Observation {
-	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: err.Error(), Services: make(map[string]daemon.Service)}
+	why := diagnosis.Of(err)
+	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: why.Cause, Fix: why.Fix, Services: make(map[string]daemon.Service)}
 	seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	for _, s := range w.services {
 		seen.Services[s.name] = daemon.Service{Mode: daemon.Open}

@@ -14,6 +14,7 @@ import (
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/sessions"
 	"roster/agent/internal/tick"
+	"roster/internal/diagnosis"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -90,7 +91,7 @@ func (w *worker) trackDrain(ctx context.Context, s *service, asked decide.Reques
 	// With an unknown count the drain takes its full time, so no session needs to end early.
 	if d.AllQuiet = false; d.Idle > 0 && is.Sessions != nil {
 		if err := d.ender.Look(ctx, w.endpointsOf(s, w.process.pid)); err != nil {
-			d.failed = fmt.Errorf("%w; fix: use a kernel with CONFIG_INET_TCP_DIAG, and let the agent use netlink", err)
+			d.failed = diagnosis.Errorf("%w; fix: use a kernel with CONFIG_INET_TCP_DIAG, and let the agent use netlink", err)
 		}
 		d.AllQuiet = d.ender.AllQuiet(int(*is.Sessions))
 	}
@@ -108,10 +109,10 @@ func (s *service) beginDrain(ctx context.Context, asked decide.Request) drain {
 			d.idle = 0 // the next step asks the service again
 			return d
 		case err != nil:
-			d.refused = fmt.Errorf("the protocol of port %d is unknown: %w; fix: read the daemon's log", e.GetPort(), err)
+			d.refused = diagnosis.Errorf("the protocol of port %d is unknown: %w; fix: read the daemon's log", e.GetPort(), err)
 			return d
 		case confirms:
-			d.refused = fmt.Errorf("port %d speaks SMTP, LMTP or POP3, where a quiet session may wait for the answer that confirms a message; "+
+			d.refused = diagnosis.Errorf("port %d speaks SMTP, LMTP or POP3, where a quiet session may wait for the answer that confirms a message; "+
 				"fix: remove drain_idle from this service in the topology", e.GetPort())
 			return d
 		}

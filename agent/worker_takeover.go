@@ -2,13 +2,13 @@ package agent
 
 import (
 	"context"
-	"fmt"
 
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/formerunit"
 	"roster/agent/internal/takeover"
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -34,7 +34,7 @@ func (w *worker) followOwner(ctx context.Context, goal decide.Goal) (err error) 
 		err = w.formerUnit.Unblock(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
-		return fmt.Errorf("the agent cannot tell the former unit of %s who restarts it: %w; fix: let root write to /etc/systemd/system", w.name, err)
+		return diagnosis.Errorf("the agent cannot tell the former unit of %s who restarts it: %w; fix: let root write to /etc/systemd/system", w.name, err)
 	}
 	return nil
 }

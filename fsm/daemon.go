@@ -54,6 +54,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		}
 		if m := r.GetMove(); m != nil {
 			m.LastError, m.Stays = clip(m.GetLastError()), cleanStays(m.GetStays())
+			clipParts(m.GetDiagnosis())
 		}
 		if h := r.GetHandover(); h != nil {
 			h.Key, h.Error = readable.Line(h.GetKey(), maxIdentity), clip(h.GetError())
@@ -63,6 +64,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		}
 		if q := r.GetQueue(); q != nil {
 			q.ListError, q.FlushError = clip(q.GetListError()), clip(q.GetFlushError())
+			clipParts(q.GetListDiagnosis(), q.GetFlushDiagnosis())
 			q.Unconfirmed = cleanStays(q.GetUnconfirmed())
 			if q.GetOldestTime().CheckValid() != nil {
 				q.OldestTime = nil
@@ -112,6 +114,7 @@ func cleanCertificates(all []*v1.MailCertificate) []*v1.MailCertificate {
 	for _, c := range all {
 		c.Ports, c.Names = c.GetPorts()[:min(len(c.GetPorts()), maxServices)], cleanTexts(c.GetNames(), maxDNSNames, MaxText)
 		c.File, c.FileError, c.ReloadError, c.Unknown = clip(c.GetFile()), clip(c.GetFileError()), clip(c.GetReloadError()), clip(c.GetUnknown())
+		clipParts(c.GetReloadDiagnosis(), c.GetUnknownDiagnosis())
 		if c.GetBeginTime().CheckValid() != nil || c.GetEndTime().CheckValid() != nil {
 			c.BeginTime, c.EndTime = nil, nil
 		}
@@ -128,6 +131,7 @@ func cleanSender(s *v1.Sender) {
 		return !ok
 	})
 	s.Helo, s.RelayHost, s.Unknown = clip(s.GetHelo()), clip(s.GetRelayHost()), clip(s.GetUnknown())
+	clipParts(s.GetUnknownDiagnosis())
 	s.Domains, s.Faults = cleanTexts(s.GetDomains(), maxDNSNames, MaxText), s.GetFaults()[:min(len(s.GetFaults()), maxSenderParts)]
 	for _, f := range s.GetFaults() {
 		f.Address, f.Name, f.Fix = clip(f.GetAddress()), clip(f.GetName()), clip(f.GetFix())

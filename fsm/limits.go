@@ -134,6 +134,15 @@ func quotedText(r *v1.Reason) string { return r.GetArgs()["text"] }
 // clip shortens and cleans text from other hosts, so that it can be stored and printed.
 func clip(text string) string { return readable.Line(text, maxText) }
 
+// clipParts is like clip, for the parts of some texts. Each may be nil.
+func clipParts(all ...*v1.Diagnosis) {
+	for _, parts := range all {
+		if parts != nil {
+			parts.Cause, parts.Fix = clip(parts.GetCause()), clip(parts.GetFix())
+		}
+	}
+}
+
 // checkReason is like checkText, but also refuses an empty reason. Other operators need the
 // reason to understand the status.
 func checkReason(reason string) error {

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
+	"roster/internal/diagnosis"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -154,9 +155,9 @@ func notReadyReason(n *v1.Node, service string) *v1.Reason {
 	case r == nil:
 		return reasons.New(reasons.NotReported)
 	case record.CheckFailed(r):
-		return reasons.With(reasons.New(reasons.CheckFails), reasons.Quote(r.GetDetail()))
+		return reasons.With(reasons.New(reasons.CheckFails), diagnosis.QuoteDetail(r))
 	case r.GetDetail() != "":
-		return reasons.Quote(r.GetDetail())
+		return diagnosis.QuoteDetail(r)
 	}
 	return reasons.New(reasons.AgentReports, "state", enum.Word(r.GetState()))
 }

@@ -147,6 +147,7 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 	}
 	r.Address, r.Error, r.FenceError = clip(r.GetAddress()), clip(r.GetError()), clip(r.GetFenceError())
 	r.FenceTestError = clip(r.GetFenceTestError())
+	clipParts(r.GetErrorDiagnosis(), r.GetGuard().GetFaultDiagnosis(), r.GetGuard().GetUnknownDiagnosis())
 	if r.GetFenceTimeout().CheckValid() != nil {
 		r.FenceTimeout = nil
 	}

@@ -21,6 +21,7 @@ import (
 	"roster/agent/internal/checkrecord"
 	"roster/agent/probe"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,7 +52,7 @@ var (
 	// ErrUnhealthy means that the daemon does not work.
 	ErrUnhealthy = errors.New("the daemon does not work")
 	// ErrLogin means that the daemon refused the user or the password.
-	ErrLogin = errors.New("login refused; fix: correct user and password_file of the daemon's check")
+	ErrLogin = diagnosis.Errorf("login refused; fix: correct user and password_file of the daemon's check")
 )
 
 // Config describes the check of one daemon. Set Func, or Command, or both User
@@ -165,7 +166,7 @@ func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 	case len(cfg.Command) > 0 || cfg.User == "" || cfg.PasswordFile == "":
 		return nil, errors.New("check: needs either command, or user and password_file")
 	case len(c.endpoints) == 0:
-		return nil, errors.New("check: no service of this daemon has an endpoint where users log in; fix: write a command instead of user and password_file")
+		return nil, diagnosis.Errorf("check: no service of this daemon has an endpoint where users log in; fix: write a command instead of user and password_file")
 	}
 	if cfg.Record != "" {
 		lastPassed, err := checkrecord.Read(cfg.Record)
@@ -265,7 +266,7 @@ func (c *Check) withoutLogin(ctx context.Context, why error) error {
 		return why
 	}
 	if err := c.limited(ctx, c.cfg.WithoutLogin); errors.Is(err, ErrUnhealthy) {
-		return fmt.Errorf("%w; %s", err, why.Error()) // the result is the failure, not ErrLogin
+		return diagnosis.Errorf("%w; %s", err, diagnosis.Of(why)) // the result is the failure, not ErrLogin
 	}
 	return why
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"roster/internal/diagnosis"
 )
 
 const (
@@ -21,6 +23,7 @@ type failures struct {
 	Config string
 	// Cause is the first error of the current failure. It is empty if the check does not fail.
 	Cause string
+	Fix   string `json:",omitzero"`
 	// Ended is when the last failure ended.
 	Ended time.Time
 	// Flaps counts the failures that began within flapMemory after the one before.
@@ -36,7 +39,7 @@ func (f failures) after(status Status, err error, now time.Time) failures {
 	}
 	switch {
 	case status == Fails && !wasFailing:
-		f.Cause = err.Error()
+		f.Cause, f.Fix = diagnosis.Of(err).Cause, diagnosis.Of(err).Fix
 		if recent {
 			f.Flaps++
 		}
@@ -76,5 +79,6 @@ func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC"
 
 // err returns the cause as an error.
 func (f failures) err() error {
-	return fmt.Errorf("%w: %s", ErrUnhealthy, strings.TrimPrefix(f.Cause, ErrUnhealthy.Error()+": "))
+	cause := strings.TrimPrefix(f.Cause, ErrUnhealthy.Error()+": ")
+	return diagnosis.Errorf("%w: %s", ErrUnhealthy, diagnosis.Text{Cause: cause, Fix: f.Fix})
 }

@@ -112,6 +112,8 @@ type Observation struct {
 	Push *v1.PushShards
 	// Detail is an explanation for operators, such as how the daemon ended.
 	Detail string
+	// Fix says what operators can do about Detail. It may be empty.
+	Fix string
 	// Notices say what could not be observed, and which risks were found.
 	Notices []Notice
 }

@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -17,7 +18,7 @@ type Notice struct {
 // service is empty for the whole daemon. AddUnknown does nothing if err is nil.
 func (o *Observation) AddUnknown(what v1.Observed, service string, err error) {
 	if err != nil {
-		o.Notices = append(o.Notices, Notice{&v1.Notice{Unknown: what, Text: err.Error()}, service})
+		o.Notices = append(o.Notices, Notice{diagnosis.Of(err).Unknown(what), service})
 	}
 }
 
@@ -25,14 +26,14 @@ func (o *Observation) AddUnknown(what v1.Observed, service string, err error) {
 // err has the cause and the fix. AddWarning does nothing if err is nil.
 func (o *Observation) AddWarning(code string, err error) {
 	if err != nil {
-		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error()}})
+		o.Notices = append(o.Notices, Notice{Notice: diagnosis.Of(err).Warning(code)})
 	}
 }
 
 // AddAdvice is like AddWarning, for a risk that makes no user fail. Status stays OK.
 func (o *Observation) AddAdvice(code string, err error) {
 	if err != nil {
-		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error(), Advice: true}})
+		o.Notices = append(o.Notices, Notice{Notice: diagnosis.Of(err).Advice(code)})
 	}
 }
 

@@ -138,7 +138,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 	refused := errors.Is(err, errAlert) || !known && (isClosed(err) || err == nil && refusesPlain(answer, implicit))
 	if !refused {
 		if err == nil && (implicit || configured == v1.Tls_TLS_STARTTLS) { // HTTP has no STARTTLS
-			err = &TLSError{Configured: configured, Right: v1.Tls_TLS_NONE}
+			err = wrongTLS(configured, v1.Tls_TLS_NONE)
 		}
 		return answer, err
 	}
@@ -147,7 +147,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 	}
 	if !implicit {
 		s.disconnect()
-		return nil, &TLSError{Configured: configured, Right: v1.Tls_TLS_IMPLICIT}
+		return nil, wrongTLS(configured, v1.Tls_TLS_IMPLICIT)
 	}
 	if err := s.expectSilence(ctx); err != nil {
 		return nil, err

@@ -80,13 +80,13 @@ func (s *Session) greet() error {
 	switch {
 	case s.Encrypted():
 		if configured != v1.Tls_TLS_IMPLICIT {
-			return &TLSError{Configured: configured, Right: v1.Tls_TLS_IMPLICIT}
+			return wrongTLS(configured, v1.Tls_TLS_IMPLICIT)
 		}
 		return nil
 	case configured == v1.Tls_TLS_STARTTLS:
 		offered, err := s.StartTLS()
 		if err == nil && !offered {
-			err = &TLSError{Configured: configured, Right: v1.Tls_TLS_NONE}
+			err = wrongTLS(configured, v1.Tls_TLS_NONE)
 		}
 		return err
 	case configured == v1.Tls_TLS_IMPLICIT:
@@ -94,7 +94,7 @@ func (s *Session) greet() error {
 		if offered, err := s.Offers(s.protocol.starttls); err == nil && offered {
 			right = v1.Tls_TLS_STARTTLS
 		}
-		return &TLSError{Configured: configured, Right: right}
+		return wrongTLS(configured, right)
 	}
 	return nil
 }

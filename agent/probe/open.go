@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,16 +27,25 @@ const (
 	alert = 0x15
 )
 
-const (
+var (
 	// errNeither means that the port refuses both a plain-text command of the
 	// service and TLS.
-	errNeither settingError = "the port speaks neither this protocol nor TLS; fix: correct its number, or write proxy_protocol: v2 for it in the agent's config if it expects that"
+	errNeither = settingError{
+		Cause: "the port speaks neither this protocol nor TLS",
+		Fix:   "correct its number, or write proxy_protocol: v2 for it in the agent's config if it expects that",
+	}
 	// errHeader means that the port answers without a PROXY header, although
 	// the endpoint's settings say that it needs one.
-	errHeader settingError = "the port does not expect the PROXY protocol from this host; fix: remove proxy_protocol from the endpoint in the agent's config, or add this host to the server's trusted proxies"
+	errHeader = settingError{
+		Cause: "the port does not expect the PROXY protocol from this host",
+		Fix:   "remove proxy_protocol from the endpoint in the agent's config, or add this host to the server's trusted proxies",
+	}
 	// errGreets means that the server sends a greeting, although an HTTP server
 	// would wait for a request.
-	errGreets settingError = "the port does not speak HTTP; fix: correct its number in the agent's config"
+	errGreets = settingError{
+		Cause: "the port does not speak HTTP",
+		Fix:   "correct its number in the agent's config",
+	}
 )
 
 // errLate means that the server sent its greeting after the probe had ended the
@@ -154,7 +164,7 @@ func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 	}
 	switch {
 	case err == nil && first != alert && implicit:
-		return nil, &TLSError{Configured: e.GetTls(), Right: v1.Tls_TLS_NONE}
+		return nil, wrongTLS(e.GetTls(), v1.Tls_TLS_NONE)
 	case err == nil && first != alert:
 		if err := s.readGreeting(); err != nil {
 			return nil, err
@@ -174,7 +184,7 @@ func (p *Prober) silence(e *v1.Endpoint) error {
 	if e.GetProxyProtocol() <= 0 && !p.NoHeaderHint && !p.answeredAsConfigured(e) {
 		fix = "read the log of the daemon; if it expects the PROXY protocol, write proxy_protocol: v2 for the endpoint in the agent's config"
 	}
-	return fmt.Errorf("%w: it accepts connections and says nothing; fix: %s", ErrTimeout, fix)
+	return diagnosis.Errorf("%w: it accepts connections and says nothing; fix: %s", ErrTimeout, fix)
 }
 
 // expectsHeader returns an error if a port answers without a PROXY header
@@ -219,7 +229,7 @@ func (p *Prober) dialTLS(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 	if err := s.handshake(); err != nil {
 		s.disconnect()
 		if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {
-			return nil, &TLSError{Configured: e.GetTls(), Right: v1.Tls_TLS_NONE}
+			return nil, wrongTLS(e.GetTls(), v1.Tls_TLS_NONE)
 		}
 		return nil, err
 	}

@@ -24,6 +24,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
@@ -52,12 +53,13 @@ var (
 
 // ErrDistrusted means that a port with the PROXY protocol closes this host's connections
 // before it has read a header. The balancer's connections may work. It also matches ErrUnknown.
-var ErrDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add 127.0.0.1 and ::1 to its trusted proxies (Dovecot: haproxy_trusted_networks)", ErrUnknown)
+var ErrDistrusted = diagnosis.Errorf("%w: the server does not trust a PROXY header from this host; fix: add 127.0.0.1 and ::1 to its trusted proxies (Dovecot: haproxy_trusted_networks)", ErrUnknown)
 
 // settingError is an ErrSetting. Its text has the mistake and the fix.
-type settingError string
+type settingError diagnosis.Text
 
-func (e settingError) Error() string { return string(e) }
+func (e settingError) Error() string { return e.Unwrap().Error() }
+func (e settingError) Unwrap() error { return diagnosis.Text(e).Wrap(nil) }
 
 // Is makes errors.Is true for ErrSetting and ErrUnknown.
 func (e settingError) Is(target error) bool { return target == ErrSetting || target == ErrUnknown }
@@ -66,9 +68,17 @@ func (e settingError) Is(target error) bool { return target == ErrSetting || tar
 // correct value.
 type TLSError struct{ Configured, Right v1.Tls }
 
-func (e *TLSError) Error() string {
-	return fmt.Sprintf("the endpoint says tls: %s, which the port does not speak; fix: write tls: %s for it in the agent's config",
+func (e *TLSError) Error() string { return e.text().String() }
+
+func (e *TLSError) text() diagnosis.Text {
+	return diagnosis.Sprintf("the endpoint says tls: %s, which the port does not speak; fix: write tls: %s for it in the agent's config",
 		enum.Word(cmp.Or(e.Configured, v1.Tls_TLS_NONE)), enum.Word(e.Right))
+}
+
+// wrongTLS returns a TLSError whose fix package diagnosis can find.
+func wrongTLS(configured, right v1.Tls) error {
+	err := &TLSError{configured, right}
+	return err.text().Wrap(err)
 }
 
 // Is makes errors.Is true for ErrSetting and ErrUnknown.

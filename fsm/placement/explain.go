@@ -8,6 +8,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/enum"
@@ -102,5 +103,5 @@ func presentState(n *v1.Node, service string) *v1.Reason {
 	if report != nil {
 		args = append(args, "state", enum.Word(report.GetState()))
 	}
-	return reasons.With(reasons.New(reasons.ServiceOnNode, args...), reasons.Quote(report.GetDetail()))
+	return reasons.With(reasons.New(reasons.ServiceOnNode, args...), diagnosis.QuoteDetail(report))
 }

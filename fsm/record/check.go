@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -80,5 +81,5 @@ func Failing(n *v1.Node, a *v1.Assignment) *v1.Reason {
 	default:
 		reason = reasons.New(reasons.ServiceStartLate, append(about, "timeout", reasons.Duration(StartDeadline))...)
 	}
-	return reasons.With(reason, reasons.Quote(report.GetDetail()))
+	return reasons.With(reason, diagnosis.QuoteDetail(report))
 }

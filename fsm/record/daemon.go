@@ -39,10 +39,10 @@ func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
 	for _, d := range n.GetDaemons() {
 		q, args := d.GetQueue(), []string{"node", n.GetId(), "daemon", d.GetName()}
 		if q.GetListError() != "" {
-			all = append(all, reasons.With(reasons.New(reasons.QueueNotListed, args...), reasons.Quote(q.GetListError())))
+			all = append(all, reasons.With(reasons.New(reasons.QueueNotListed, args...), reasons.QuoteAgent(q.GetListError(), q.GetListDiagnosis())))
 		}
 		if q.GetFlushError() != "" {
-			all = append(all, reasons.With(reasons.New(reasons.QueueNotFlushed, args...), reasons.Quote(q.GetFlushError())))
+			all = append(all, reasons.With(reasons.New(reasons.QueueNotFlushed, args...), reasons.QuoteAgent(q.GetFlushError(), q.GetFlushDiagnosis())))
 		}
 		if q.GetMessages() > 0 {
 			all = append(all, queueLeft(q, now, args))
@@ -132,7 +132,7 @@ func queueLeft(q *v1.QueueSummary, now time.Time, args []string) *v1.Reason {
 // be nil.
 func QueueMoveFailure(n *v1.Node) *v1.Reason {
 	m := n.GetQueueMove()
-	why := reasons.Quote(m.GetProgress().GetLastError())
+	why := reasons.QuoteAgent(m.GetProgress().GetLastError(), m.GetProgress().GetDiagnosis())
 	if m.GetProgress().GetRelayRefused() {
 		return reasons.With(reasons.New(reasons.QueueRelayRefused, "node", n.GetId(), "to", m.GetTo()), why)
 	}

@@ -60,7 +60,7 @@ func AsksForUsers(t *v1.Topology) bool {
 }
 
 // GuardFault returns why a node must get no users under a grouping, or "".
-func GuardFault(n *v1.Node, by v1.Grouping) string { return lookup.GuardFault(n, by) }
+func GuardFault(n *v1.Node, by v1.Grouping) string { return lookup.GuardFault(n, by).String() }
 
 // CanFence reports whether the agent of a node may power other hosts off.
 func CanFence(n *v1.Node) bool {

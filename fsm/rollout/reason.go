@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
+	"roster/internal/diagnosis"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -53,7 +54,7 @@ func stopReason(t *task) *v1.Reason {
 	case state == v1.ServiceState_SERVICE_STATE_SERVING, state == v1.ServiceState_SERVICE_STATE_DRAINING:
 		return reasons.New(reasons.DrainTimedOut, "timeout", reasons.Duration(effect.DrainEnds(t.host.Node, t.assignment).Sub(t.assignment.GetChangeTime().AsTime())))
 	}
-	return reasons.With(reasons.New(reasons.NothingToDrain), reasons.Quote(t.report.GetDetail()))
+	return reasons.With(reasons.New(reasons.NothingToDrain), diagnosis.QuoteDetail(t.report))
 }
 
 // phaseReason returns how far a start or a drain has come, and which sessions and

@@ -25,8 +25,8 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "internal/health", "internal/lookup", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "internal/health", "internal/lookup", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // belowAgent are the folders that know nothing of a whole agent.
@@ -50,7 +50,7 @@ var mayImport = []struct {
 	{"fsm/solver", nil},
 	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
-	{"fsm/record", []string{"proto", "internal/health", "internal/lookup", "internal/slice", "internal/background", "internal/unplaced", "internal/usergroup"}},
+	{"fsm/record", []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/background", "internal/unplaced", "internal/usergroup"}},
 	{"fsm/canonical", nil},
 	{"fsm/effect", rules},
 	{"fsm/eligible", append(rules, "fsm/effect")},
@@ -67,7 +67,7 @@ var mayImport = []struct {
 	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "setfile", "versions"))},
 	{"agent/internal/link", append(inAgent("decide", "setfile", "tick"), "proto", "client", "internal")},
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
-	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/errtext", "internal/slice", "agent/check")},
+	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"scripts/examples", []string{"proto", "client"}}, // users copy them into their own modules
 	{"integration/checker", []string{"integration/checker"}},
@@ -88,7 +88,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/agenttext", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/taskreload", "internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/agenttext", "internal/diagnosis", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/taskreload", "internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

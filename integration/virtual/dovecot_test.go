@@ -137,7 +137,7 @@ func (w *world) editConfig(s story.Step) {
 func (r dovecot) Review(context.Context) (review usergroup.Review) {
 	_ = r.do(func(d *mailDaemon) error { // as above
 		if d.up && d.h.has(typo) {
-			review.Invalid = "a setting is unknown"
+			review.Invalid.Cause = "a setting is unknown"
 		}
 		return nil
 	})

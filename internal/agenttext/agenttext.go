@@ -1,5 +1,5 @@
-// Package agenttext compares the messages of agents, which send a cause and its fix as one text. Apart from
-// proto/reasons/agenttext.go, nothing else reads such a text. It is pure, and must not know reports.
+// Package agenttext compares the messages of agents. Their causes quote daemons and commands, and so have
+// no codes. It is pure, and must not know reports.
 package agenttext
 
 import (
@@ -7,14 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/diagnosis"
 	"roster/proto/reasons"
 )
 
 // NamesCommand reports whether the fix in a message has a command of Roster.
-func NamesCommand(message string) bool {
-	_, fix := reasons.CutFix(reasons.Quote(message))
-	return strings.Contains(reasons.Text(fix), "`roster ")
-}
+func NamesCommand(message diagnosis.Text) bool { return strings.Contains(message.Fix, "`roster ") }
 
 var (
 	// word matches a name, a number, or an address with its port.
@@ -28,9 +26,9 @@ var (
 
 // Fault returns the part of a message that is equal on all nodes with the same fault. It leaves out figures,
 // and the node's own names and addresses. Other names stay, so nfs1 and nfs2 are two faults.
-func Fault(message string, own []string) string {
-	cause, _ := reasons.CutFix(reasons.Quote(reasons.CheckMessage(message)))
-	return word.ReplaceAllStringFunc(sourceAddress.ReplaceAllString(reasons.Text(cause), ""), func(w string) string {
+func Fault(message diagnosis.Text, own []string) string {
+	cause := reasons.CheckMessage(message.Cause)
+	return word.ReplaceAllStringFunc(sourceAddress.ReplaceAllString(cause, ""), func(w string) string {
 		if figure.MatchString(w) || isOwn(w, own) {
 			return "*"
 		}

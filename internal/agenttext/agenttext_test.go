@@ -1,6 +1,10 @@
 package agenttext
 
-import "testing"
+import (
+	"testing"
+
+	"roster/internal/diagnosis"
+)
 
 func TestOnlyFiguresAndOwnNamesMayDifferWithinOneFault(t *testing.T) {
 	one, two := []string{"mail-1", "10.0.0.1", "2001:db8::1"}, []string{"mail-2", "10.0.0.2", "2001:db8::2"}
@@ -19,7 +23,7 @@ func TestOnlyFiguresAndOwnNamesMayDifferWithinOneFault(t *testing.T) {
 		{"dial tcp 10.0.0.50:5432: refused", "dial tcp 10.0.0.51:5432: refused", false},
 		{"dial tcp db:5432: refused", "dial tcp db:6379: refused", false},
 	} {
-		if a, b := Fault(c.a, one), Fault(c.b, two); (a == b) != c.same {
+		if a, b := Fault(diagnosis.Read(c.a, nil), one), Fault(diagnosis.Read(c.b, nil), two); (a == b) != c.same {
 			t.Errorf("%q and %q give %q and %q", c.a, c.b, a, b)
 		}
 	}

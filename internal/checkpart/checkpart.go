@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"roster/internal/diagnosis"
 )
 
 // The names of the parts. Configs and reports have them, so they never change.
@@ -139,12 +141,12 @@ var (
 
 // NotTried returns an ErrNotTried. The text says why, and how to let Roster try the part.
 func NotTried(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrNotTried, fmt.Sprintf(format, args...))
+	return diagnosis.Errorf("%w: %s", ErrNotTried, diagnosis.Sprintf(format, args...))
 }
 
 // Partly returns an ErrPartly. The text says what was tried, and what was not.
 func Partly(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrPartly, fmt.Sprintf(format, args...))
+	return diagnosis.Errorf("%w: %s", ErrPartly, diagnosis.Sprintf(format, args...))
 }
 
 // Passed reports whether an attempt with this error has passed.

@@ -3,30 +3,16 @@
 package errtext
 
 import (
-	"strings"
 	"unicode/utf8"
 
 	"roster/proto/readable"
 )
 
-const (
-	gap       = " … "
-	beforeFix = "; fix: "
-)
+const gap = " … "
 
-// Line returns a text as one printable line of at most so many bytes. If cause and fix are both
-// long, the fix gets two thirds.
+// Line returns a text as one printable line of at most so many bytes.
 func Line(text string, most int) string {
 	text = readable.Line(text, len(text))
-	cause, fix, hasFix := strings.Cut(text, beforeFix)
-	if !hasFix {
-		return withoutMiddle(text, most)
-	}
-	fix = withoutMiddle(beforeFix+fix, max(most*2/3, most-len(cause)))
-	return withoutMiddle(cause, most-len(fix)) + fix
-}
-
-func withoutMiddle(text string, most int) string {
 	if len(text) <= most {
 		return text
 	}

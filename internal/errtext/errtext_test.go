@@ -19,7 +19,7 @@ func TestALongErrorKeepsItsSubjectCauseAndFix(t *testing.T) {
 
 func TestALineFitsAndIsNotShortenedTwice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := strings.Join(rapid.SliceOfN(rapid.String(), 1, 3).Draw(t, "parts"), beforeFix)
+		text := strings.Join(rapid.SliceOfN(rapid.String(), 1, 3).Draw(t, "parts"), ": ")
 		most := rapid.IntRange(0, 80).Draw(t, "most")
 		if got := Line(text, most); len(got) > most || !utf8.ValidString(got) || Line(got, most) != got {
 			t.Fatalf("got %q", got)

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"roster/internal/diagnosis"
 	"roster/internal/lookup"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -23,7 +24,7 @@ func Describe(n *v1.Node, service string) *v1.ServiceHealth {
 			r.since = reported.GetChangeTime()
 		}
 		out.Signals = append(out.Signals, &v1.Signal{
-			Name: kind.name, Value: r.value, ChangeTime: r.since, Detail: r.detail,
+			Name: kind.name, Value: r.value, ChangeTime: r.since, Detail: r.detail, Diagnosis: r.parts,
 			Passed: passedHere(s.report, kind.name), PassedElsewhere: reported.GetPassedElsewhere(),
 		})
 	}
@@ -44,5 +45,5 @@ func Why(n *v1.Node, service string) *v1.Reason {
 	}
 	why := reasons.New(reasons.ServiceHasGrade, "service", service, "node", n.GetId(),
 		"grade", enum.Word(Of(n, service).Grade), "signal", worst.GetName(), "result", enum.Word(worst.GetValue()))
-	return reasons.With(why, reasons.Quote(worst.GetDetail()))
+	return reasons.With(why, diagnosis.QuoteDetail(worst))
 }

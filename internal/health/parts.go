@@ -40,7 +40,7 @@ func worstOfWorks(r *v1.ServiceReport) reading {
 			is.value = NoResult
 		}
 		if is.value == True {
-			is.detail = "" // it describes only one part
+			is.detail, is.parts = "", nil // it describes only one part
 		}
 		// The whole check has passed only since its last part has.
 		passedLater := is.value == True && worst.value == True && is.since.AsTime().After(worst.since.AsTime())
@@ -89,7 +89,7 @@ func describeParts(r *v1.ServiceReport) (all []*v1.Signal) {
 	for _, s := range r.GetSignals() {
 		if name, is := strings.CutPrefix(s.GetName(), partPrefix); is {
 			all = append(all, &v1.Signal{
-				Name: name, Value: s.GetValue(), ChangeTime: s.GetChangeTime(), Detail: s.GetDetail(),
+				Name: name, Value: s.GetValue(), ChangeTime: s.GetChangeTime(), Detail: s.GetDetail(), Diagnosis: s.GetDiagnosis(),
 				Passed: s.GetPassed(), PassedElsewhere: s.GetPassedElsewhere(), Added: s.GetAdded(), Uncompared: s.GetUncompared(),
 			})
 		}

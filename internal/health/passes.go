@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"roster/internal/diagnosis"
 	"roster/internal/lookup"
 	"roster/internal/unplaced"
 	"roster/proto/reasons"
@@ -140,8 +141,8 @@ func completeFlags(r *v1.ServiceReport) {
 	uncompared := slices.IndexFunc(r.GetSignals(), (*v1.Signal).GetUncompared)
 	if uncompared >= 0 && !worstOfWorks(r).counts() {
 		r.CheckFailed, r.CheckFailedLong = false, false
-		text := "its check fails, and too few other nodes try that part: " + r.GetSignals()[uncompared].GetDetail()
-		r.Notices = append(withoutNeverPassed(r.GetNotices()), &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: text})
+		text := diagnosis.Sprintf("its check fails, and too few other nodes try that part: %s", diagnosis.Detail(r.GetSignals()[uncompared]))
+		r.Notices = append(withoutNeverPassed(r.GetNotices()), text.Unknown(v1.Observed_OBSERVED_HEALTH))
 	}
 	if !r.GetCheckFailed() && OfReport(r).Sick {
 		r.CheckFailed, r.Unchecked, r.Notices = true, false, withoutNeverPassed(r.GetNotices())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/diagnosis"
 	"roster/internal/lookup"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -35,7 +36,8 @@ func readListens(s subject) reading {
 	case s.listens():
 		return reading{value: True, since: s.report.GetChangeTime()}
 	}
-	return reading{value: False, since: s.report.GetChangeTime(), detail: cmp.Or(s.report.GetDetail(), "it has not started"), temporary: true}
+	detail := cmp.Or(s.report.GetDetail(), "it has not started")
+	return reading{value: False, since: s.report.GetChangeTime(), detail: detail, parts: s.report.GetDiagnosis(), temporary: true}
 }
 
 func (s subject) listens() bool {
@@ -53,7 +55,7 @@ func readAnswers(s subject) reading {
 	case v1.ServiceState_SERVICE_STATE_SERVING:
 		return reading{value: True, since: s.report.GetChangeTime()}
 	case v1.ServiceState_SERVICE_STATE_FAILING:
-		return reading{value: False, since: s.report.GetChangeTime(), detail: s.report.GetDetail()}
+		return reading{value: False, since: s.report.GetChangeTime(), detail: s.report.GetDetail(), parts: s.report.GetDiagnosis()}
 	}
 	return reading{}
 }
@@ -62,13 +64,16 @@ func readWorks(s subject) reading {
 	r, notice := worstOfWorks(s.report), healthNotice(s.report)
 	switch {
 	case s.report.GetCheckFailed():
-		return reading{value: False, since: r.since, detail: cmp.Or(r.detail, s.report.GetDetail())}
+		if r.detail == "" {
+			r.detail, r.parts = s.report.GetDetail(), s.report.GetDiagnosis()
+		}
+		return reading{value: False, since: r.since, detail: r.detail, parts: r.parts}
 	case r.value == False, r.value == NoResult:
 		return r
 	case notice.GetCode() == reasons.CheckNeverPassed:
-		return reading{value: False, detail: notice.GetText(), neverPassed: true}
+		return reading{value: False, detail: notice.GetText(), parts: notice.GetDiagnosis(), neverPassed: true}
 	case notice != nil:
-		return reading{value: NoResult, detail: notice.GetText()}
+		return reading{value: NoResult, detail: notice.GetText(), parts: notice.GetDiagnosis()}
 	case s.report.GetUnchecked():
 		return reading{value: NoResult, detail: "no check has ended since its agent started", temporary: true}
 	}
@@ -103,7 +108,7 @@ func readSender(s subject) reading {
 		return reading{}
 	}
 	if fault := RefusedSender(sender, sender.GetDomains()); fault != nil {
-		return reading{value: False, detail: "receivers refuse its mail; fix: " + fault.GetFix()}
+		return failure(diagnosis.Text{Cause: "receivers refuse its mail", Fix: fault.GetFix()})
 	}
 	switch {
 	case sender.GetUnknown() == "":
@@ -111,7 +116,7 @@ func readSender(s subject) reading {
 	case len(sender.GetAddresses()) == 0:
 		return reading{} // nothing can be tried without a public address
 	}
-	return reading{value: NoResult, detail: sender.GetUnknown()}
+	return reading{value: NoResult, detail: sender.GetUnknown(), parts: sender.GetUnknownDiagnosis()}
 }
 
 // SenderFaults returns the failed checks of a sender that matter for some domains.
@@ -139,8 +144,14 @@ func readGuard(s subject) reading {
 	if !usergroup.On(by) || !lookup.HasUsers(s.node, s.service) {
 		return reading{}
 	}
-	if fault := lookup.GuardFault(s.node, by); fault != "" {
-		return reading{value: False, detail: fault}
+	if fault := lookup.GuardFault(s.node, by); fault.Cause != "" {
+		return failure(fault)
 	}
 	return reading{value: True}
+}
+
+func failure(why diagnosis.Text) reading {
+	r := reading{value: False}
+	r.detail, r.parts = why.Fields()
+	return r
 }

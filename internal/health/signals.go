@@ -71,6 +71,8 @@ type reading struct {
 	value  v1.SignalValue
 	since  *timestamppb.Timestamp
 	detail string
+	// parts are those of detail, or nil.
+	parts *v1.Diagnosis
 	// neverPassed means that the check has passed neither on this node nor on another of its group.
 	neverPassed bool
 	// temporary means that the value says nothing about Health.Outlook.
@@ -122,5 +124,8 @@ func readingOf(s *v1.Signal) reading {
 	if s == nil {
 		return reading{}
 	}
-	return reading{value: s.GetValue(), since: s.GetChangeTime(), detail: s.GetDetail(), neverPassed: !s.GetPassed() && !s.GetPassedElsewhere()}
+	return reading{
+		value: s.GetValue(), since: s.GetChangeTime(), detail: s.GetDetail(), parts: s.GetDiagnosis(),
+		neverPassed: !s.GetPassed() && !s.GetPassedElsewhere(),
+	}
 }

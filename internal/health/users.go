@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/internal/lookup"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -43,16 +44,17 @@ func (u UserServer) Answers() bool {
 // Guarded reports whether it runs, and has shown that it refuses the users of other nodes.
 func (u UserServer) Guarded() bool { return lookup.Users(u.node).GetGuard().GetProven() }
 
-// GuardFault returns why it must get no users under a grouping that is on, or "". A guard without a
+// GuardFault returns why it must get no users under a grouping that is on, or nothing. A guard without a
 // result counts only while a service is ready.
-func (u UserServer) GuardFault(by v1.Grouping) string {
-	if fault := lookup.GuardFault(u.node, by); fault != "" {
+func (u UserServer) GuardFault(by v1.Grouping) diagnosis.Text {
+	if fault := lookup.GuardFault(u.node, by); fault.Cause != "" {
 		return fault
 	}
 	if slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return Serves(u.report(a)) }) {
-		return lookup.Users(u.node).GetGuard().GetUnknown()
+		guard := lookup.Users(u.node).GetGuard()
+		return diagnosis.Read(guard.GetUnknown(), guard.GetUnknownDiagnosis())
 	}
-	return ""
+	return diagnosis.Text{}
 }
 
 // Outlook returns the worst outlook among its services that have been ready.

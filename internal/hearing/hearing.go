@@ -12,10 +12,10 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"time"
 
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 )
 
 const (
@@ -93,7 +93,7 @@ func (h *Part) Try(ctx context.Context, p Process, attempt checkpart.Attempt) er
 	}
 	switch {
 	case h.state.isDeaf():
-		return fmt.Errorf("%w; %s", ErrDeaf, h.remedy(p, attempt))
+		return diagnosis.Errorf("%w; %s", ErrDeaf, h.remedy(p, attempt))
 	case repairs && h.turn.own != "":
 		return ErrReplaced
 	case errors.Is(err, ErrStore) && h.state.Heard: // the agent repeats the attempt before it reports this

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -54,14 +55,14 @@ func (h *Part) hold(p Process, attempt checkpart.Attempt) string {
 }
 
 // remedy says what happens to a deaf process, or what the operator must do.
-func (h *Part) remedy(p Process, attempt checkpart.Attempt) string {
+func (h *Part) remedy(p Process, attempt checkpart.Attempt) diagnosis.Text {
 	if why := h.hold(p, attempt); why != "" {
-		return "it is not replaced: " + why + "; fix: " + p.Fix()
+		return diagnosis.Text{Cause: "it is not replaced: " + why, Fix: p.Fix()}
 	}
 	if !h.state.Heard {
-		return "this process has never heard them; fix: " + p.Fix()
+		return diagnosis.Text{Cause: "this process has never heard them", Fix: p.Fix()}
 	}
-	return "unless it recovers, the agents replace such processes one at a time"
+	return diagnosis.Plain("unless it recovers, the agents replace such processes one at a time")
 }
 
 // planRepair takes or ends this node's turn, and decides IsDue.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/diagnosis"
 	"roster/internal/usergroup"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
@@ -142,12 +143,12 @@ func HasUsers(n *v1.Node, service string) bool {
 	return Daemon(n, Claim(n, service).GetDaemon()).GetUsers() != nil
 }
 
-// GuardFault returns why a node must get no users under a grouping, or "".
-func GuardFault(n *v1.Node, by v1.Grouping) string {
+// GuardFault returns why a node must get no users under a grouping, or nothing.
+func GuardFault(n *v1.Node, by v1.Grouping) diagnosis.Text {
 	if !usergroup.On(by) {
-		return ""
+		return diagnosis.Text{}
 	}
-	return cmp.Or(usergroup.Fault(Users(n).GetGuard(), by), Users(n).GetError())
+	return cmp.Or(usergroup.Fault(Users(n).GetGuard(), by), diagnosis.Read(Users(n).GetError(), Users(n).GetErrorDiagnosis()))
 }
 
 func hasName(d *v1.Dns, service string) bool {

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,55 +30,56 @@ const maxGaps = 3
 // Review has the faults of a server's config that put no mailbox at risk now. None of them stops it.
 type Review struct {
 	// Gaps are the ways into the server that do not reach the user's node, each with its fix.
-	Gaps []string
+	Gaps []diagnosis.Text
 	// Doubts are like gaps, but nothing shows that a client uses them.
-	Doubts []string
+	Doubts []diagnosis.Text
 	// Disk, DiskGaps and DiskDoubts are what a reload would bring. Disk is nil if that is unknown, or the server is stopped.
 	Disk                 *v1.UserGuard
-	DiskGaps, DiskDoubts []string
+	DiskGaps, DiskDoubts []diagnosis.Text
 	// Invalid says why the server would refuse its files.
-	Invalid string
+	Invalid diagnosis.Text
 }
 
 // Notices returns the warnings for a server whose groups are on.
 func (r Review) Notices(guard *v1.UserGuard, by v1.Grouping) (all []*v1.Notice) {
-	if !On(by) || Fault(guard, by) != "" {
+	if !On(by) || Fault(guard, by).Cause != "" {
 		return nil
 	}
 	if len(r.Gaps) > 0 && r.ReloadRepairs(guard) {
-		return []*v1.Notice{{Code: WarnGap, Text: "some clients fail, because Dovecot has not read its corrected config; fix: run `doveadm reload`"}}
+		text := diagnosis.Sprintf("some clients fail, because Dovecot has not read its corrected config; fix: run `doveadm reload`")
+		return []*v1.Notice{text.Warning(WarnGap)}
 	}
 	for _, gap := range r.Gaps[:min(len(r.Gaps), maxGaps)] {
-		all = append(all, &v1.Notice{Code: WarnGap, Text: "some clients fail, because " + gap})
+		all = append(all, diagnosis.Sprintf("some clients fail, because %s", gap).Warning(WarnGap))
 	}
 	for _, doubt := range r.Doubts[:min(len(r.Doubts), maxGaps-len(all))] {
-		all = append(all, &v1.Notice{Code: WarnDoubt, Text: "some clients may fail, because " + doubt, Advice: true})
+		all = append(all, diagnosis.Sprintf("some clients may fail, because %s", doubt).Advice(WarnDoubt))
 	}
 	if code, effect := r.reload(by); code != "" {
-		all = append(all, &v1.Notice{Code: code, Text: "do not reload or restart Dovecot: " + effect, Advice: true})
+		all = append(all, diagnosis.Sprintf("do not reload or restart Dovecot: %s", effect).Advice(code))
 	}
 	return all
 }
 
 // reload returns the harm that a reload would do, or "".
-func (r Review) reload(by v1.Grouping) (code, effect string) {
-	if r.Invalid != "" {
-		return WarnReloadFails, "it would fail, because " + r.Invalid
+func (r Review) reload(by v1.Grouping) (code string, effect diagnosis.Text) {
+	if r.Invalid.Cause != "" {
+		return WarnReloadFails, diagnosis.Sprintf("it would fail, because %s", r.Invalid)
 	}
-	if fault := Fault(r.Disk, by); fault != "" {
-		return WarnReloadStops, "the agent would stop it, because " + fault
+	if fault := Fault(r.Disk, by); fault.Cause != "" {
+		return WarnReloadStops, diagnosis.Sprintf("the agent would stop it, because %s", fault)
 	}
 	for _, gap := range r.DiskGaps {
 		if !slices.Contains(r.Gaps, gap) {
-			return WarnReloadAddsGap, "some clients would fail, because " + gap
+			return WarnReloadAddsGap, diagnosis.Sprintf("some clients would fail, because %s", gap)
 		}
 	}
 	for _, doubt := range r.DiskDoubts {
 		if !slices.Contains(r.Doubts, doubt) {
-			return WarnReloadAddsGap, "some clients could fail, because " + doubt
+			return WarnReloadAddsGap, diagnosis.Sprintf("some clients could fail, because %s", doubt)
 		}
 	}
-	return "", ""
+	return "", diagnosis.Text{}
 }
 
 // ReloadRepairs reports whether the running server has a fault, a gap or a doubt, and its files have none.
@@ -93,8 +95,9 @@ func (r Review) Reported(guard *v1.UserGuard, by v1.Grouping) *v1.UserGuard {
 		return guard
 	}
 	guard = proto.CloneOf(guard)
-	guard.Fault = cmp.Or(guard.GetFault(), cmp.Or(r.Gaps...), r.Invalid, r.Disk.GetFault(), cmp.Or(r.DiskGaps...),
+	fault := cmp.Or(ownFault(guard), cmp.Or(r.Gaps...), r.Invalid, ownFault(r.Disk), cmp.Or(r.DiskGaps...),
 		cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
+	guard.Fault, guard.FaultDiagnosis = fault.Fields()
 	guard.SharesMailboxes = guard.GetSharesMailboxes() || r.Disk.GetSharesMailboxes()
 	return guard
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -49,15 +50,19 @@ func Percent(groups int) int {
 	return min(max(1, (groups*100+Count/2)/Count), 99)
 }
 
-// Fault returns why a guard is not enough for a grouping, or "".
-func Fault(guard *v1.UserGuard, by v1.Grouping) string {
+// Fault returns why a guard is not enough for a grouping, or nothing.
+func Fault(guard *v1.UserGuard, by v1.Grouping) diagnosis.Text {
 	switch {
 	case !On(by):
-		return ""
+		return diagnosis.Text{}
 	case guard.GetFault() == "" && guard.GetSharesMailboxes() && by == v1.Grouping_GROUPING_BY_NAME:
-		return "Dovecot has a shared namespace, so a user can open mailboxes of other groups; fix: use `users: by-domain`"
+		return diagnosis.Sprintf("Dovecot has a shared namespace, so a user can open mailboxes of other groups; fix: use `users: by-domain`")
 	}
-	return guard.GetFault()
+	return ownFault(guard)
+}
+
+func ownFault(guard *v1.UserGuard) diagnosis.Text {
+	return diagnosis.Read(guard.GetFault(), guard.GetFaultDiagnosis())
 }
 
 // Peer returns the name of a host in UserReport.peers.

@@ -39,10 +39,10 @@ func CutFix(r *v1.Reason) (cause, fix *v1.Reason) {
 
 // causeAndFixes renders a reason without advice. It returns the advice of its details, and then its own.
 func causeAndFixes(r *v1.Reason) (cause string, fixes []string) {
-	t := markedTemplates()[r.GetCode()]
-	if t == nil || r.GetCode() == Quoted || r.GetText() != "" { // another program has written the text
-		return cutMessage(Text(r))
+	if r.GetCode() == Quoted || r.GetText() != "" || markedTemplates()[r.GetCode()] == nil {
+		return cutMessage(r)
 	}
+	t := markedTemplates()[r.GetCode()]
 	var details []string
 	for _, detail := range r.GetDetails() {
 		if detail.GetCode() == Quoted && slices.Contains(quotesOthers, r.GetCode()) {

@@ -51,21 +51,21 @@ var identityTexts = map[string]string{
 
 // OfCertificate returns what is wrong with a certificate of a daemon.
 func OfCertificate(c *v1.MailCertificate, node, daemon string) (all []*v1.Reason) {
-	add := func(code, detail string, args ...string) {
-		all = append(all, With(New(code, append(args, "nodes", node, "daemon", daemon, "file", c.GetFile())...), Quote(detail)))
+	add := func(code string, detail *v1.Reason, args ...string) {
+		all = append(all, With(New(code, append(args, "nodes", node, "daemon", daemon, "file", c.GetFile())...), detail))
 	}
 	if c.GetValidity() > v1.Validity_VALIDITY_VALID && (!c.GetFromFile() || c.GetFileError() == "") {
-		add(MailCertificate, "", "validity", enum.Word(c.GetValidity()), "renewed", Flag(c.GetFileIsNewer()), "until", Time(c.GetEndTime().AsTime()))
+		add(MailCertificate, nil, "validity", enum.Word(c.GetValidity()), "renewed", Flag(c.GetFileIsNewer()), "until", Time(c.GetEndTime().AsTime()))
 	}
 	switch {
 	case c.GetFileError() != "":
-		add(MailCertificateFile, c.GetFileError())
+		add(MailCertificateFile, Quote(c.GetFileError()))
 	case c.GetFileIsNewer():
-		add(MailCertificateOld, c.GetReloadError())
+		add(MailCertificateOld, QuoteAgent(c.GetReloadError(), c.GetReloadDiagnosis()))
 	case c.GetReloadError() != "":
-		add(MailCertificateReload, c.GetReloadError())
+		add(MailCertificateReload, QuoteAgent(c.GetReloadError(), c.GetReloadDiagnosis()))
 	case c.GetUnknown() != "":
-		add(MailCertificateUnknown, c.GetUnknown())
+		add(MailCertificateUnknown, QuoteAgent(c.GetUnknown(), c.GetUnknownDiagnosis()))
 	}
 	return all
 }

@@ -19,14 +19,15 @@ var noticeTexts = map[string]string{
 
 // OfNotice returns a notice as a reason. node and services may be empty.
 func OfNotice(n *v1.Notice, node, services string) *v1.Reason {
+	message := QuoteAgent(n.GetText(), n.GetDiagnosis())
 	if n.GetUnknown() != v1.Observed_OBSERVED_UNSPECIFIED {
-		return With(New(ObservationUnknown, "what", enum.Word(n.GetUnknown()), "node", node, "services", services), Quote(n.GetText()))
+		return With(New(ObservationUnknown, "what", enum.Word(n.GetUnknown()), "node", node, "services", services), message)
 	}
 	since := ""
 	if n.GetHappenTime() != nil {
 		since = Time(n.GetHappenTime().AsTime())
 	}
-	return With(New(AgentWarns, "warning", n.GetCode(), "node", node, "services", services, "since", since), Quote(n.GetText()))
+	return With(New(AgentWarns, "warning", n.GetCode(), "node", node, "services", services, "since", since), message)
 }
 
 // checkSays ends the template of a reason whose detail is the error of a check.

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/values"
@@ -27,15 +27,16 @@ func sanitize(m *v1.SessionRequest) error {
 		beat.HostFreeze = readable.Line(beat.GetHostFreeze(), fsm.MaxText)
 		beat.Daemons = fsm.CleanDaemons(beat.GetDaemons())
 		for _, r := range beat.GetReports() {
-			r.Detail = errtext.Line(r.GetDetail(), fsm.MaxText)
+			r.Detail, r.Diagnosis = shortened(r.GetDetail(), r.GetDiagnosis(), fsm.MaxText)
 			r.Notices = r.GetNotices()[:min(len(r.GetNotices()), fsm.MaxNotices)]
 			for _, n := range r.GetNotices() {
-				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), errtext.Line(n.GetText(), fsm.MaxText)
+				n.Code = readable.Line(n.GetCode(), maxCode)
+				n.Text, n.Diagnosis = shortened(n.GetText(), n.GetDiagnosis(), fsm.MaxText)
 			}
 			r.Signals = r.GetSignals()[:min(len(r.GetSignals()), maxSignals)]
 			for _, s := range r.GetSignals() {
 				s.Name, s.Config = readable.Line(s.GetName(), maxCode), readable.Line(s.GetConfig(), maxCode)
-				s.Detail = errtext.Line(s.GetDetail(), maxSignalDetail)
+				s.Detail, s.Diagnosis = shortened(s.GetDetail(), s.GetDiagnosis(), maxSignalDetail)
 			}
 		}
 		if proto.Size(m) > fsm.MaxClaims { // a certificate with many names must not end the session
@@ -50,6 +51,16 @@ func sanitize(m *v1.SessionRequest) error {
 			"the agent sent a message of %d bytes; at most %d: configure fewer labels, services or endpoints on this node", size, fsm.MaxClaims)
 	}
 	return nil
+}
+
+// shortened returns the two fields of a text for one line of at most so many bytes. It adds no parts, since
+// they could make the message of a released agent too large.
+func shortened(whole string, parts *v1.Diagnosis, most int) (string, *v1.Diagnosis) {
+	text := diagnosis.Read(whole, parts).Line(most)
+	if parts == nil {
+		return text.String(), nil
+	}
+	return text.Fields()
 }
 
 func dropNames(beat *v1.Heartbeat) {

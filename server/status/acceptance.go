@@ -90,7 +90,8 @@ func (t *sources) senders() []*problem {
 			refused = append(refused, faultIf(record.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
 		}
 		if record.SenderUnknown(n, domains) {
-			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), reasons.Quote(record.Sender(n).GetUnknown())))
+			why := reasons.QuoteAgent(record.Sender(n).GetUnknown(), record.Sender(n).GetUnknownDiagnosis())
+			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), why))
 		}
 	}
 	return append(problems.Limited(refused), some(reasons.Merged(unknown), note)...)

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/agenttext"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -81,12 +82,13 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 		l.Is(lossWithFault(x.node + " " + t.faultOfService(x))...)
 	}
 	first := failures[0]
-	message := reasons.CheckMessage(first.report.GetDetail())
+	message := diagnosis.Detail(first.report)
+	message.Cause = reasons.CheckMessage(message.Cause)
 	l.Cause = reasons.With(reasons.New(reasons.DaemonFails, "daemons", sortedList(slice.Map(failures, t.daemonOf)),
-		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck())), reasons.Quote(message))
+		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck())), message.Quote())
 	l.Actions = t.nextAttempts(first)
 	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}
-	if _, advice := reasons.CutFix(l.Cause); advice == nil && t.sharesStore(l) {
+	if message.Fix == "" && t.sharesStore(l) {
 		reasons.With(l.Fix.Command, reasons.New(reasons.FixSharedStore))
 	}
 	return l
@@ -102,7 +104,7 @@ func (t *sources) daemonOf(x serviceFailure) string {
 }
 
 func (t *sources) faultOfService(x serviceFailure) string {
-	return faultOf(t.in.State.Node(x.node), x.report.GetDetail())
+	return faultOf(t.in.State.Node(x.node), diagnosis.Detail(x.report))
 }
 
 // nextAttempts says when the agent starts a service again, and when a spare stands in for it.
@@ -130,7 +132,7 @@ func (t *sources) failingServices() []*problem {
 			code = reasons.ServiceCheckFails
 		}
 		r := reasons.New(code, "service", x.service, "node", x.node, "replaceable", reasons.Flag(t.willReplace(x)))
-		reasons.With(r, reasons.Quote(x.report.GetDetail()))
+		reasons.With(r, diagnosis.QuoteDetail(x.report))
 		reasons.With(r, t.nextAttempts(x)...)
 		return &problem{Cause: r, Severity: problems.Degraded, From: []problems.Key{lossOf[x].key}}
 	})

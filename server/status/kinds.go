@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"roster/internal/agenttext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/proto/reasons"
@@ -148,13 +149,13 @@ func run(command string, args ...string) *v1.Reason {
 	return reasons.New(reasons.FixRun, append(args, "command", command)...)
 }
 
-// messageIn returns the message that a cause quotes, or "".
-func messageIn(cause *v1.Reason) string {
-	return slice.Find(cause.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted).GetArgs()["text"]
+// messageIn returns the message that a cause quotes. It may be empty.
+func messageIn(cause *v1.Reason) diagnosis.Text {
+	return diagnosis.In(slice.Find(cause.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted))
 }
 
 // faultOf returns what is equal in the messages of all nodes with the same fault.
-func faultOf(n *v1.Node, message string) string {
+func faultOf(n *v1.Node, message diagnosis.Text) string {
 	own := []string{n.GetId()}
 	if host, _, err := net.SplitHostPort(n.GetAddress()); err == nil {
 		own = append(own, host)

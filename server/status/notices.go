@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/internal/taskreload"
@@ -34,7 +35,7 @@ func (t *sources) notice(notice record.Notice) *problem {
 	p.Alike = problems.Except(p.Shown, "nodes")
 	switch {
 	case p.Cause.GetArgs()["what"] == "health":
-		same := faultOf(n, notice.GetText())
+		same := faultOf(n, diagnosis.OfNotice(notice.Notice))
 		p.Alike = "health " + same
 		p.Follows(lossWithFault(notice.Node + " " + same)...)
 	case subject.Flaps(p.Cause):

@@ -10,6 +10,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/queuecount"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -85,7 +86,7 @@ func (c Control) hidden(open sockets.Sessions, s *v1.ServiceClaim, mode daemon.M
 	expected := len(c.GetApply()) > 0 || mode == daemon.Absent && listens
 	for _, e := range s.GetEndpoints() {
 		if !open.Shows(e) && (mode == daemon.Open || !expected && !open.WouldShow(e)) {
-			return fmt.Errorf("this host shows no listener and no connection at port %d, so the port may be translated; "+
+			return diagnosis.Errorf("this host shows no listener and no connection at port %d, so the port may be translated; "+
 				"fix: run the agent as root, or give daemon %s a command `sessions`", e.GetPort(), c.Spec.Name)
 		}
 	}
@@ -106,14 +107,14 @@ func (c Control) Queued(ctx context.Context, env ...string) (*uint32, error) {
 
 // number runs the command of a key of the config, and returns the number that it prints.
 func (c Control) number(ctx context.Context, key string, argv, env []string) (*uint32, error) {
-	fix := fmt.Sprintf("fix: correct the command `%s` of daemon %s, or give the agent the rights for it", key, c.Spec.Name)
+	fix := fmt.Sprintf("correct the command `%s` of daemon %s, or give the agent the rights for it", key, c.Spec.Name)
 	output, err := c.Output(ctx, argv, env...)
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s", err, fix)
+		return nil, diagnosis.Errorf("%w; fix: %s", err, fix)
 	}
 	n, err := strconv.ParseUint(LastLine([]byte(output)), 10, 32) // warnings may come first
 	if err != nil {
-		return nil, fmt.Errorf("command %s must print a whole number as its last line: it is %q; %s", argv[0], LastLine([]byte(output)), fix)
+		return nil, diagnosis.Errorf("command %s must print a whole number as its last line: it is %q; fix: %s", argv[0], LastLine([]byte(output)), fix)
 	}
 	return new(uint32(n)), nil
 }

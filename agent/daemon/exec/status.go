@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/supervisor"
+	"roster/internal/diagnosis"
 	"roster/proto/pause"
 )
 
@@ -118,7 +119,7 @@ func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.
 	case errors.As(err, &exit) && exit.ExitCode() == notRunning:
 		return i, false, nil
 	default:
-		return i, false, fmt.Errorf("whether it runs is not known (status must exit with 0 or %d): %w; fix: correct the command `status`, or give the agent the rights for it", notRunning, err)
+		return i, false, diagnosis.Errorf("whether it runs is not known (status must exit with 0 or %d): %w; fix: correct the command `status`, or give the agent the rights for it", notRunning, err)
 	}
 	line, _, _ := strings.Cut(output, "\n")
 	if pid, err := strconv.Atoi(strings.TrimSpace(line)); err == nil && pid > 1 {

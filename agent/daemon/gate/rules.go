@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/nft"
+	"roster/internal/diagnosis"
 )
 
 // closedAddresses maps each closed address to the daemon that it is closed for.
@@ -170,7 +171,7 @@ func (e *element) UnmarshalJSON(text []byte) error {
 func Works(ctx context.Context) error {
 	// With --check, the kernel validates the rules but does not apply them.
 	if _, err := nft.Run(ctx, make(closedAddresses).rules(nft.UsualName+"_check"), "--check", "-f", "-"); err != nil {
-		return fmt.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
+		return diagnosis.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
 	}
 	return sockets.CanDestroy()
 }

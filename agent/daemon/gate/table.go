@@ -20,6 +20,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/nft"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -164,11 +165,12 @@ func (t *Table) notices() []daemon.Notice {
 	if at == nil || time.Since(*at) > reportRestoredFor {
 		return nil
 	}
-	return []daemon.Notice{{Notice: &v1.Notice{
-		Code: Restored, HappenTime: timestamppb.New(*at),
-		Text: "the rules of the gate were lost, so closed ports were open until the agent restored them; " +
-			"fix: remove `flush ruleset` from the firewall's config, and enable roster-gate.service for reboots",
-	}}}
+	n := diagnosis.Text{
+		Cause: "the rules of the gate were lost, so closed ports were open until the agent restored them",
+		Fix:   "remove `flush ruleset` from the firewall's config, and enable roster-gate.service for reboots",
+	}.Warning(Restored)
+	n.HappenTime = timestamppb.New(*at)
+	return []daemon.Notice{{Notice: n}}
 }
 
 // isLost reports whether the table differs from its file, and the file closes something.

@@ -9,6 +9,7 @@ import (
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -111,9 +112,9 @@ func destroy(conn *netlink.Conn, family byte, id []byte) (bool, error) {
 	case errors.Is(err, unix.ENOENT):
 		return false, nil
 	case errors.Is(err, unix.EPERM):
-		return false, errors.New("no right to end connections of other processes; fix: run the agent as root or with CAP_NET_ADMIN")
+		return false, diagnosis.Errorf("no right to end connections of other processes; fix: run the agent as root or with CAP_NET_ADMIN")
 	case errors.Is(err, unix.EOPNOTSUPP):
-		return false, errors.New("the kernel cannot end connections of other processes; fix: use one with CONFIG_INET_DIAG_DESTROY")
+		return false, diagnosis.Errorf("the kernel cannot end connections of other processes; fix: use one with CONFIG_INET_DIAG_DESTROY")
 	}
 	return false, fmt.Errorf("ending a connection: %w", err)
 }

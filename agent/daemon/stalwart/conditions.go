@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"roster/internal/diagnosis"
 )
 
 // A start first decides, and then acts. The functions that decide change nothing, so each
@@ -110,7 +112,7 @@ func (v v016) listenersToCreate(all []listener) ([]listener, error) {
 		if at < 0 {
 			missing = append(missing, l)
 		} else if is := all[at]; is.String() != l.String() {
-			return nil, fmt.Errorf("Stalwart's listener %s is %s, and this node needs %s; fix: change it back in Stalwart, and give all agents the same ports and `stalwart.management_port`",
+			return nil, diagnosis.Errorf("Stalwart's listener %s is %s, and this node needs %s; fix: change it back in Stalwart, and give all agents the same ports and `stalwart.management_port`",
 				l.name, is, l)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
 	"roster/internal/background"
+	"roster/internal/diagnosis"
 	"roster/proto/english"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -51,7 +52,7 @@ func (d *Driver) deliveries(ctx context.Context, p serverProcess, metrics map[st
 	}
 	gauge, measured := metrics[deliveries]
 	if err != nil && !measured {
-		return nil, fmt.Errorf("%w; fix: correct that, or enable Stalwart's Prometheus metrics without a password", err)
+		return nil, diagnosis.Errorf("%w; fix: correct that, or enable Stalwart's Prometheus metrics without a password", err)
 	}
 	return count(max(float64(n), gauge)), nil
 }

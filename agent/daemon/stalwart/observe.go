@@ -3,13 +3,13 @@ package stalwart
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -75,14 +75,15 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 		if unknown == nil {
 			o.Queued = &n
 		} else {
-			o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", fmt.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
+			o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", diagnosis.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
 		}
 	}
 	if v != nil && within.Err() == nil { // this test needs more time
 		err = errors.Join(err, d.observeBlocked(ctx, v, a, o))
 	}
 	if err != nil && o.Detail == "" {
-		o.Detail = strings.ReplaceAll(err.Error(), "\n", "; ")
+		why := diagnosis.Of(err)
+		o.Detail, o.Fix = strings.ReplaceAll(why.Cause, "\n", "; "), why.Fix
 	}
 }
 

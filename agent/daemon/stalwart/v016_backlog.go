@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/proto/english"
 )
 
@@ -58,7 +59,7 @@ type backlog struct {
 }
 
 var (
-	errOverdue = fmt.Errorf("a background task of Stalwart has waited for over %s, so searches may miss mail; "+
+	errOverdue = diagnosis.Errorf("a background task of Stalwart has waited for over %s, so searches may miss mail; "+
 		"fix: give indexing and housekeeping enough nodes; a task that a crash has cut runs again after an hour",
 		english.Count(int(overdueAfter.Minutes()), "minute"))
 	errUncounted = errors.New("it is unknown whether Stalwart's background tasks run")

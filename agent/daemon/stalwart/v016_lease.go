@@ -3,10 +3,10 @@ package stalwart
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
+
+	"roster/internal/diagnosis"
 )
 
 // Stalwart 0.16 leases node ids in its database. A starting process takes the first lease
@@ -67,18 +67,18 @@ func (w *leaseWatch) see(all []lease, host string, began, now time.Time) error {
 		w.shared = now
 	}
 	w.last = own
-	const fix = "fix: give each host its own name, and restart this Stalwart, for example with `roster node drain` and `roster node undrain`"
+	const fix = "give each host its own name, and restart this Stalwart, for example with `roster node drain` and `roster node undrain`"
 	switch {
 	case !w.shared.IsZero() && now.Sub(w.shared) < staleAfter:
-		return fmt.Errorf("another process of Stalwart uses the node id of %s, so both lose cluster messages; %s", host, fix)
+		return diagnosis.Errorf("another process of Stalwart uses the node id of %s, so both lose cluster messages; fix: %s", host, fix)
 	case at < 0:
-		return fmt.Errorf("the node id of Stalwart on %s is leased to another host name, so two processes may have it; %s", host, fix)
+		return diagnosis.Errorf("the node id of Stalwart on %s is leased to another host name, so two processes may have it; fix: %s", host, fix)
 	}
 	return nil
 }
 
 // errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator.
-var errRecoveryAdmin = errors.New("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
+var errRecoveryAdmin = diagnosis.Errorf("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
 	"fix: create an account with a password and the role Admin in Stalwart, then run `roster node drain` and `roster node undrain`")
 
 func (v v016) warnings(ctx context.Context, p serverProcess, a api) map[string]error {

@@ -2,9 +2,9 @@ package stalwart
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -32,9 +32,8 @@ func (d *Driver) balancerLimit(ctx context.Context) *v1.Notice {
 	}
 	for _, limit := range limits {
 		if refusesChecks(limit, ports) {
-			return &v1.Notice{Code: warnBalancerLimited, Advice: true, Text: fmt.Sprintf(
-				"HAProxy's checks of %d SMTP ports would reach Stalwart's limit %q, and take servers down; "+
-					"fix: exempt the balancer with `roster agent join --trust`", ports, limit.text("description"))}
+			return diagnosis.Sprintf("HAProxy's checks of %d SMTP ports would reach Stalwart's limit %q, and take servers down; "+
+				"fix: exempt the balancer with `roster agent join --trust`", ports, limit.text("description")).Advice(warnBalancerLimited)
 		}
 	}
 	return nil

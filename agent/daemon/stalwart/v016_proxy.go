@@ -3,11 +3,11 @@ package stalwart
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"net/netip"
 	"slices"
 
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -19,9 +19,9 @@ const WarnProxyHeader = "STALWART_PROXY_HEADER"
 const noNetwork = "255.255.255.255"
 
 var (
-	errHeaderExpected = errors.New("Stalwart waits for a PROXY header from its trusted proxies, and no endpoint says so, so a rendered balancer config would send none; " +
+	errHeaderExpected = diagnosis.Errorf("Stalwart waits for a PROXY header from its trusted proxies, and no endpoint says so, so a rendered balancer config would send none; " +
 		"fix: add proxy_protocol: v2 to the endpoints in this agent's config")
-	errHeaderUnexpected = errors.New("an endpoint has proxy_protocol, and Stalwart trusts no proxy, so it would ban a balancer that sends the header; " +
+	errHeaderUnexpected = diagnosis.Errorf("an endpoint has proxy_protocol, and Stalwart trusts no proxy, so it would ban a balancer that sends the header; " +
 		"fix: add the balancer to proxyTrustedNetworks and restart Stalwart, or remove proxy_protocol")
 )
 

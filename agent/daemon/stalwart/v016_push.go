@@ -19,6 +19,7 @@ import (
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
 	"roster/internal/background"
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -256,10 +257,11 @@ func (d *Driver) observeSenders(ctx context.Context, o *daemon.Observation) {
 		seen, err := sender.Observe(ctx)
 		o.Unfinished = o.Unfinished || seen.Unfinished || seen.Running != (o.Running && d.sendsPush(want)) || d.push.roleIsDue()
 		if err != nil {
-			seen.Detail = err.Error()
+			why := diagnosis.Of(err)
+			seen.Detail, seen.Fix = why.Cause, why.Fix
 		}
 		if o.Detail == "" && seen.Detail != "" {
-			o.Detail = "a sender of push: " + seen.Detail
+			o.Detail, o.Fix = "a sender of push: "+seen.Detail, seen.Fix
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/diagnosis"
 	"roster/internal/taskreload"
 )
 
@@ -73,8 +74,10 @@ func (d *Driver) observeReload(ctx context.Context, p serverProcess, o *daemon.O
 // refusedReloadError has Stalwart's answer, which names the first wrong setting.
 type refusedReloadError struct{ answer error }
 
-func (e refusedReloadError) Error() string {
-	return fmt.Sprintf("a wrong setting keeps tasks from moving: %v; fix: correct or delete that setting in Stalwart", e.answer)
+func (e refusedReloadError) Error() string { return e.Unwrap().Error() }
+
+func (e refusedReloadError) Unwrap() error {
+	return diagnosis.Errorf("a wrong setting keeps tasks from moving: %s; fix: correct or delete that setting in Stalwart", diagnosis.Of(e.answer))
 }
 
 // reloadForTasks is applySettings, with a refusedReloadError for a wrong setting.

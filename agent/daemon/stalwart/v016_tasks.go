@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/internal/background"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -69,7 +70,7 @@ const (
 	roleChanging = "Roster's agent is changing this role."
 )
 
-var errNoRole = errors.New("the role of this process was deleted in Stalwart, so it follows no reload; fix: replace it with `roster maintenance run`")
+var errNoRole = diagnosis.Errorf("the role of this process was deleted in Stalwart, so it follows no reload; fix: replace it with `roster maintenance run`")
 
 // ownRole returns the name of the role that only the process with a host name has.
 func ownRole(hostname string) string { return "roster-" + hostname }
@@ -195,7 +196,7 @@ func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Ob
 	if d.switchesTasks(p) {
 		lost = a.observeRole(ctx, p, off, o)
 	} else if want != nil && len(off) > 0 && o.Running {
-		o.AddAdvice(WarnTasksFixed, errors.New("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
+		o.AddAdvice(WarnTasksFixed, diagnosis.Errorf("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
 			"whatever the topology says; fix: replace it with `roster maintenance run`"))
 	}
 	for name, t := range tasks {

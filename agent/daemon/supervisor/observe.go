@@ -8,6 +8,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,7 +52,8 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 			return o, err // systemd or the status script could not tell whether it runs
 		}
 		if err != nil {
-			o.Detail = err.Error()
+			why := diagnosis.Of(err)
+			o.Detail, o.Fix = why.Cause, why.Fix
 		}
 		if found == nil {
 			if o.Crashed = r.Ending == nil && r.Want.Runs(); o.Crashed {
@@ -59,12 +61,12 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 			}
 			if o.Crashed || d.hasLocalQueue() { // sendmail adds to the queue of a stopped daemon
 				if o.Queued, err = d.control.Queued(ctx); err != nil {
-					o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", fmt.Errorf("%w; it must also work while the daemon is stopped, unless the daemon has `keep_running`", err))
+					o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", diagnosis.Errorf("%w; fix: it must also work while the daemon is stopped, unless the daemon has `keep_running`", err))
 				}
 			}
 			return o, nil
 		}
-		i, o.Adoptable, o.Detail = found, true, ""
+		i, o.Adoptable, o.Detail, o.Fix = found, true, "", ""
 	}
 	o.PID, o.Started, o.Partial = int64(i.PID), i.Started, d.partial(*i)
 	o.Unfinished = o.Unfinished || i.Unapplied && len(d.control.GetApply()) > 0

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/procfs"
+	"roster/internal/diagnosis"
 )
 
 // state is the state of a unit as systemd reports it.
@@ -27,7 +28,7 @@ func (s state) stopped() bool { return s.active == "inactive" || s.active == "fa
 func (r *runner) show(ctx context.Context, unit string) (state, error) {
 	output, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup,ConsistsOf", unit})
 	if err != nil {
-		return state{}, fmt.Errorf("whether %s runs is not known: %w; fix: make `systemctl show` work for the agent's user", unit, err)
+		return state{}, diagnosis.Errorf("whether %s runs is not known: %w; fix: make `systemctl show` work for the agent's user", unit, err)
 	}
 	values := make(map[string]string)
 	for line := range strings.Lines(output) {
@@ -35,7 +36,7 @@ func (r *runner) show(ctx context.Context, unit string) (state, error) {
 		values[key] = value
 	}
 	if load := values["LoadState"]; load != "loaded" {
-		return state{}, fmt.Errorf("unit %s is %s; fix: correct `systemd.unit` in this agent's config, or install the daemon's package", unit, load)
+		return state{}, diagnosis.Errorf("unit %s is %s; fix: correct `systemd.unit` in this agent's config, or install the daemon's package", unit, load)
 	}
 	s := state{active: values["ActiveState"], result: values["Result"], group: values["ControlGroup"], parts: strings.Fields(values["ConsistsOf"])}
 	s.pid, _ = strconv.Atoi(values["MainPID"])

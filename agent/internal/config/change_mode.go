@@ -8,6 +8,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
+	"roster/internal/diagnosis"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -112,7 +113,7 @@ func (c Config) checkReloads(modes map[string]ChosenMode) error {
 			return fmt.Errorf("daemon %s: whether a reload ends its sessions is not known: %w", NameOf(d), err)
 		}
 		if fix != "" {
-			return fmt.Errorf("daemon %s: `apply` reloads it, which ends all sessions; fix: remove `apply`, so that the gate is used, or %s", NameOf(d), fix)
+			return diagnosis.Errorf("daemon %s: `apply` reloads it, which ends all sessions; fix: remove `apply`, so that the gate is used, or %s", NameOf(d), fix)
 		}
 	}
 	return nil

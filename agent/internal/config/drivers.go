@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -15,6 +14,7 @@ import (
 	"roster/agent/daemon/systemd"
 	"roster/agent/internal/external"
 	"roster/internal/background"
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -145,7 +145,7 @@ func OpenDriver(d *filev1.DaemonConfig, spec daemon.Spec, mode v1.ChangeMode) (d
 	d = proto.CloneOf(d)
 	d.ChangeMode = mode
 	if d.GetDriver() == DriverExternal && mode != v1.ChangeMode_CHANGE_MODE_GATE {
-		return nil, fmt.Errorf("daemon %s: only the gate can close the services of driver external; fix: remove `change_mode`", spec.Name)
+		return nil, diagnosis.Errorf("daemon %s: only the gate can close the services of driver external; fix: remove `change_mode`", spec.Name)
 	}
 	driver, err := driverKinds[d.GetDriver()].open(d, spec)
 	if err != nil || !softwareOf(d).wraps {

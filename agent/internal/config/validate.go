@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/preset"
+	"roster/internal/diagnosis"
 	traits "roster/internal/service"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
@@ -76,8 +76,8 @@ func (c *checker) members() {
 	}
 	for i, m := range c.Members {
 		if err := hostport.Check(m); err != nil {
-			message, fix, _ := strings.Cut(err.Error(), "; fix: ")
-			c.add(root.Item(i), cmp.Or(fix, "write host:port"), "%s", message)
+			why := diagnosis.Read(err.Error(), nil).OrFix("write host:port")
+			c.add(root.Item(i), why.Fix, "%s", why.Cause)
 			continue
 		}
 		if c.TLS.IsZero() && !loopback.Address(m) {

@@ -7,7 +7,6 @@ package decide
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"roster/agent/daemon"
@@ -67,8 +66,8 @@ type Service struct {
 type Attempt struct {
 	// Want is the set that was passed. Got has the modes that were observed after the last success.
 	Want, Got daemon.Set
-	// Why is its error, for operators. It is "" if it succeeded.
-	Why string
+	// Why is its error, for operators. It is "" if it succeeded. Fix is that of the error.
+	Why, Fix string
 	// NotBefore is when the same set may be passed again. A different set is tried immediately.
 	NotBefore time.Time
 }
@@ -135,10 +134,4 @@ func (d Daemon) unfinished(all Choices) bool {
 		}
 	}
 	return d.Seen.Unfinished || d.Last.Why != "" && maps.Equal(all.Set(), d.Last.Want)
-}
-
-// Join joins the details of a report with "; ". It skips empty and repeated ones.
-func Join(details ...string) string {
-	details = slices.DeleteFunc(details, func(text string) bool { return text == "" })
-	return strings.Join(slices.Compact(details), "; ")
 }

@@ -40,7 +40,7 @@ func (d Daemon) keepRunning(all Choices) {
 	}
 	why := "its daemon runs with its ports closed, because " + d.Need.Why
 	if !d.Seen.Running {
-		why = Join("its daemon does not run, although "+d.Need.Why, d.Last.Why)
+		why = "its daemon does not run, although " + d.Need.Why // a notice has the cause
 	}
 	for name, c := range all {
 		if c.Why == "" {

@@ -3,13 +3,13 @@ package decide
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/daemon"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,13 +32,13 @@ func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 	restarts := d.ChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART && d.changesProcess(all)
 	switch want, is := all[s.Name].Mode, s.Is.Mode; {
 	case want == daemon.Open && (is != daemon.Open || restarts):
-		return &v1.ServiceReport{State: starting, Detail: d.Seen.Detail}
+		return newReport(starting, Detail(d.Seen))
 	case want == daemon.Absent && is != daemon.Absent:
 		return cmp.Or(d.unsafeReport(s), &v1.ServiceReport{State: draining, Detail: "it is being stopped"})
 	case is == daemon.Absent && s.State == unseen:
 		// The agent has just started. Members store a node's reports only when every
 		// service has a state.
-		return &v1.ServiceReport{State: stopped, Detail: d.Seen.Detail}
+		return newReport(stopped, Detail(d.Seen))
 	}
 	return nil
 }
@@ -61,11 +61,11 @@ func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceRep
 	case !d.Seen.Running || s.Asked.Blocked.Observe || c.Mode == daemon.Open || is == daemon.Open:
 		return nil, 0
 	case is == daemon.Absent:
-		return &v1.ServiceReport{State: stopped, Detail: c.Why}, usual
+		return newReport(stopped, diagnosis.Plain(c.Why)), usual
 	case s.State == drained:
-		return &v1.ServiceReport{State: drained, Detail: c.Why}, usual
+		return newReport(drained, diagnosis.Plain(c.Why)), usual
 	}
-	return &v1.ServiceReport{State: draining, Detail: c.Why}, usual
+	return newReport(draining, diagnosis.Plain(c.Why)), usual
 }
 
 // unsafeReport returns the report of a service that should serve, and whose daemon is stopped as unsafe, or nil.
@@ -82,7 +82,7 @@ func (d Daemon) lastChangeFailed() bool {
 }
 
 func (d Daemon) failedChange(s Service, c Choice) *v1.ServiceReport {
-	r := &v1.ServiceReport{State: draining, Detail: d.Last.Why}
+	r := newReport(draining, d.Last.Failure())
 	if !c.Drains {
 		r.State, r.Gone = failing, s.Is.Mode != daemon.Open
 	}
@@ -147,26 +147,27 @@ func (h Probes) MayStillStart(now time.Time) bool {
 // Probed returns the report of a service after a probe, or nil if the last one stays. h includes
 // that probe. It also returns the pause until the next probe, as Report does.
 func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Duration) (*v1.ServiceReport, time.Duration) {
+	why := diagnosis.Plain(c.Why)
 	if d.Seen.Adoptable && d.Last.Why != "" {
-		c.Why = "it could not be taken over: " + d.Last.Why
+		why = diagnosis.Sprintf("it could not be taken over: %s", d.Last.Failure())
 	}
 	switch observes := s.Asked.Blocked.Observe; {
-	case p.Err == nil && !d.Seen.Running && c.Why == "" && !observes:
+	case p.Err == nil && !d.Seen.Running && why.Cause == "" && !observes:
 		return &v1.ServiceReport{State: serving, Detail: detailUnmanaged}, usual
 	case p.passed():
-		return &v1.ServiceReport{State: serving, Detail: c.Why}, usual
+		return newReport(serving, why), usual
 	case h.mayBeChance(s, p):
 		return nil, QuickProbe // a single failed probe is not reported
 	case observes:
-		return &v1.ServiceReport{State: stopped, Detail: p.Err.Error()}, usual
+		return newReport(stopped, diagnosis.Of(p.Err)), usual
 	case d.Seen.Running:
-		return noAnswer(c, p, h)
-	case c.Why == detailNotAdoptable:
+		return noAnswer(c.Kept, why, p, h)
+	case why.Cause == detailNotAdoptable:
 		return &v1.ServiceReport{State: stopped}, slowProbe // the next step starts it
-	case c.Why == detailUnmanaged:
+	case why.Cause == detailUnmanaged:
 		return &v1.ServiceReport{State: stopped}, usual
 	}
-	return &v1.ServiceReport{State: stopped, Detail: c.Why}, usual
+	return newReport(stopped, why), usual
 }
 
 // mayBeChance reports whether a failed probe is the first of a service that served. A new agent does
@@ -176,17 +177,17 @@ func (h Probes) mayBeChance(s Service, p Probe) bool {
 }
 
 // noAnswer returns the results of Probed for a service whose daemon runs.
-func noAnswer(c Choice, p Probe, h Probes) (*v1.ServiceReport, time.Duration) {
-	gone := !h.Answered || errors.Is(p.Err, probe.ErrRefused) || errors.Is(p.Err, ErrNotServed)
-	r := &v1.ServiceReport{State: failing, Gone: gone, Detail: Join(c.Why, p.Err.Error())}
+func noAnswer(kept bool, why diagnosis.Text, p Probe, h Probes) (*v1.ServiceReport, time.Duration) {
+	r := newReport(failing, diagnosis.Join(why, diagnosis.Of(p.Err)))
+	r.Gone = !h.Answered || errors.Is(p.Err, probe.ErrRefused) || errors.Is(p.Err, ErrNotServed)
 	switch {
 	case p.Was == serving:
 		r.ChangeTime = timestamppb.New(h.FailedAt) // down_after counts from it
-	case p.Was == failing || c.Kept || h.Answered:
+	case p.Was == failing || kept || h.Answered:
 	case p.Ended.Sub(h.Since) >= startTimeout:
-		r.Detail = fmt.Sprintf("started, but no answer within %s: %v", startTimeout, p.Err)
+		r.Detail, r.Diagnosis = diagnosis.Sprintf("started, but no answer within %s: %v", startTimeout, p.Err).Fields()
 	default:
-		return &v1.ServiceReport{State: starting, Detail: p.Err.Error()}, pause.Doubled(QuickProbe, slowProbe, h.Failures-1)
+		return newReport(starting, diagnosis.Of(p.Err)), pause.Doubled(QuickProbe, slowProbe, h.Failures-1)
 	}
 	return r, slowProbe
 }

@@ -20,6 +20,7 @@ import (
 	"roster/agent/internal/dovecot/mailstore"
 	"roster/agent/internal/envelope"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -143,7 +144,7 @@ func (l *lookup) judge(answer authsocket.Answer) error {
 	case strings.Contains(answer.Reason, "don't support"):
 		return checkpart.NotTried("the password database answers only a login")
 	case l.kind == authsocket.PassDB:
-		return fmt.Errorf("%w: it cannot look up passwords; fix: read Dovecot's log", check.ErrUnhealthy)
+		return diagnosis.Errorf("%w: it cannot look up passwords; fix: read Dovecot's log", check.ErrUnhealthy)
 	}
-	return fmt.Errorf("%w: it cannot look up users; fix: read Dovecot's log", check.ErrUnhealthy)
+	return diagnosis.Errorf("%w: it cannot look up users; fix: read Dovecot's log", check.ErrUnhealthy)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/probe"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	"roster/internal/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
@@ -63,7 +63,7 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 		p.until = time.Now().Add(otherSourceFor)
 	}
 	if p.newlyDeferred() && !errors.Is(r.err, check.ErrUnhealthy) {
-		r.err = fmt.Errorf("port %d: %w: %q; fix: check its resolver and its restrictions; if that is intended, restart the agent",
+		r.err = diagnosis.Errorf("port %d: %w: %q; fix: check its resolver and its restrictions; if that is intended, restart the agent",
 			p.endpoint.GetPort(), errDeferred, p.first.reply)
 	}
 	if second == p.loopback && checkpart.Passed(r.err) {

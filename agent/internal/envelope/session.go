@@ -30,7 +30,7 @@ func (r result) passedPolicies() bool {
 	return checkpart.Passed(r.err) && r.meaning != smtpreply.CallerRefused && r.meaning != smtpreply.Limited
 }
 
-const useRealAddress = "fix: write a user's address as `recipient` under `check`"
+const useRealAddress = "write a user's address as `recipient` under `check`"
 
 // converse runs one session.
 func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advice) result {
@@ -63,7 +63,7 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 		return judge(e, smtpreply.Recipient, err)
 	}
 	if to.Untried != "" {
-		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; %s", e.GetPort(), strings.ToLower(to.Recipient), to.Untried, useRealAddress)}
+		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; fix: %s", e.GetPort(), strings.ToLower(to.Recipient), to.Untried, useRealAddress)}
 	}
 	return result{greeted: true}
 }
@@ -81,7 +81,7 @@ func judge(e *v1.Endpoint, step smtpreply.Step, err error) result {
 	case step != smtpreply.Recipient:
 		r.err = checkpart.NotTried("port %d needs a login, or refuses the agent: %v", e.GetPort(), err)
 	case r.meaning == smtpreply.AddressRefused && e.GetService() != lmtp:
-		r.err = checkpart.Partly("port %d looks the recipient up, and refuses it, so later policies are not tried; %s", e.GetPort(), useRealAddress)
+		r.err = checkpart.Partly("port %d looks the recipient up, and refuses it, so later policies are not tried; fix: %s", e.GetPort(), useRealAddress)
 	case r.meaning == smtpreply.CallerRefused, r.meaning == smtpreply.Limited:
 		r.err = checkpart.Partly("port %d takes a sender; a recipient is not tried, since it needs a login or is refused: %v", e.GetPort(), err)
 	}

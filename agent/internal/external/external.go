@@ -21,13 +21,14 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/own"
 	"roster/agent/internal/pidwatch"
+	"roster/internal/diagnosis"
 	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 // ErrStopped means that the daemon does not run.
-var ErrStopped = errors.New("nothing listens on its ports, and Roster does not start it; fix: start its container or process")
+var ErrStopped = diagnosis.Errorf("nothing listens on its ports, and Roster does not start it; fix: start its container or process")
 
 // Driver watches one daemon.
 type Driver struct {

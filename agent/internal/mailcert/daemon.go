@@ -11,6 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/jsonfile"
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -129,7 +130,7 @@ func (d Daemon) cutsSessions(ctx context.Context) error {
 	}
 	fix, err := d.Guard.ReloadCuts(ctx)
 	if fix != "" {
-		return fmt.Errorf("a reload would end all sessions; fix: %s, and reload it once", fix)
+		return diagnosis.Errorf("a reload would end all sessions; fix: %s, and reload it once", fix)
 	}
 	return err
 }

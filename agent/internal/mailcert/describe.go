@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
@@ -89,7 +90,8 @@ func (p pair) fromFile(fault string, now time.Time) *v1.MailCertificate {
 	if f.Certificate+f.unknown == "" || f.LoadedBy != "" {
 		return nil
 	}
-	c := &v1.MailCertificate{Unknown: f.unknown}
+	c := &v1.MailCertificate{}
+	c.Unknown, c.UnknownDiagnosis = diagnosis.Text{Cause: f.unknown, Fix: f.fix}.Stored()
 	if leaf := f.chain.leaf(); leaf != nil {
 		c = ofLeaf(leaf, now)
 	}

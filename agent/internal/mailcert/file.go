@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 )
 
@@ -24,13 +25,16 @@ type content struct {
 	certificate, key string
 	// unknown and unknownKey say why a file was not read.
 	unknown, unknownKey string
-	missing             bool
+	// fix is that of unknown.
+	fix     string
+	missing bool
 }
 
 // readAll reads all files, unless their names are unknown.
 func readAll(names []Files, unknown error) []content {
 	if unknown != nil {
-		return []content{{unknown: unknown.Error()}}
+		why := diagnosis.Of(unknown)
+		return []content{{unknown: why.Cause, fix: why.Fix}}
 	}
 	return slice.Map(names, read)
 }

@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/tlshello"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -90,9 +91,9 @@ func (w *Watch) update(change func()) []verdict {
 	harmful := harm(w.verdicts)
 	for _, v := range w.verdicts {
 		if v.report.GetFileIsNewer() {
-			v.report.ReloadError = text(cmp.Or(v.obstacle(harmful), w.reloadError))
+			v.report.ReloadError, v.report.ReloadDiagnosis = diagnosis.Of(cmp.Or(v.obstacle(harmful), w.reloadError)).Stored()
 		} else if v.report != nil {
-			v.report.ReloadError = text(w.reloadError)
+			v.report.ReloadError, v.report.ReloadDiagnosis = diagnosis.Of(w.reloadError).Stored()
 		}
 	}
 	w.cfg.Report(merge(w.verdicts))

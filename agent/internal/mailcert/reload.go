@@ -2,16 +2,17 @@ package mailcert
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"roster/internal/diagnosis"
 )
 
 // reloadEvery is the pause before the reload for the same files is repeated.
 const reloadEvery = 5 * time.Minute
 
-var errNotLoaded = errors.New("it serves the old certificate after a reload; fix: read its log")
+var errNotLoaded = diagnosis.Errorf("it serves the old certificate after a reload; fix: read its log")
 
 // attempt is the last reload for the present files.
 type attempt struct {
@@ -41,7 +42,7 @@ func harm(verdicts []verdict) error {
 		mayGetWorse := v.report.GetFromFile() && v.report.GetValidity().Refused()
 		isRefused := v.report.GetFileError() != "" || mayGetWorse
 		if isRefused && v.file.LoadedBy == "" {
-			return fmt.Errorf("a reload would also load %s; fix: correct that file first", v.file.Certificate)
+			return diagnosis.Errorf("a reload would also load %s; fix: correct that file first", v.file.Certificate)
 		}
 	}
 	return nil
@@ -50,7 +51,7 @@ func harm(verdicts []verdict) error {
 // obstacle returns why a reload is not the fix for a newer file, or nil. harm is that of all files.
 func (v verdict) obstacle(harm error) error {
 	if v.file.LoadedBy != "" {
-		return fmt.Errorf("a reload does not read this file; fix: run `%s`", v.file.LoadedBy)
+		return diagnosis.Errorf("a reload does not read this file; fix: run `%s`", v.file.LoadedBy)
 	}
 	return harm
 }

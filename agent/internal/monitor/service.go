@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -182,14 +183,15 @@ func (s *Service) PutProbe(serial uint64, found *v1.ServiceReport) {
 }
 
 // PutSilent makes a service that answered fail since a time. It reports whether the service answered.
-func (s *Service) PutSilent(since time.Time, detail string) bool {
+func (s *Service) PutSilent(since time.Time, detail diagnosis.Text) bool {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
 	if !s.answers() {
 		return false
 	}
 	s.probed = proto.CloneOf(s.probed)
-	s.probed.State, s.probed.ChangeTime, s.probed.Detail = failing, timestamppb.New(since), detail
+	s.probed.State, s.probed.ChangeTime = failing, timestamppb.New(since)
+	s.probed.Detail, s.probed.Diagnosis = detail.Fields()
 	s.m.update(s)
 	return true
 }

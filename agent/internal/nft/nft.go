@@ -14,6 +14,8 @@ import (
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"roster/internal/diagnosis"
 )
 
 const usualDir = "/var/lib/roster/agent"
@@ -34,7 +36,7 @@ func Run(ctx context.Context, input []byte, arguments ...string) ([]byte, error)
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case errors.Is(err, exec.ErrNotFound):
-		return nil, errors.New("nft is not installed; fix: install the package nftables")
+		return nil, diagnosis.Errorf("nft is not installed; fix: install the package nftables")
 	}
 	first, _, _ := strings.Cut(stderr.String(), "\n")
 	return nil, fmt.Errorf("nft %s: %w: %s", strings.Join(arguments, " "), err, first)

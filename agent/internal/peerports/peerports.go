@@ -16,6 +16,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"roster/agent/internal/nft"
+	"roster/internal/diagnosis"
 )
 
 // Table is the table of one agent. It is not safe for concurrent use.
@@ -36,7 +37,7 @@ func Open(dir string) *Table {
 func (t *Table) Admit(ctx context.Context, own string, ports int, peers []string) error {
 	first, err := netip.ParseAddrPort(own)
 	if err != nil {
-		return fmt.Errorf("%q is not an IP address with a port; fix: set `peer_address`", own)
+		return diagnosis.Errorf("%q is not an IP address with a port; fix: set `peer_address`", own)
 	}
 	rules := t.rulesFor(first, ports, peers)
 	if !bytes.Equal(rules, t.rules) || t.changed(ctx) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,7 +40,7 @@ func (c *commandCarrier) push(ctx context.Context, m *move, t turn) error {
 		c.least, c.refused, c.answer = m.least, 0, ""
 	}
 	c.answer = cmp.Or(lastError(t.listing, order.GetHost()+"["), c.answer)
-	if m.answer = c.answer; t.listing.count(isActive) > 0 && time.Since(c.pushed) < pushEvery {
+	if m.answer = diagnosis.Plain(c.answer); t.listing.count(isActive) > 0 && time.Since(c.pushed) < pushEvery {
 		return nil
 	}
 	// The errors that the first push finds are those of earlier attempts.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"roster/internal/diagnosis"
 	"roster/internal/errtext"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -78,7 +78,7 @@ func (c *moverCarrier) close() {
 
 func (c *moverCarrier) push(ctx context.Context, m *move, t turn) error {
 	if err := c.connect(ctx, m, t); err != nil {
-		m.answer = err.Error()
+		m.answer = diagnosis.Of(err)
 		if !c.proved && !c.failedAt.IsZero() && time.Since(c.failedAt) > proveWithin {
 			return err
 		}
@@ -87,7 +87,7 @@ func (c *moverCarrier) push(ctx context.Context, m *move, t turn) error {
 	m.progress.Compared = !c.uncompared
 	var err error
 	if c.unconfirmed, err = c.sender.Settle(ctx); err != nil {
-		m.answer = err.Error()
+		m.answer = diagnosis.Of(err)
 		return nil
 	}
 	waiting := slice.Filter(t.listing.entries, func(e entry) bool { return !e.held || !t.order.GetKeepHeld() })
@@ -117,7 +117,7 @@ func (c *moverCarrier) checkAll(ctx context.Context, m *move, t turn, waiting []
 	undecided := func(e entry) bool { return e.submitted && c.stay(e) == nil && e.arrival <= c.began.Unix() }
 	if complete = complete && !slices.ContainsFunc(waiting, undecided); !complete {
 		decided := slice.Filter(waiting, func(e entry) bool { return c.isChecked(e) || c.stay(e) != nil })
-		m.answer = cmp.Or(m.answer, fmt.Sprintf("checked %d of %d", len(decided), len(waiting)))
+		m.answer = cmp.Or(m.answer, diagnosis.Sprintf("checked %d of %d", len(decided), len(waiting)))
 	}
 	stays := countStays(waiting, c.stay)
 	if staying(stays) > staying(m.progress.GetStays()) {
@@ -131,7 +131,7 @@ func (c *moverCarrier) checkAll(ctx context.Context, m *move, t turn, waiting []
 func (c *moverCarrier) handAll(ctx context.Context, m *move, t turn, movable []entry) {
 	ready := slice.Filter(movable, func(e entry) bool { return !e.delivering })
 	if len(ready) == 0 && len(movable) > 0 {
-		m.answer = cmp.Or(m.answer, "the daemon is still trying to deliver the messages that are left")
+		m.answer = cmp.Or(m.answer, diagnosis.Plain("the daemon is still trying to deliver the messages that are left"))
 	}
 	c.each(ctx, m, t, ready, func(e entry) error { return c.sender.Hand(ctx, e.id) })
 }
@@ -166,7 +166,7 @@ func (c *moverCarrier) each(ctx context.Context, m *move, t turn, entries []entr
 			case errors.Is(err, ErrNoRelay):
 				c.noRelay = err
 			case !errors.Is(err, ErrBusy):
-				m.answer = errtext.Line(err.Error(), mostText)
+				m.answer = diagnosis.Of(err).Line(mostText)
 			}
 			return nil
 		})

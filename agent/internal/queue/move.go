@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -52,7 +53,7 @@ type move struct {
 	// least is the lowest number of messages so far. A count that only wavers is no progress.
 	least uint32
 	// answer is why the last push could not move everything.
-	answer string
+	answer diagnosis.Text
 	// empty, stuck and serves count the rounds in a row with that finding.
 	empty, stuck, serves int
 }
@@ -135,20 +136,21 @@ func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.Que
 		m.count(order, left, l.count(func(e entry) bool { return e.held && k.unconfirmed[e.id] == nil }))
 	}
 	if inARow(&m.empty, err == nil && left == 0) {
-		p.LastError, p.Stays = "", nil
+		p.LastError, p.Diagnosis, p.Stays = "", nil, nil
 		return done
 	}
-	switch m.answer = ""; {
+	m.answer = diagnosis.Text{}
+	switch {
 	case err != nil:
-		m.answer = err.Error()
+		m.answer = diagnosis.Of(err)
 	case left == 0:
 	case k.Changing():
-		m.answer = "the daemon still has the settings of an earlier move; fix: see the agent's log"
+		m.answer = diagnosis.Sprintf("the daemon still has the settings of an earlier move; fix: see the agent's log")
 	case !s.Running:
-		m.answer = "the daemon does not run"
+		m.answer = diagnosis.Sprintf("the daemon does not run")
 	default:
 		if err := m.carrier.push(ctx, m, k.turn(order, l)); err != nil {
-			p.LastError = err.Error()
+			m.explain(diagnosis.Of(err))
 			return failed
 		}
 	}
@@ -180,18 +182,25 @@ func (m *move) count(order *v1.QueueMove, left, held uint32) {
 	}
 }
 
+// explain reports why the move waits or has failed.
+func (m *move) explain(why diagnosis.Text) {
+	m.progress.LastError, m.progress.Diagnosis = why.Stored()
+}
+
 // judge returns failed if no more messages will move, and says why.
 func (m *move) judge(l listing) v1.QueueMoveState {
 	p := m.progress
-	p.LastError = m.answer
+	m.explain(m.answer)
 	if inARow(&m.stuck, p.GetLeft() > 0 && p.GetLeft() <= staying(p.GetStays())) {
 		// Command lines and members of 0.2.0 show only this text.
 		causes := slice.Map(p.GetStays(), (*v1.QueueStay).GetCause)
-		p.LastError = fmt.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(slices.Compact(causes), ", "))
+		m.explain(diagnosis.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(slices.Compact(causes), ", ")))
 		return failed
 	}
 	if idle, tooLong := m.pace.idle(); tooLong {
-		p.LastError = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", idle.Truncate(time.Minute), cmp.Or(m.answer, lastError(l, ""))), ": ")
+		why := cmp.Or(m.answer, diagnosis.Plain(lastError(l, "")))
+		why.Cause = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", idle.Truncate(time.Minute), why.Cause), ": ")
+		m.explain(why)
 		return failed
 	}
 	return running
@@ -204,7 +213,7 @@ func (k *Keeper) left(ctx context.Context, s State, order *v1.QueueMove) (l list
 			return l, 0, err
 		}
 	} else if s.Queued == nil {
-		return l, 0, fmt.Errorf("the queue cannot be counted; fix: correct the command `queue` of daemon %s", k.c.Runner.Spec.Name)
+		return l, 0, diagnosis.Errorf("the queue cannot be counted; fix: correct the command `queue` of daemon %s", k.c.Runner.Spec.Name)
 	}
 	stay := uint32(0)
 	if order.GetKeepHeld() {

@@ -6,7 +6,6 @@ package queue
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -95,7 +95,7 @@ type Keeper struct {
 	// listedAs is State.Queued at the last listing. From earlyAt, all early listings are available again.
 	listedAs   *uint32
 	earlyAt    time.Time
-	flushError string
+	flushError diagnosis.Text
 	growth     growth
 	flow       flow
 	move       *move
@@ -230,7 +230,7 @@ func (k *Keeper) settle(ctx context.Context) {
 // flush asks the daemon to deliver its queue, at the start of a drain and then from time to time.
 func (k *Keeper) flush(ctx context.Context, s State) {
 	if !s.Drains || s.Kept || !s.Running || s.Frozen != "" || len(k.c.Flush) == 0 || isZero(s.Queued) {
-		k.flushedAt, k.flushError = time.Time{}, ""
+		k.flushedAt, k.flushError = time.Time{}, diagnosis.Text{}
 		return
 	}
 	every := flushEvery
@@ -240,9 +240,9 @@ func (k *Keeper) flush(ctx context.Context, s State) {
 	if !k.flushedAt.IsZero() && time.Since(k.flushedAt) < every {
 		return
 	}
-	k.flushedAt, k.flushError = time.Now(), ""
+	k.flushedAt, k.flushError = time.Now(), diagnosis.Text{}
 	if _, err := k.c.Runner.Output(ctx, k.c.Flush); err != nil {
-		k.flushError = fmt.Sprintf("%v; fix: correct the command `flush_queue` of daemon %s", err, k.c.Runner.Spec.Name)
+		k.flushError = diagnosis.Sprintf("%v; fix: correct the command `flush_queue` of daemon %s", err, k.c.Runner.Spec.Name)
 		k.flushedAt = time.Now().Add(listDrainEvery - every) // the daemon may still be starting
 	}
 }
@@ -260,7 +260,8 @@ func (k *Keeper) summarize(ctx context.Context, s State) {
 	default:
 		k.relist(ctx, s, now)
 	}
-	if k.summary.FlushError = k.flushError; proto.Size(k.summary) == 0 {
+	k.summary.FlushError, k.summary.FlushDiagnosis = k.flushError.Stored()
+	if proto.Size(k.summary) == 0 {
 		k.summary = nil
 	}
 }
@@ -321,8 +322,9 @@ func (k *Keeper) list(ctx context.Context) (listing, error) {
 	}
 	k.summary.Grows = k.growth.grows()
 	if err != nil {
-		err = fmt.Errorf("%w; fix: correct the command `list_queue` of daemon %s", err, k.c.Runner.Spec.Name)
-		k.summary = &v1.QueueSummary{ListError: err.Error()}
+		err = diagnosis.Errorf("%w; fix: correct the command `list_queue` of daemon %s", err, k.c.Runner.Spec.Name)
+		k.summary = &v1.QueueSummary{}
+		k.summary.ListError, k.summary.ListDiagnosis = diagnosis.Of(err).Stored()
 	}
 	return l, err
 }

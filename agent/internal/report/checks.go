@@ -7,6 +7,7 @@ import (
 
 	"roster/agent/check"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,6 +28,7 @@ type Result struct {
 	// Value is not applicable while the check does not run.
 	Value      v1.SignalValue
 	Detail     string
+	Fix        string    `json:",omitzero"`
 	DetailTime time.Time `json:",omitzero"`
 	// Failure is the detail of the last failure. It is empty if a check has passed since.
 	Failure string
@@ -34,15 +36,18 @@ type Result struct {
 	Full bool `json:",omitzero"`
 }
 
+func (r Result) text() diagnosis.Text { return diagnosis.Text{Cause: r.Detail, Fix: r.Fix} }
+
 // After returns the result after a check that has ended now.
 func (r Result) After(value v1.SignalValue, err error, now time.Time) Result {
 	lasts := detailLasts
 	if value == health.True || value == health.NotApplicable {
 		lasts = noteLasts
 	}
-	outdated := causeOf(err) != r.Detail && now.Sub(r.DetailTime) >= lasts
+	text := textOf(err)
+	outdated := text != r.text() && now.Sub(r.DetailTime) >= lasts
 	if full := errors.Is(err, checkpart.ErrFull); value != r.Value || full != r.Full || outdated {
-		r.Value, r.Detail, r.DetailTime, r.Full = value, causeOf(err), now, full
+		r.Value, r.Detail, r.Fix, r.DetailTime, r.Full = value, text.Cause, text.Fix, now, full
 	}
 	switch value {
 	case health.True:
@@ -57,7 +62,7 @@ func (r Result) After(value v1.SignalValue, err error, now time.Time) Result {
 
 // Ended returns the result of a check that no longer runs.
 func (r Result) Ended() Result {
-	r.Value, r.Detail, r.DetailTime, r.Full = health.NotApplicable, "", time.Time{}, false
+	r.Value, r.Detail, r.Fix, r.DetailTime, r.Full = health.NotApplicable, "", "", time.Time{}, false
 	return r
 }
 

@@ -5,7 +5,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/decide"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -57,7 +57,8 @@ type Facts struct {
 
 // Block says why a daemon must get no clients although it answers. The zero value blocks nothing.
 type Block struct {
-	Daemon, Why string
+	Daemon string
+	Why    diagnosis.Text
 	// Gone is false if the block is a part of the daemon's start.
 	Gone bool
 }
@@ -93,29 +94,29 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 func addCheck(r *v1.ServiceReport, is check.State, awaits bool) {
 	switch {
 	case awaits:
-		r.State, r.Detail = starting, decide.Join(r.GetDetail(), "it answers, and waits for its first check")
+		r.State = starting
+		decide.AddDetail(r, diagnosis.Plain("it answers, and waits for its first check"))
 	case is.Held:
-		text := fmt.Sprintf("check: %v; fix: find out why its store or its check keeps failing", is.Err)
-		r.CheckFailed, r.Notices = true, append(r.Notices, &v1.Notice{Code: WarnFlaps, Text: text})
+		text := diagnosis.Sprintf("check: %v; fix: find out why its store or its check keeps failing", is.Err)
+		r.CheckFailed, r.Notices = true, append(r.Notices, text.Warning(WarnFlaps))
 	case is.Err != nil:
-		r.Detail = decide.Join(r.GetDetail(), "check: "+causeOf(is.Err))
+		decide.AddDetail(r, diagnosis.Sprintf("check: %s", textOf(is.Err)))
 		r.CheckFailed = is.Status == check.Fails
 		if is.Status != check.Fails && is.Status != check.Works {
 			r.Notices = append(r.Notices, UnknownHealth(is.Err))
 		}
 	case is.SlowerThan > 0:
-		text := fmt.Sprintf("checks are slow: several took more than %s lately, so clients wait too; fix: look at the load of the store and of this host", is.SlowerThan)
-		r.Notices = append(r.Notices, &v1.Notice{Code: WarnSlow, Text: text, Advice: true})
+		text := diagnosis.Sprintf("checks are slow: several took more than %s lately, so clients wait too; fix: look at the load of the store and of this host", is.SlowerThan)
+		r.Notices = append(r.Notices, text.Advice(WarnSlow))
 	}
 }
 
-// causeOf returns the text of a check's error, without the words that every failure has.
-func causeOf(err error) string {
-	if err == nil {
-		return ""
-	}
-	text := strings.Replace(err.Error(), checkpart.ErrNotTried.Error()+": ", "", 1)
-	return strings.Replace(text, check.ErrUnhealthy.Error()+": ", "", 1)
+// textOf returns the text of a check's error, without the words that every failure has.
+func textOf(err error) diagnosis.Text {
+	text := diagnosis.Of(err)
+	text.Cause = strings.Replace(text.Cause, checkpart.ErrNotTried.Error()+": ", "", 1)
+	text.Cause = strings.Replace(text.Cause, check.ErrUnhealthy.Error()+": ", "", 1)
+	return text
 }
 
 // addBlock keeps a service that accepts connections from being ready.
@@ -124,7 +125,8 @@ func addBlock(r *v1.ServiceReport, b Block) {
 	if r.GetState() != serving && !hangs {
 		return
 	}
-	r.State, r.Gone, r.CheckFailed, r.Detail = starting, b.Gone, false, "daemon "+b.Daemon+": "+b.Why
+	r.State, r.Gone, r.CheckFailed = starting, b.Gone, false
+	r.Detail, r.Diagnosis = diagnosis.Sprintf("daemon %s: %s", b.Daemon, b.Why).Fields()
 	if b.Gone {
 		r.State = failing
 	}

@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/check"
 	"roster/fsm"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -69,6 +70,18 @@ func TestSignalsNeverMakeAHeartbeatTooLarge(t *testing.T) {
 		h := Fit(&v1.Heartbeat{Reports: slices.Repeat([]*v1.ServiceReport{r}, services)})
 		if proto.Size(h) > fsm.MaxClaims || len(h.GetReports()[0].GetSignals()) != signals {
 			t.Errorf("%d services need %d bytes: %v", services, proto.Size(h), h.GetReports()[0])
+		}
+	}
+}
+
+func TestAReportHasTheFixOfACheckApartFromWhatTheDaemonSaid(t *testing.T) {
+	err := diagnosis.Errorf("%w: %s; fix: own", check.ErrUnhealthy, "451; fix: foreign")
+	fails := Part{Name: "store", State: check.State{Status: check.Fails, Err: err}, Result: Result{}.After(health.False, err, now)}
+	probed := &v1.ServiceReport{State: serving, Notices: []*v1.Notice{{Code: "OTHER", Text: "another cause"}}}
+	r := Of(Facts{Probed: probed, Checks: Checks{Parts: []Part{fails}}}, nil, now)
+	for _, m := range []diagnosis.Detailed{r, r.GetSignals()[0]} {
+		if parts := m.GetDiagnosis(); parts.GetFix() != "own" || m.GetDetail() != parts.GetCause()+"; fix: own" {
+			t.Errorf("got %v", m)
 		}
 	}
 }

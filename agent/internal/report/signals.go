@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,10 +32,9 @@ func EntryOf(s *v1.Signal) Entry {
 func (f Facts) signals(r, last *v1.ServiceReport, now time.Time) (all []*v1.Signal) {
 	all = f.checkSignals(r, last, now)
 	if idle := f.IdleCheck; idle.Passed || idle.Value != health.NotApplicable {
-		all = append(all, &v1.Signal{
-			Name: health.IdleCheck, Value: idle.Value, Detail: idle.Detail,
-			Passed: idle.Passed, Edited: idle.Edited, Config: shortHash(idle.Config),
-		})
+		s := newSignal(health.IdleCheck, idle.Value, idle.text())
+		s.Passed, s.Edited, s.Config = idle.Passed, idle.Edited, shortHash(idle.Config)
+		all = append(all, s)
 	}
 	switch {
 	case f.Certificate.Accepted():
@@ -53,6 +53,12 @@ func (f Facts) signals(r, last *v1.ServiceReport, now time.Time) (all []*v1.Sign
 		s.ChangeTime = timestamppb.New(since)
 	}
 	return all
+}
+
+func newSignal(name string, value v1.SignalValue, detail diagnosis.Text) *v1.Signal {
+	s := &v1.Signal{Name: name, Value: value}
+	s.Detail, s.Diagnosis = detail.Fields()
+	return s
 }
 
 func shortHash(text string) string {

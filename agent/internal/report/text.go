@@ -3,13 +3,12 @@ package report
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,18 +25,14 @@ const (
 const (
 	maxDetail       = 1000
 	maxSignalDetail = 256
-	// maxNotice is how much of a notice members store.
-	maxNotice = 512
 	// maxHeartbeat leaves room for figures. Members end a session at 64 KiB.
 	maxHeartbeat = 56 << 10
 )
 
 // UnknownHealth returns the notice for a check or a probe without a clear result.
 func UnknownHealth(err error) *v1.Notice {
-	n := &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: err.Error()}
-	if !strings.Contains(n.GetText(), "fix: ") {
-		n.Text += "; fix: run `roster agent check` on the host, and repair the daemon or its `check`"
-	}
+	text := diagnosis.Of(err).OrFix("run `roster agent check` on the host, and repair the daemon or its `check`")
+	n := text.Unknown(v1.Observed_OBSERVED_HEALTH)
 	if isFailure(err) {
 		n.Code = reasons.CheckNeverPassed
 	}
@@ -55,28 +50,31 @@ func finishTexts(r *v1.ServiceReport) {
 		r.Notices = slices.DeleteFunc(r.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
 	for _, n := range r.GetNotices() {
-		n.Text = errtext.Line(n.GetText(), maxNotice)
+		n.Text, n.Diagnosis = diagnosis.OfNotice(n).Stored()
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {
-			r.Detail = decide.Join(r.GetDetail(), n.GetText()) // a cluster with schema 1 stores no notices
+			decide.AddDetail(r, diagnosis.OfNotice(n)) // a cluster with schema 1 stores no notices
 		}
 	}
 	for _, s := range r.GetSignals() {
-		s.Detail = errtext.Line(s.GetDetail(), maxSignalDetail)
+		s.Detail, s.Diagnosis = diagnosis.Detail(s).Line(maxSignalDetail).Fields()
 	}
-	r.Detail = errtext.Line(r.GetDetail(), maxDetail)
+	r.Detail, r.Diagnosis = diagnosis.Detail(r).Line(maxDetail).Fields()
 }
 
-// Fit returns a heartbeat that its signals do not make too large. It leaves out their details first,
-// and then the signals. Members read the flags then, as for an older agent.
+// Fit returns a heartbeat that is not too large for what older agents did not send. It leaves out the parts of
+// texts and the details of signals first, and then the signals. Members read the flags then, as for an older agent.
 func Fit(h *v1.Heartbeat) *v1.Heartbeat {
-	hasSignals := slices.ContainsFunc(h.GetReports(), func(r *v1.ServiceReport) bool { return len(r.GetSignals()) > 0 })
-	if !hasSignals || proto.Size(h) <= maxHeartbeat {
+	if proto.Size(h) <= maxHeartbeat {
 		return h
 	}
 	h = proto.CloneOf(h)
 	for _, r := range h.GetReports() {
+		r.Diagnosis = nil
+		for _, n := range r.GetNotices() {
+			n.Diagnosis = nil
+		}
 		for _, s := range r.GetSignals() {
-			s.Detail = ""
+			s.Detail, s.Diagnosis = "", nil
 		}
 	}
 	if proto.Size(h) > maxHeartbeat {

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"roster/agent/check"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -38,18 +38,20 @@ func (f Facts) checkSignals(r, last *v1.ServiceReport, now time.Time) (all []*v1
 		}
 	}
 	if i := slices.IndexFunc(f.Checks.Parts, func(p Part) bool { return p.Result.Full && p.Needed == "" }); i >= 0 {
-		all = append(all, &v1.Signal{Name: health.Space, Value: health.False, Detail: f.Checks.Parts[i].Result.Detail})
+		all = append(all, newSignal(health.Space, health.False, f.Checks.Parts[i].Result.text()))
 	}
 	return all
 }
 
 // worstOf returns a signal with the value of the worst among some parts.
 func (f Facts) worstOf(name string, parts []Part) *v1.Signal {
-	s := &v1.Signal{Name: name, Value: health.True, Detail: cmp.Or(parts[0].Result.Detail, parts[0].Does), Passed: true}
+	s := newSignal(name, health.True, cmp.Or(parts[0].Result.text(), diagnosis.Plain(parts[0].Does)))
+	s.Passed = true
 	configs, passedEarlier := "", f.Earlier[name].EverPassed
 	for _, p := range parts {
 		if value, detail := p.value(); health.WorseValue(value, s.GetValue()) {
-			s.Value, s.Detail = value, detail
+			s.Value = value
+			s.Detail, s.Diagnosis = detail.Fields()
 		}
 		s.Passed = s.GetPassed() && p.Result.Passed
 		s.Added = s.GetAdded() || p.onlyWarns()
@@ -69,19 +71,20 @@ func (f Facts) withCause(all []*v1.Signal, now time.Time) []*v1.Signal {
 	if all[0].GetName() != health.Works {
 		all = slices.Insert(all, 0, &v1.Signal{Name: health.Works, Passed: true})
 	}
-	all[0].Value, all[0].Detail = health.False, causeOf(f.Checks.State(now).Err)
+	all[0].Value = health.False
+	all[0].Detail, all[0].Diagnosis = textOf(f.Checks.State(now).Err).Fields()
 	return all
 }
 
 // value returns the value of a part, with its detail. The stop of a sick daemon must not make it look healthy.
-func (p Part) value() (v1.SignalValue, string) {
+func (p Part) value() (v1.SignalValue, diagnosis.Text) {
 	switch r := p.Result; {
 	case r.Value != health.NotApplicable, r.Detail != "":
-		return r.Value, p.prefix() + r.Detail
+		return r.Value, diagnosis.Text{Cause: p.prefix() + r.Detail, Fix: r.Fix}
 	case r.Failure != "":
-		return health.NoResult, p.prefix() + "its last check failed, and none has passed since: " + r.Failure
+		return health.NoResult, diagnosis.Plain(p.prefix() + "its last check failed, and none has passed since: " + r.Failure)
 	}
-	return health.NotApplicable, ""
+	return health.NotApplicable, diagnosis.Text{}
 }
 
 // knownFailure returns the failure time after which all parts have passed. Until they agree, the last one stays.
@@ -97,9 +100,9 @@ func knownFailure(parts []Part, last *timestamppb.Timestamp) *timestamppb.Timest
 func (c Checks) warnings() (all []*v1.Notice) {
 	for _, p := range c.Parts {
 		if p.onlyWarns() && p.Result.Value != health.NotApplicable {
-			text := fmt.Sprintf("the part %s of its check has never passed: %s%s; fix: run `roster agent check` on the host",
-				p.Name, p.prefix(), p.Result.Detail)
-			all = append(all, &v1.Notice{Code: health.WarnAddedPart, Text: text, Advice: true})
+			text := diagnosis.Sprintf("the part %s of its check has never passed: %s%s; fix: run `roster agent check` on the host",
+				p.Name, p.prefix(), p.Result.text())
+			all = append(all, text.Advice(health.WarnAddedPart))
 		}
 	}
 	return all
@@ -111,7 +114,7 @@ func OfAttempt(p checkpart.Part, err error) *v1.Signal {
 	case err == nil:
 		return &v1.Signal{Name: p.Name, Value: health.True, Detail: p.Does}
 	case errors.Is(err, checkpart.ErrFull):
-		return &v1.Signal{Name: p.Name, Value: health.False, Detail: causeOf(err)}
+		return newSignal(p.Name, health.False, textOf(err))
 	}
-	return &v1.Signal{Name: p.Name, Value: ValueOf(check.State{Err: err}), Detail: causeOf(err)}
+	return newSignal(p.Name, ValueOf(check.State{Err: err}), textOf(err))
 }

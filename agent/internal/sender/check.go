@@ -32,7 +32,7 @@ func (c Config) round(ctx context.Context, q question, last record) record {
 		if fix, known := last.Fixes[key]; r.err != nil && known {
 			r.Fix = fix
 		} else if r.err != nil {
-			s.Unknown = cmp.Or(s.GetUnknown(), "DNS gives no answer for "+cmp.Or(r.GetName(), r.GetAddress())+"; fix: repair its name servers, or the resolver in /etc/resolv.conf")
+			noteUnknown(s, "DNS gives no answer for "+cmp.Or(r.GetName(), r.GetAddress()), "repair its name servers, or the resolver in /etc/resolv.conf")
 			continue
 		}
 		r.Fix = readable.Line(r.GetFix(), mostText)

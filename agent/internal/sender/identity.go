@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"roster/internal/diagnosis"
 	"roster/proto/readable"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -71,11 +72,18 @@ func identity(given *filev1.SenderConfig, found *settings) *v1.Sender {
 		why = fmt.Sprintf("only %d of its %d addresses are checked", mostAddresses, len(all))
 	}
 	if s.Addresses = first(mostAddresses, all); why != "" {
-		s.Unknown = why + "; fix: set `sender.addresses` or `sender.relay_host` in the agent's config"
+		noteUnknown(s, why, "set `sender.addresses` or `sender.relay_host` in the agent's config")
 	} else if s.GetHelo() == "" {
-		s.Unknown = "the HELO name is unknown; fix: set `sender.helo` in the agent's config"
+		noteUnknown(s, "the HELO name is unknown", "set `sender.helo` in the agent's config")
 	}
 	return s
+}
+
+// noteUnknown records the first thing that is unknown about a sender.
+func noteUnknown(s *v1.Sender, cause, fix string) {
+	if s.GetUnknown() == "" {
+		s.Unknown, s.UnknownDiagnosis = diagnosis.Text{Cause: cause, Fix: fix}.Stored()
+	}
 }
 
 // public returns the addresses that receivers see, and why some are unknown.

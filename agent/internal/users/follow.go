@@ -107,7 +107,7 @@ func routes(t *v1.UserTable, own *v1.UserHost) usergroup.Routes {
 func (k *Keeper) release(ctx context.Context, local usergroup.Set) error {
 	s := &k.state
 	left := s.Open.Without(s.Owned)
-	if usergroup.Fault(s.Guard, s.Grouping) != "" {
+	if usergroup.Fault(s.Guard, s.Grouping).Cause != "" {
 		left = usergroup.All().Without(s.Owned)
 	}
 	if left.Empty() {

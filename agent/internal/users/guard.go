@@ -3,6 +3,7 @@ package users
 import (
 	"context"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -30,7 +31,7 @@ func (k *Keeper) Notices() []*v1.Notice {
 	defer k.mu.Unlock()
 	all := k.review.Notices(k.report.GetGuard(), k.report.GetGrouping())
 	if k.notAdmitted != nil {
-		all = append(all, &v1.Notice{Code: WarnPortsOpen, Text: "`protect_peer_ports` fails: " + k.notAdmitted.Error(), Advice: true})
+		all = append(all, diagnosis.Sprintf("`protect_peer_ports` fails: %v", k.notAdmitted).Advice(WarnPortsOpen))
 	}
 	return all
 }

@@ -4,17 +4,18 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"roster/internal/diagnosis"
 	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAReviewKeepsTheGroupsOffAndStopsNothing(t *testing.T) {
 	for code, review := range map[string]usergroup.Review{
-		usergroup.WarnGap:           {Gaps: []string{"a gap"}},
-		usergroup.WarnReloadAddsGap: {DiskGaps: []string{"a gap"}},
+		usergroup.WarnGap:           {Gaps: []diagnosis.Text{{Cause: "a gap"}}},
+		usergroup.WarnReloadAddsGap: {DiskGaps: []diagnosis.Text{{Cause: "a gap"}}},
 		usergroup.WarnReloadStops:   {Disk: &v1.UserGuard{Fault: "a fault"}},
-		usergroup.WarnDoubt:         {Doubts: []string{"a doubt"}},
-		usergroup.WarnReloadFails:   {Invalid: "a typo"},
+		usergroup.WarnDoubt:         {Doubts: []diagnosis.Text{{Cause: "a doubt"}}},
+		usergroup.WarnReloadFails:   {Invalid: diagnosis.Plain("a typo")},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := start(t, t.TempDir(), "first")

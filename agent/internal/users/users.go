@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/internal/tick"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -219,9 +220,8 @@ func (k *Keeper) publish(err error) {
 		k.confirmed, k.applied = s.Confirmed, s.Table
 		k.addresses = s.Addresses
 		r.Epoch, r.Version, r.Grouping, r.Peers = s.Epoch, s.Version, s.Grouping, s.Peers
-		if r.Owned, r.Open, r.Error = s.Owned.Bytes(), s.Open.Bytes(), ""; err != nil {
-			r.Error = err.Error()
-		}
+		r.Owned, r.Open = s.Owned.Bytes(), s.Open.Bytes()
+		r.Error, r.ErrorDiagnosis = diagnosis.Of(err).Stored()
 	})
 }
 
@@ -235,12 +235,13 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 		k.decided = k.report.GetGuard()
 	}
 	var closed error
-	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault != "" {
-		closed = errors.New(fault)
+	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault.Cause != "" {
+		closed = fault.Wrap(nil)
 	} else if !k.confirmed && k.needsFiles() {
 		closed = fmt.Errorf("%w until a member confirms its users, since the host has booted", ErrNotYet)
 	} else if usergroup.On(k.report.GetGrouping()) && !k.decided.GetProven() {
-		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
+		guard := k.report.GetGuard()
+		closed = diagnosis.Errorf("%w until its guard is proven: %s", ErrNotYet, diagnosis.Read(guard.GetUnknown(), guard.GetUnknownDiagnosis()))
 	}
 	has := usergroup.On(k.report.GetGrouping()) && len(k.report.GetOwned()) > 0
 	report := proto.CloneOf(k.report)

@@ -3,7 +3,6 @@ package versions
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
+	"roster/internal/diagnosis"
 )
 
 // Placeholder is the argument of Config.Command that stands for a program file.
@@ -30,16 +30,16 @@ func (w *Watch) ask(ctx context.Context, program string, link bool, of string) a
 	a := answer{of: of, at: time.Now()}
 	switch {
 	case len(w.c.Command) == 0:
-		a.err = errors.New("nothing tells its version; fix: give the daemon a command `version` in the agent's config")
+		a.err = diagnosis.Errorf("nothing tells its version; fix: give the daemon a command `version` in the agent's config")
 	case program == "" && w.takesProgram():
-		a.err = errors.New("its program is not on this host; fix: give the daemon a command `version` without " + Placeholder)
+		a.err = diagnosis.Errorf("its program is not on this host; fix: give the daemon a command `version` without " + Placeholder)
 	default:
 		output, err := w.run(ctx, program, link)
 		if a.version = versionPattern.FindString(output); err == nil && a.version == "" {
 			err = errors.New("it printed no version")
 		}
 		if err != nil {
-			a.version, a.err = "", fmt.Errorf("the command `version` failed (%w): %s; fix: correct it in the agent's config", err, command.LastLine([]byte(output)))
+			a.version, a.err = "", diagnosis.Errorf("the command `version` failed (%w): %s; fix: correct it in the agent's config", err, command.LastLine([]byte(output)))
 		}
 	}
 	if ctx.Err() != nil {

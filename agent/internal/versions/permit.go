@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
+	"roster/internal/diagnosis"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -54,7 +55,7 @@ func OtherSeries(running, disk string) error {
 	if was, next := Series(running), Series(disk); was == "" || next == "" || was == next {
 		return nil
 	}
-	return fmt.Errorf("%s on disk must not share a store with the running %s; fix: put %[2]s back, or stop Stalwart on all nodes for the upgrade", disk, running)
+	return diagnosis.Errorf("%s on disk must not share a store with the running %s; fix: put %[2]s back, or stop Stalwart on all nodes for the upgrade", disk, running)
 }
 
 // Permit is a node's right to run one series of Stalwart on a shared store. Members give it if no
@@ -184,7 +185,7 @@ func (p *Permit) decide(series string, replaces, waited bool) error {
 		return nil
 	case series == "" || series == was:
 	case replaces && was != "":
-		return fmt.Errorf("%w: Stalwart %s on disk must not replace the running %s, because two series on one store destroy data; "+
+		return diagnosis.Errorf("%w: Stalwart %s on disk must not replace the running %s, because two series on one store destroy data; "+
 			"fix: put %[3]s back, or stop Stalwart on all nodes for the upgrade", ErrOtherSeries, series, was)
 	default:
 		if err := p.put(p.newUse(series)); err != nil {
@@ -193,7 +194,7 @@ func (p *Permit) decide(series string, replaces, waited bool) error {
 	}
 	switch {
 	case p.refusal != "":
-		return fmt.Errorf("%w: %s", ErrOtherSeries, p.refusal)
+		return diagnosis.Errorf("%w: %s", ErrOtherSeries, diagnosis.Read(p.refusal, nil))
 	case p.use.GetAdmitted() || p.unguarded || waited && p.inherited && !p.guarded:
 		return nil
 	}

@@ -7,7 +7,6 @@ package versions
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/jsonfile"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -245,7 +245,7 @@ func (w *Watch) runningVersion(ctx context.Context, changed bool) (version, unkn
 	}
 	got := w.disk
 	if of := fmt.Sprint(w.seen.Process); changed && !w.takesProgram() && len(w.c.Command) > 0 {
-		got = answer{err: errors.New("the program was replaced before the agent saw the process; fix: restart the daemon")}
+		got = answer{err: diagnosis.Errorf("the program was replaced before the agent saw the process; fix: restart the daemon")}
 	} else if changed && !w.seen.Contained {
 		if !w.running.holds(of) {
 			w.running = w.ask(ctx, exeLink(w.seen.Process), true, of)

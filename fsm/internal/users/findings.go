@@ -98,7 +98,7 @@ func (t *table) faults(outages []outage) (all []*v1.Reason) {
 // withRisk marks the fault of a node whose Dovecot runs without its guard while the groups are on.
 func (t *table) withRisk(fault *v1.Reason, n *v1.Node) *v1.Reason {
 	runs := slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
-		return d.GetRunning() && usergroup.Fault(d.GetUsers().GetGuard(), t.GetGrouping()) != ""
+		return d.GetRunning() && usergroup.Fault(d.GetUsers().GetGuard(), t.GetGrouping()).Cause != ""
 	})
 	if runs {
 		fault.Args["runs"] = reasons.Flag(true)
@@ -131,7 +131,7 @@ func (t *table) outsiders() (all []*v1.Reason) {
 		if n.GetRenamedTo() == "" && len(n.GetReports()) > 0 && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && record.HasUsers(n, c.GetName()))
 		}) {
-			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.Quote(r.GetError())))
+			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.QuoteAgent(r.GetError(), r.GetErrorDiagnosis())))
 		}
 	}
 	return all

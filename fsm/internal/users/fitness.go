@@ -36,7 +36,7 @@ func (t *table) fault(h *host, by v1.Grouping) *v1.Reason {
 	if !usergroup.On(by) {
 		return nil
 	}
-	why := reasons.Quote(h.server().GuardFault(by))
+	why := h.server().GuardFault(by).Quote()
 	first := t.hosts[slices.IndexFunc(t.hosts, func(o *host) bool { return o == h || !o.GetSilent() && o.GetAddress() == h.GetAddress() })]
 	if first != h {
 		why = reasons.New(reasons.SamePeerAddress, "node", first.GetNode(), "address", h.GetAddress())

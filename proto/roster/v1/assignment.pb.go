@@ -445,7 +445,9 @@ type ServiceReport struct {
 	// GetNodeResponse.health has all signals.
 	Signals []*Signal `protobuf:"bytes,61,rep,name=signals,proto3" json:"signals,omitempty"`
 	// The set has keep_queue, and the agent leaves mail in the queue.
-	QueueKept     bool `protobuf:"varint,62,opt,name=queue_kept,json=queueKept,proto3" json:"queue_kept,omitempty"`
+	QueueKept bool `protobuf:"varint,62,opt,name=queue_kept,json=queueKept,proto3" json:"queue_kept,omitempty"`
+	// The parts of `detail`.
+	Diagnosis     *Diagnosis `protobuf:"bytes,63,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -627,6 +629,13 @@ func (x *ServiceReport) GetQueueKept() bool {
 	return false
 }
 
+func (x *ServiceReport) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
+}
+
 // Notice is an observation that is unknown, or a warning about a daemon.
 type Notice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -641,7 +650,9 @@ type Notice struct {
 	// the agent's clock.
 	HappenTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=happen_time,json=happenTime,proto3" json:"happen_time,omitempty"`
 	// True if the warning is about a risk that makes no user fail.
-	Advice        bool `protobuf:"varint,5,opt,name=advice,proto3" json:"advice,omitempty"`
+	Advice bool `protobuf:"varint,5,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The parts of `text`.
+	Diagnosis     *Diagnosis `protobuf:"bytes,6,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,6 +720,13 @@ func (x *Notice) GetAdvice() bool {
 		return x.Advice
 	}
 	return false
+}
+
+func (x *Notice) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
 }
 
 // NodeAssignments has all assignments of one node.
@@ -1101,7 +1119,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xc2\x06\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf6\x06\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1128,16 +1146,18 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStopped\x12+\n" +
 	"\asignals\x18= \x03(\v2\x11.roster.v1.SignalR\asignals\x12\x1d\n" +
 	"\n" +
-	"queue_kept\x18> \x01(\bR\tqueueKeptB\v\n" +
+	"queue_kept\x18> \x01(\bR\tqueueKept\x122\n" +
+	"\tdiagnosis\x18? \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosisB\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xb4\x01\n" +
+	"\x10_queued_messages\"\xe8\x01\n" +
 	"\x06Notice\x12-\n" +
 	"\aunknown\x18\x01 \x01(\x0e2\x13.roster.v1.ObservedR\aunknown\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12;\n" +
 	"\vhappen_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"happenTime\x12\x16\n" +
-	"\x06advice\x18\x05 \x01(\bR\x06advice\"\xaa\x01\n" +
+	"\x06advice\x18\x05 \x01(\bR\x06advice\x122\n" +
+	"\tdiagnosis\x18\x06 \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xaa\x01\n" +
 	"\x0fNodeAssignments\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1e\n" +
 	"\n" +
@@ -1222,6 +1242,7 @@ var file_roster_v1_assignment_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),      // 13: google.protobuf.Duration
 	(Validity)(0),                    // 14: roster.v1.Validity
 	(*Signal)(nil),                   // 15: roster.v1.Signal
+	(*Diagnosis)(nil),                // 16: roster.v1.Diagnosis
 }
 var file_roster_v1_assignment_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Assignment.wanted:type_name -> roster.v1.Wanted
@@ -1240,20 +1261,22 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	5,  // 13: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
 	14, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
 	15, // 15: roster.v1.ServiceReport.signals:type_name -> roster.v1.Signal
-	2,  // 16: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 17: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	3,  // 18: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 19: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 20: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 21: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 22: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 23: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 24: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	23, // [23:25] is the sub-list for method output_type
-	21, // [21:23] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	16, // 16: roster.v1.ServiceReport.diagnosis:type_name -> roster.v1.Diagnosis
+	2,  // 17: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 18: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	16, // 19: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
+	3,  // 20: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 21: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 22: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 23: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 24: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 25: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 26: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	25, // [25:27] is the sub-list for method output_type
+	23, // [23:25] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }

@@ -168,7 +168,9 @@ type Signal struct {
 	Added bool `protobuf:"varint,10,opt,name=added,proto3" json:"added,omitempty"`
 	// For a part of a check that fails: too few peers try it to show that the fault
 	// is this node's own. It counts as unknown. Members set it.
-	Uncompared    bool `protobuf:"varint,11,opt,name=uncompared,proto3" json:"uncompared,omitempty"`
+	Uncompared bool `protobuf:"varint,11,opt,name=uncompared,proto3" json:"uncompared,omitempty"`
+	// The parts of `detail`.
+	Diagnosis     *Diagnosis `protobuf:"bytes,12,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -278,6 +280,13 @@ func (x *Signal) GetUncompared() bool {
 		return x.Uncompared
 	}
 	return false
+}
+
+func (x *Signal) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
 }
 
 // ServiceHealth is the health of one service on one node.
@@ -491,7 +500,7 @@ var File_roster_v1_health_proto protoreflect.FileDescriptor
 
 const file_roster_v1_health_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x03\n" +
+	"\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xc6\x03\n" +
 	"\x06Signal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05value\x18\x02 \x01(\x0e2\x16.roster.v1.SignalValueR\x05value\x12;\n" +
@@ -507,7 +516,8 @@ const file_roster_v1_health_proto_rawDesc = "" +
 	" \x01(\bR\x05added\x12\x1e\n" +
 	"\n" +
 	"uncompared\x18\v \x01(\bR\n" +
-	"uncompared\"\xdf\x01\n" +
+	"uncompared\x122\n" +
+	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xdf\x01\n" +
 	"\rServiceHealth\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12&\n" +
 	"\x05grade\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05grade\x12+\n" +
@@ -558,21 +568,23 @@ var file_roster_v1_health_proto_goTypes = []any{
 	(*ServiceGrade)(nil),          // 4: roster.v1.ServiceGrade
 	(*Spare)(nil),                 // 5: roster.v1.Spare
 	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+	(*Diagnosis)(nil),             // 7: roster.v1.Diagnosis
 }
 var file_roster_v1_health_proto_depIdxs = []int32{
 	1, // 0: roster.v1.Signal.value:type_name -> roster.v1.SignalValue
 	6, // 1: roster.v1.Signal.change_time:type_name -> google.protobuf.Timestamp
 	6, // 2: roster.v1.Signal.known_failure_time:type_name -> google.protobuf.Timestamp
-	0, // 3: roster.v1.ServiceHealth.grade:type_name -> roster.v1.Grade
-	2, // 4: roster.v1.ServiceHealth.signals:type_name -> roster.v1.Signal
-	2, // 5: roster.v1.ServiceHealth.parts:type_name -> roster.v1.Signal
-	0, // 6: roster.v1.ServiceGrade.grade:type_name -> roster.v1.Grade
-	3, // 7: roster.v1.Spare.services:type_name -> roster.v1.ServiceHealth
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	7, // 3: roster.v1.Signal.diagnosis:type_name -> roster.v1.Diagnosis
+	0, // 4: roster.v1.ServiceHealth.grade:type_name -> roster.v1.Grade
+	2, // 5: roster.v1.ServiceHealth.signals:type_name -> roster.v1.Signal
+	2, // 6: roster.v1.ServiceHealth.parts:type_name -> roster.v1.Signal
+	0, // 7: roster.v1.ServiceGrade.grade:type_name -> roster.v1.Grade
+	3, // 8: roster.v1.Spare.services:type_name -> roster.v1.ServiceHealth
+	9, // [9:9] is the sub-list for method output_type
+	9, // [9:9] is the sub-list for method input_type
+	9, // [9:9] is the sub-list for extension type_name
+	9, // [9:9] is the sub-list for extension extendee
+	0, // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_health_proto_init() }
@@ -580,6 +592,7 @@ func file_roster_v1_health_proto_init() {
 	if File_roster_v1_health_proto != nil {
 		return
 	}
+	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -110,9 +110,13 @@ type MailCertificate struct {
 	Unknown  string   `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	Validity Validity `protobuf:"varint,10,opt,name=validity,proto3,enum=roster.v1.Validity" json:"validity,omitempty"`
 	// Why `reload_certificate` does not work now, and the fix.
-	ReloadError   string `protobuf:"bytes,11,opt,name=reload_error,json=reloadError,proto3" json:"reload_error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReloadError string `protobuf:"bytes,11,opt,name=reload_error,json=reloadError,proto3" json:"reload_error,omitempty"`
+	// The parts of `unknown`.
+	UnknownDiagnosis *Diagnosis `protobuf:"bytes,12,opt,name=unknown_diagnosis,json=unknownDiagnosis,proto3" json:"unknown_diagnosis,omitempty"`
+	// The parts of `reload_error`.
+	ReloadDiagnosis *Diagnosis `protobuf:"bytes,13,opt,name=reload_diagnosis,json=reloadDiagnosis,proto3" json:"reload_diagnosis,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *MailCertificate) Reset() {
@@ -222,11 +226,25 @@ func (x *MailCertificate) GetReloadError() string {
 	return ""
 }
 
+func (x *MailCertificate) GetUnknownDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.UnknownDiagnosis
+	}
+	return nil
+}
+
+func (x *MailCertificate) GetReloadDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.ReloadDiagnosis
+	}
+	return nil
+}
+
 var File_roster_v1_mail_certificate_proto protoreflect.FileDescriptor
 
 const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\n" +
-	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x91\x03\n" +
+	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\x95\x04\n" +
 	"\x0fMailCertificate\x12\x14\n" +
 	"\x05ports\x18\x01 \x03(\rR\x05ports\x12\x14\n" +
 	"\x05names\x18\x02 \x03(\tR\x05names\x129\n" +
@@ -241,7 +259,9 @@ const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\aunknown\x18\t \x01(\tR\aunknown\x12/\n" +
 	"\bvalidity\x18\n" +
 	" \x01(\x0e2\x13.roster.v1.ValidityR\bvalidity\x12!\n" +
-	"\freload_error\x18\v \x01(\tR\vreloadError*\x99\x01\n" +
+	"\freload_error\x18\v \x01(\tR\vreloadError\x12A\n" +
+	"\x11unknown_diagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\x12?\n" +
+	"\x10reload_diagnosis\x18\r \x01(\v2\x14.roster.v1.DiagnosisR\x0freloadDiagnosis*\x99\x01\n" +
 	"\bValidity\x12\x18\n" +
 	"\x14VALIDITY_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eVALIDITY_VALID\x10\x01\x12\x16\n" +
@@ -268,16 +288,19 @@ var file_roster_v1_mail_certificate_proto_goTypes = []any{
 	(Validity)(0),                 // 0: roster.v1.Validity
 	(*MailCertificate)(nil),       // 1: roster.v1.MailCertificate
 	(*timestamppb.Timestamp)(nil), // 2: google.protobuf.Timestamp
+	(*Diagnosis)(nil),             // 3: roster.v1.Diagnosis
 }
 var file_roster_v1_mail_certificate_proto_depIdxs = []int32{
 	2, // 0: roster.v1.MailCertificate.begin_time:type_name -> google.protobuf.Timestamp
 	2, // 1: roster.v1.MailCertificate.end_time:type_name -> google.protobuf.Timestamp
 	0, // 2: roster.v1.MailCertificate.validity:type_name -> roster.v1.Validity
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 3: roster.v1.MailCertificate.unknown_diagnosis:type_name -> roster.v1.Diagnosis
+	3, // 4: roster.v1.MailCertificate.reload_diagnosis:type_name -> roster.v1.Diagnosis
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_mail_certificate_proto_init() }
@@ -285,6 +308,7 @@ func file_roster_v1_mail_certificate_proto_init() {
 	if File_roster_v1_mail_certificate_proto != nil {
 		return
 	}
+	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -168,9 +168,13 @@ type QueueSummary struct {
 	// interrupted.
 	Unconfirmed []*QueueStay `protobuf:"bytes,9,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	// The number of deferred messages keeps growing.
-	Grows         bool `protobuf:"varint,10,opt,name=grows,proto3" json:"grows,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Grows bool `protobuf:"varint,10,opt,name=grows,proto3" json:"grows,omitempty"`
+	// The parts of `list_error`.
+	ListDiagnosis *Diagnosis `protobuf:"bytes,11,opt,name=list_diagnosis,json=listDiagnosis,proto3" json:"list_diagnosis,omitempty"`
+	// The parts of `flush_error`.
+	FlushDiagnosis *Diagnosis `protobuf:"bytes,12,opt,name=flush_diagnosis,json=flushDiagnosis,proto3" json:"flush_diagnosis,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QueueSummary) Reset() {
@@ -271,6 +275,20 @@ func (x *QueueSummary) GetGrows() bool {
 		return x.Grows
 	}
 	return false
+}
+
+func (x *QueueSummary) GetListDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.ListDiagnosis
+	}
+	return nil
+}
+
+func (x *QueueSummary) GetFlushDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.FlushDiagnosis
+	}
+	return nil
 }
 
 // QueueDestination is a domain for which messages wait.
@@ -733,7 +751,9 @@ type QueueMoveProgress struct {
 	UsedFallback bool `protobuf:"varint,10,opt,name=used_fallback,json=usedFallback,proto3" json:"used_fallback,omitempty"`
 	// The target has compared the transport and the TLS policy of each message
 	// with its own.
-	Compared      bool `protobuf:"varint,11,opt,name=compared,proto3" json:"compared,omitempty"`
+	Compared bool `protobuf:"varint,11,opt,name=compared,proto3" json:"compared,omitempty"`
+	// The parts of `last_error`.
+	Diagnosis     *Diagnosis `protobuf:"bytes,12,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -843,6 +863,13 @@ func (x *QueueMoveProgress) GetCompared() bool {
 		return x.Compared
 	}
 	return false
+}
+
+func (x *QueueMoveProgress) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
 }
 
 // The queue to move, and its target.
@@ -1295,7 +1322,7 @@ var File_roster_v1_queue_proto protoreflect.FileDescriptor
 
 const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x03\n" +
+	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xfc\x03\n" +
 	"\fQueueSummary\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x1a\n" +
 	"\bdeferred\x18\x02 \x01(\rR\bdeferred\x12\x12\n" +
@@ -1310,7 +1337,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"flushError\x126\n" +
 	"\vunconfirmed\x18\t \x03(\v2\x14.roster.v1.QueueStayR\vunconfirmed\x12\x14\n" +
 	"\x05grows\x18\n" +
-	" \x01(\bR\x05grows\"e\n" +
+	" \x01(\bR\x05grows\x12;\n" +
+	"\x0elist_diagnosis\x18\v \x01(\v2\x14.roster.v1.DiagnosisR\rlistDiagnosis\x12=\n" +
+	"\x0fflush_diagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\x0eflushDiagnosis\"e\n" +
 	"\x10QueueDestination\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +
@@ -1348,7 +1377,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x10\n" +
 	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"\xdf\x02\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"\x93\x03\n" +
 	"\x11QueueMoveProgress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.roster.v1.QueueMoveStateR\x05state\x12\x14\n" +
@@ -1362,7 +1391,8 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x04held\x18\t \x01(\rR\x04held\x12#\n" +
 	"\rused_fallback\x18\n" +
 	" \x01(\bR\fusedFallback\x12\x1a\n" +
-	"\bcompared\x18\v \x01(\bR\bcompared\"\xa9\x01\n" +
+	"\bcompared\x18\v \x01(\bR\bcompared\x122\n" +
+	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xa9\x01\n" +
 	"\x10MoveQueueRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1442,26 +1472,30 @@ var file_roster_v1_queue_proto_goTypes = []any{
 	(*MailStall)(nil),               // 14: roster.v1.MailStall
 	(*FailingDomain)(nil),           // 15: roster.v1.FailingDomain
 	(*timestamppb.Timestamp)(nil),   // 16: google.protobuf.Timestamp
+	(*Diagnosis)(nil),               // 17: roster.v1.Diagnosis
 }
 var file_roster_v1_queue_proto_depIdxs = []int32{
 	16, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
 	3,  // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
 	7,  // 2: roster.v1.QueueSummary.unconfirmed:type_name -> roster.v1.QueueStay
-	16, // 3: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
-	8,  // 4: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
-	0,  // 5: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
-	7,  // 6: roster.v1.QueueMoveProgress.stays:type_name -> roster.v1.QueueStay
-	14, // 7: roster.v1.MailFlow.stall:type_name -> roster.v1.MailStall
-	1,  // 8: roster.v1.MailStall.kind:type_name -> roster.v1.MailStallKind
-	9,  // 9: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
-	11, // 10: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
-	10, // 11: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
-	12, // 12: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
-	11, // [11:13] is the sub-list for method output_type
-	9,  // [9:11] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	17, // 3: roster.v1.QueueSummary.list_diagnosis:type_name -> roster.v1.Diagnosis
+	17, // 4: roster.v1.QueueSummary.flush_diagnosis:type_name -> roster.v1.Diagnosis
+	16, // 5: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
+	8,  // 6: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
+	0,  // 7: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
+	7,  // 8: roster.v1.QueueMoveProgress.stays:type_name -> roster.v1.QueueStay
+	17, // 9: roster.v1.QueueMoveProgress.diagnosis:type_name -> roster.v1.Diagnosis
+	14, // 10: roster.v1.MailFlow.stall:type_name -> roster.v1.MailStall
+	1,  // 11: roster.v1.MailStall.kind:type_name -> roster.v1.MailStallKind
+	9,  // 12: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
+	11, // 13: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
+	10, // 14: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
+	12, // 15: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
+	14, // [14:16] is the sub-list for method output_type
+	12, // [12:14] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_queue_proto_init() }
@@ -1469,6 +1503,7 @@ func file_roster_v1_queue_proto_init() {
 	if File_roster_v1_queue_proto != nil {
 		return
 	}
+	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

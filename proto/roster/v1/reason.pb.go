@@ -98,6 +98,63 @@ func (x *Reason) GetText() string {
 	return ""
 }
 
+// Diagnosis has the parts of a text in an agent's report. That text is the cause,
+// then `; fix: ` and the fix, if there is one. Agents up to 0.3.0 send only the
+// text. Later ones may do so if it has no fix.
+type Diagnosis struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What is wrong. It may quote a daemon or a remote server.
+	Cause string `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What the operator can do. It is Roster's own advice, and may be empty.
+	Fix           string `protobuf:"bytes,2,opt,name=fix,proto3" json:"fix,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Diagnosis) Reset() {
+	*x = Diagnosis{}
+	mi := &file_roster_v1_reason_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Diagnosis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Diagnosis) ProtoMessage() {}
+
+func (x *Diagnosis) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_reason_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Diagnosis.ProtoReflect.Descriptor instead.
+func (*Diagnosis) Descriptor() ([]byte, []int) {
+	return file_roster_v1_reason_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Diagnosis) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetFix() string {
+	if x != nil {
+		return x.Fix
+	}
+	return ""
+}
+
 var File_roster_v1_reason_proto protoreflect.FileDescriptor
 
 const file_roster_v1_reason_proto_rawDesc = "" +
@@ -110,7 +167,10 @@ const file_roster_v1_reason_proto_rawDesc = "" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x1a7\n" +
 	"\tArgsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"3\n" +
+	"\tDiagnosis\x12\x14\n" +
+	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x10\n" +
+	"\x03fix\x18\x02 \x01(\tR\x03fixB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_reason_proto_rawDescOnce sync.Once
@@ -124,13 +184,14 @@ func file_roster_v1_reason_proto_rawDescGZIP() []byte {
 	return file_roster_v1_reason_proto_rawDescData
 }
 
-var file_roster_v1_reason_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_roster_v1_reason_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_roster_v1_reason_proto_goTypes = []any{
-	(*Reason)(nil), // 0: roster.v1.Reason
-	nil,            // 1: roster.v1.Reason.ArgsEntry
+	(*Reason)(nil),    // 0: roster.v1.Reason
+	(*Diagnosis)(nil), // 1: roster.v1.Diagnosis
+	nil,               // 2: roster.v1.Reason.ArgsEntry
 }
 var file_roster_v1_reason_proto_depIdxs = []int32{
-	1, // 0: roster.v1.Reason.args:type_name -> roster.v1.Reason.ArgsEntry
+	2, // 0: roster.v1.Reason.args:type_name -> roster.v1.Reason.ArgsEntry
 	0, // 1: roster.v1.Reason.details:type_name -> roster.v1.Reason
 	2, // [2:2] is the sub-list for method output_type
 	2, // [2:2] is the sub-list for method input_type
@@ -150,7 +211,7 @@ func file_roster_v1_reason_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_reason_proto_rawDesc), len(file_roster_v1_reason_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -93,9 +93,11 @@ type Sender struct {
 	// At most 16. Those of HELO come last.
 	Faults []*SenderFault `protobuf:"bytes,5,rep,name=faults,proto3" json:"faults,omitempty"`
 	// Why an address is unknown, or a check has never had a result, and the fix.
-	Unknown       string `protobuf:"bytes,6,opt,name=unknown,proto3" json:"unknown,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unknown string `protobuf:"bytes,6,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	// The parts of `unknown`.
+	UnknownDiagnosis *Diagnosis `protobuf:"bytes,7,opt,name=unknown_diagnosis,json=unknownDiagnosis,proto3" json:"unknown_diagnosis,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Sender) Reset() {
@@ -168,6 +170,13 @@ func (x *Sender) GetUnknown() string {
 		return x.Unknown
 	}
 	return ""
+}
+
+func (x *Sender) GetUnknownDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.UnknownDiagnosis
+	}
+	return nil
 }
 
 // SenderFault is a check that failed.
@@ -245,7 +254,7 @@ var File_roster_v1_sender_proto protoreflect.FileDescriptor
 
 const file_roster_v1_sender_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/sender.proto\x12\troster.v1\"\xbd\x01\n" +
+	"\x16roster/v1/sender.proto\x12\troster.v1\x1a\x16roster/v1/reason.proto\"\x80\x02\n" +
 	"\x06Sender\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
 	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
@@ -253,7 +262,8 @@ const file_roster_v1_sender_proto_rawDesc = "" +
 	"relay_host\x18\x03 \x01(\tR\trelayHost\x12\x18\n" +
 	"\adomains\x18\x04 \x03(\tR\adomains\x12.\n" +
 	"\x06faults\x18\x05 \x03(\v2\x16.roster.v1.SenderFaultR\x06faults\x12\x18\n" +
-	"\aunknown\x18\x06 \x01(\tR\aunknown\"{\n" +
+	"\aunknown\x18\x06 \x01(\tR\aunknown\x12A\n" +
+	"\x11unknown_diagnosis\x18\a \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\"{\n" +
 	"\vSenderFault\x12,\n" +
 	"\x05check\x18\x01 \x01(\x0e2\x16.roster.v1.SenderCheckR\x05check\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -283,15 +293,17 @@ var file_roster_v1_sender_proto_goTypes = []any{
 	(SenderCheck)(0),    // 0: roster.v1.SenderCheck
 	(*Sender)(nil),      // 1: roster.v1.Sender
 	(*SenderFault)(nil), // 2: roster.v1.SenderFault
+	(*Diagnosis)(nil),   // 3: roster.v1.Diagnosis
 }
 var file_roster_v1_sender_proto_depIdxs = []int32{
 	2, // 0: roster.v1.Sender.faults:type_name -> roster.v1.SenderFault
-	0, // 1: roster.v1.SenderFault.check:type_name -> roster.v1.SenderCheck
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 1: roster.v1.Sender.unknown_diagnosis:type_name -> roster.v1.Diagnosis
+	0, // 2: roster.v1.SenderFault.check:type_name -> roster.v1.SenderCheck
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_sender_proto_init() }
@@ -299,6 +311,7 @@ func file_roster_v1_sender_proto_init() {
 	if File_roster_v1_sender_proto != nil {
 		return
 	}
+	file_roster_v1_reason_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

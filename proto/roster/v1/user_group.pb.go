@@ -514,9 +514,11 @@ type UserReport struct {
 	// The error of the first node for which it fails.
 	FenceTestError string `protobuf:"bytes,19,opt,name=fence_test_error,json=fenceTestError,proto3" json:"fence_test_error,omitempty"`
 	// The agent's `fence_timeout`. Null means one minute.
-	FenceTimeout  *durationpb.Duration `protobuf:"bytes,20,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FenceTimeout *durationpb.Duration `protobuf:"bytes,20,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
+	// The parts of `error`.
+	ErrorDiagnosis *Diagnosis `protobuf:"bytes,21,opt,name=error_diagnosis,json=errorDiagnosis,proto3" json:"error_diagnosis,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UserReport) Reset() {
@@ -689,6 +691,13 @@ func (x *UserReport) GetFenceTimeout() *durationpb.Duration {
 	return nil
 }
 
+func (x *UserReport) GetErrorDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.ErrorDiagnosis
+	}
+	return nil
+}
+
 // UserGuard says whether a Dovecot refuses the users of other nodes.
 type UserGuard struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -701,9 +710,13 @@ type UserGuard struct {
 	// It has a shared namespace, so only by-domain is safe.
 	SharesMailboxes bool `protobuf:"varint,4,opt,name=shares_mailboxes,json=sharesMailboxes,proto3" json:"shares_mailboxes,omitempty"`
 	// The peers from which it does not take the address of a client.
-	Untrusted     []string `protobuf:"bytes,5,rep,name=untrusted,proto3" json:"untrusted,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Untrusted []string `protobuf:"bytes,5,rep,name=untrusted,proto3" json:"untrusted,omitempty"`
+	// The parts of `fault`.
+	FaultDiagnosis *Diagnosis `protobuf:"bytes,6,opt,name=fault_diagnosis,json=faultDiagnosis,proto3" json:"fault_diagnosis,omitempty"`
+	// The parts of `unknown`.
+	UnknownDiagnosis *Diagnosis `protobuf:"bytes,7,opt,name=unknown_diagnosis,json=unknownDiagnosis,proto3" json:"unknown_diagnosis,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *UserGuard) Reset() {
@@ -767,6 +780,20 @@ func (x *UserGuard) GetSharesMailboxes() bool {
 func (x *UserGuard) GetUntrusted() []string {
 	if x != nil {
 		return x.Untrusted
+	}
+	return nil
+}
+
+func (x *UserGuard) GetFaultDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.FaultDiagnosis
+	}
+	return nil
+}
+
+func (x *UserGuard) GetUnknownDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.UnknownDiagnosis
 	}
 	return nil
 }
@@ -1110,7 +1137,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x8b\a\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xca\a\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1135,7 +1162,8 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\vfence_tests\x18\x12 \x03(\v2%.roster.v1.UserReport.FenceTestsEntryR\n" +
 	"fenceTests\x12(\n" +
 	"\x10fence_test_error\x18\x13 \x01(\tR\x0efenceTestError\x12>\n" +
-	"\rfence_timeout\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x1a:\n" +
+	"\rfence_timeout\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x12=\n" +
+	"\x0ferror_diagnosis\x18\x15 \x01(\v2\x14.roster.v1.DiagnosisR\x0eerrorDiagnosis\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +
@@ -1144,13 +1172,15 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a=\n" +
 	"\x0fFenceTestsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x9c\x01\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x9e\x02\n" +
 	"\tUserGuard\x12\x16\n" +
 	"\x06proven\x18\x01 \x01(\bR\x06proven\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x18\n" +
 	"\aunknown\x18\x03 \x01(\tR\aunknown\x12)\n" +
 	"\x10shares_mailboxes\x18\x04 \x01(\bR\x0fsharesMailboxes\x12\x1c\n" +
-	"\tuntrusted\x18\x05 \x03(\tR\tuntrusted\">\n" +
+	"\tuntrusted\x18\x05 \x03(\tR\tuntrusted\x12=\n" +
+	"\x0ffault_diagnosis\x18\x06 \x01(\v2\x14.roster.v1.DiagnosisR\x0efaultDiagnosis\x12A\n" +
+	"\x11unknown_diagnosis\x18\a \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\">\n" +
 	"\x12ExplainUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"Y\n" +
@@ -1211,6 +1241,7 @@ var file_roster_v1_user_group_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
 	(*Reason)(nil),                // 15: roster.v1.Reason
 	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
+	(*Diagnosis)(nil),             // 17: roster.v1.Diagnosis
 }
 var file_roster_v1_user_group_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.UserTable.grouping:type_name -> roster.v1.Grouping
@@ -1225,18 +1256,21 @@ var file_roster_v1_user_group_proto_depIdxs = []int32{
 	12, // 9: roster.v1.UserReport.reaches:type_name -> roster.v1.UserReport.ReachesEntry
 	13, // 10: roster.v1.UserReport.fence_tests:type_name -> roster.v1.UserReport.FenceTestsEntry
 	16, // 11: roster.v1.UserReport.fence_timeout:type_name -> google.protobuf.Duration
-	8,  // 12: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
-	0,  // 13: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
-	15, // 14: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
-	6,  // 15: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
-	9,  // 16: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
-	7,  // 17: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
-	10, // 18: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
-	17, // [17:19] is the sub-list for method output_type
-	15, // [15:17] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	17, // 12: roster.v1.UserReport.error_diagnosis:type_name -> roster.v1.Diagnosis
+	17, // 13: roster.v1.UserGuard.fault_diagnosis:type_name -> roster.v1.Diagnosis
+	17, // 14: roster.v1.UserGuard.unknown_diagnosis:type_name -> roster.v1.Diagnosis
+	8,  // 15: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
+	0,  // 16: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
+	15, // 17: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
+	6,  // 18: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
+	9,  // 19: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
+	7,  // 20: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
+	10, // 21: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
+	20, // [20:22] is the sub-list for method output_type
+	18, // [18:20] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_user_group_proto_init() }

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/diagnosis"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -77,7 +78,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed bool) {
 	for _, a := range n.GetAssignments() {
 		if r := record.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
-			return reasons.With(notReady(n, a.GetService()), reasons.Quote(r.GetDetail())), true
+			return reasons.With(notReady(n, a.GetService()), diagnosis.QuoteDetail(r)), true
 		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Serves(r) {
 			why = cmp.Or(why, notReady(n, a.GetService()))
 		}

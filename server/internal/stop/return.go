@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/lookup"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,8 +26,8 @@ func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
 // Unfit returns the fault for which a node gets no services after a drain, or nil. A node that receivers
 // refuse may never have sent, so that counts only while a pool lacks it.
 func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {
-	if fault := record.GuardFault(n, record.Users(n).GetGrouping()); fault != "" {
-		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.Quote(fault))
+	if fault := lookup.GuardFault(n, record.Users(n).GetGrouping()).Quote(); fault != nil {
+		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), fault)
 	}
 	refused := func(service string) bool { return eligible.SendingBlocks(n, service, record.SenderDomains(t)) != nil }
 	for _, p := range t.GetPools() {

@@ -2,21 +2,21 @@ package groups
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"roster/internal/diagnosis"
 	"roster/internal/usergroup"
 )
 
 // This file judges the ways into Dovecot that only ask the userdb. They do harm only if an MTA uses them.
 
 const (
-	fixQuota = "fix: see `roster agent quota-policy --help`"
-	fixLDA   = "fix: deliver by LMTP, and remove dovecot-lda from main.cf and master.cf"
+	fixQuota = "see `roster agent quota-policy --help`"
+	fixLDA   = "deliver by LMTP, and remove dovecot-lda from main.cf and master.cf"
 )
 
 var (
@@ -32,17 +32,17 @@ var (
 func judgeCalls(calls usergroup.Calls, listeners []quotaListener) (w ways) {
 	for _, l := range listeners {
 		if slices.ContainsFunc(calls.Policies, l.isAt) {
-			w.gaps = append(w.gaps, fmt.Errorf("the local Postfix asks quota-status directly, which %w; %s", errQuotaStatus, fixQuota))
+			w.gaps = append(w.gaps, diagnosis.Errorf("the local Postfix asks quota-status directly, which %w; fix: %s", errQuotaStatus, fixQuota))
 			break
 		}
 	}
 	if usesPolicy(calls) && !slices.ContainsFunc(listeners, quotaListener.isOurs) {
-		w.gaps = append(w.gaps, fmt.Errorf("the config of Dovecot lacks %s, so it %w; %s", quotaInclude, errNoQuotaPort, fixQuota))
+		w.gaps = append(w.gaps, diagnosis.Errorf("the config of Dovecot lacks %s, so it %w; fix: %s", quotaInclude, errNoQuotaPort, fixQuota))
 	}
 	if slices.ContainsFunc(calls.Commands, ldaCommand.MatchString) {
-		w.gaps = append(w.gaps, fmt.Errorf("the local Postfix delivers with dovecot-lda, which %w; %s", errLDA, fixLDA))
+		w.gaps = append(w.gaps, diagnosis.Errorf("the local Postfix delivers with dovecot-lda, which %w; fix: %s", errLDA, fixLDA))
 	} else if slices.ContainsFunc(calls.PossibleCommands, ldaCommand.MatchString) {
-		w.doubts = append(w.doubts, fmt.Errorf("the local Postfix can deliver with dovecot-lda, which %w; %s", errLDA, fixLDA))
+		w.doubts = append(w.doubts, diagnosis.Errorf("the local Postfix can deliver with dovecot-lda, which %w; fix: %s", errLDA, fixLDA))
 	}
 	return w
 }
@@ -55,7 +55,7 @@ func usesPolicy(calls usergroup.Calls) bool {
 func judgeRemoteQuota(set settings, _ string) error {
 	for _, l := range set.quotaListeners() {
 		if l.port != "" && !l.isOurs() && !l.isLocal {
-			return fmt.Errorf("other hosts can ask quota-status at port %.10s, which %w; %s, and remove that listener", l.port, errQuotaStatus, fixQuota)
+			return diagnosis.Errorf("other hosts can ask quota-status at port %.10s, which %w; fix: %s, and remove that listener", l.port, errQuotaStatus, fixQuota)
 		}
 	}
 	return nil

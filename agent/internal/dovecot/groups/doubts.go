@@ -2,9 +2,10 @@ package groups
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
+
+	"roster/internal/diagnosis"
 )
 
 // A doubt is a gap that exists only if some account or client uses it, which the config does not show.
@@ -27,7 +28,7 @@ func judgeLocks(set settings, view string) error {
 	}
 	for _, db := range set.operators("passdb") {
 		if key := db.locksBy(); key != "" && db.seesLookups() {
-			return fmt.Errorf("the passdb %.60s of Dovecot %w; fix: remove its `%s`, or set `mechanisms_filter = plain login` in it (`mechanisms` in 2.3)",
+			return diagnosis.Errorf("the passdb %.60s of Dovecot %w; fix: remove its `%s`, or set `mechanisms_filter = plain login` in it (`mechanisms` in 2.3)",
 				db.Name, errLocks, key)
 		}
 	}
@@ -62,7 +63,7 @@ func (read queries) judgeRenames(set settings, view string) error {
 	}
 	for _, db := range set.operators("userdb") {
 		if users := read.of(db, set); users.renames && !read.passdbsRename(set, users) {
-			return fmt.Errorf("the userdb %.40s of Dovecot %w; fix: remove its field `user` and keep aliases in Postfix, "+
+			return diagnosis.Errorf("the userdb %.40s of Dovecot %w; fix: remove its field `user` and keep aliases in Postfix, "+
 				"or return `user` from a passdb with the same condition", db.Name, errRenames)
 		}
 	}
@@ -95,11 +96,11 @@ func (read queries) userdbRenames(set settings) bool {
 // judgeClientTests finds tests of the connection itself. The user's node repeats them.
 func (read queries) judgeClientTests(set settings, _ string) error {
 	if set.on("auth_ssl_username_from_cert") {
-		return fmt.Errorf("auth_ssl_username_from_cert %w; fix: remove it", errNodeLogin)
+		return diagnosis.Errorf("auth_ssl_username_from_cert %w; fix: remove it", errNodeLogin)
 	}
 	for _, db := range set.operators("passdb") {
 		if field := read.of(db, set).clientTest; field != "" {
-			return fmt.Errorf("the field %s of the passdb %.60s %w; fix: remove it, or use allow_nets", field, db.Name, errNodeLogin)
+			return diagnosis.Errorf("the field %s of the passdb %.60s %w; fix: remove it, or use allow_nets", field, db.Name, errNodeLogin)
 		}
 	}
 	return nil
@@ -109,9 +110,9 @@ func (read queries) judgeClientTests(set settings, _ string) error {
 func judgeWorkers(set settings, _ string) error {
 	switch {
 	case set.on("imap_urlauth_host"):
-		return fmt.Errorf("URLAUTH %w; fix: remove `imap_urlauth_host`", errOtherUser)
+		return diagnosis.Errorf("URLAUTH %w; fix: remove `imap_urlauth_host`", errOtherUser)
 	case slices.Contains(set.list("mail_plugins"), "replication"):
-		return fmt.Errorf("replication %w; fix: remove it from `mail_plugins`", errOtherUser)
+		return diagnosis.Errorf("replication %w; fix: remove it from `mail_plugins`", errOtherUser)
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func TestACheckSaysBeforeEachReloadWhatWillHappen(t *testing.T) {
 				n.reload()
 			}
 			guard, codes := n.check()
-			stopped := usergroup.Fault(guard, byName) != ""
+			stopped := usergroup.Fault(guard, byName).Cause != ""
 			if stopped != (c.warning == stops) || slices.Contains(codes, usergroup.WarnGap) != (c.warning == gap) {
 				t.Errorf("after the reload: %v, %v", guard, codes)
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"roster/agent/internal/memo"
+	"roster/internal/diagnosis"
 	"roster/internal/quotapolicy"
 	"roster/internal/usergroup"
 	"roster/proto/pause"
@@ -193,7 +194,7 @@ func (s *Server) update(file string, last *version, source any, render func() st
 	if last.source != source || last.stamp != memo.Stamp(s.path(file)) {
 		changed, err := s.write(file, render())
 		if err != nil {
-			return fmt.Errorf("write Dovecot's file %s: %w; fix: run the agent as root, and let it write to %s", file, err, s.cfg.Dir)
+			return diagnosis.Errorf("write Dovecot's file %s: %w; fix: run the agent as root, and let it write to %s", file, err, s.cfg.Dir)
 		}
 		if changed || last.seen.IsZero() { // an earlier agent may just have written it
 			last.seen = time.Now().Add(seenWithin)

@@ -3,11 +3,12 @@ package groups
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
+
+	"roster/internal/diagnosis"
 )
 
 // A gap is a way into Dovecot that does not reach the user's node. The userdbs still refuse that user,
@@ -17,7 +18,7 @@ var (
 	errUntrusted   = errors.New("is not in Dovecot's login_trusted_networks")
 	errNoTLS       = errors.New("sessions between nodes need TLS")
 	errNoPassword  = errors.New("doveadm cannot reach other nodes without a password")
-	errCheckLogsIn = errors.New("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
+	errCheckLogsIn = diagnosis.Errorf("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
 	errMechanism   = errors.New("cannot be passed to another node")
 	errClientCert  = errors.New("refuses the logins that other nodes pass on")
 )
@@ -64,9 +65,9 @@ func judgeProxy(set settings, view, series string) error {
 	}
 	switch {
 	case view == "lmtp" && !slices.ContainsFunc(set.databases("passdb"), database.looksUp):
-		return fmt.Errorf("the passdb of Dovecot %w; fix: add one that can, such as passwd-file, sql or ldap", errNoLookups)
+		return diagnosis.Errorf("the passdb of Dovecot %w; fix: add one that can, such as passwd-file, sql or ldap", errNoLookups)
 	case view == "doveadm" && set["doveadm_password"] == "":
-		return fmt.Errorf("%w; fix: set the same doveadm_password on all nodes", errNoPassword)
+		return diagnosis.Errorf("%w; fix: set the same doveadm_password on all nodes", errNoPassword)
 	}
 	return nil
 }
@@ -75,7 +76,7 @@ func judgeProxy(set settings, view, series string) error {
 func judgeMechanisms(set settings, _ string) error {
 	for _, mechanism := range set.list("auth_mechanisms") {
 		if name := strings.ToUpper(mechanism); name != "PLAIN" && name != "LOGIN" {
-			return fmt.Errorf("a login with %.60s %w; fix: set `auth_mechanisms = plain login`", name, errMechanism)
+			return diagnosis.Errorf("a login with %.60s %w; fix: set `auth_mechanisms = plain login`", name, errMechanism)
 		}
 	}
 	return nil
@@ -85,7 +86,7 @@ func judgeMechanisms(set settings, _ string) error {
 func judgeClientCertificate(set settings, view string) error {
 	hasLogins := slices.Index(views, view) < lmtp
 	if hasLogins && set.on("auth_ssl_require_client_cert") && set.first("ssl_client_cert", "ssl_client_cert_file") == "" {
-		return fmt.Errorf("auth_ssl_require_client_cert %w; fix: remove it, or give the nodes a client certificate", errClientCert)
+		return diagnosis.Errorf("auth_ssl_require_client_cert %w; fix: remove it, or give the nodes a client certificate", errClientCert)
 	}
 	return nil
 }
@@ -97,7 +98,7 @@ func judgeListener(set settings, view string, own netip.AddrPort) error {
 			continue
 		}
 		if set["ssl"] == "no" || set["ssl_cert"]+set["ssl_server_cert_file"] == "" {
-			return fmt.Errorf("%w, which Dovecot lacks for %s; fix: set `ssl = yes` and a certificate", errNoTLS, view)
+			return diagnosis.Errorf("%w, which Dovecot lacks for %s; fix: set `ssl = yes` and a certificate", errNoTLS, view)
 		}
 		at := "service/" + p.service + "/inet_listener/roster-" + p.service + "/"
 		host := strings.TrimSpace(set[at+"address"] + set[at+"listen"])
@@ -125,7 +126,7 @@ func judgePeer(all map[string]settings, address string) error {
 		networks := all[view].list("login_trusted_networks")
 		a, err := parseAddress(address) // an error is the fault of that node
 		if err == nil && !slices.ContainsFunc(networks, func(network string) bool { return contains(network, a.Addr()) }) {
-			return fmt.Errorf("the node at %s %w for %s; fix: add the address of each node there", a.Addr(), errUntrusted, view)
+			return diagnosis.Errorf("the node at %s %w for %s; fix: add the address of each node there", a.Addr(), errUntrusted, view)
 		}
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/memo"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,7 +23,7 @@ import (
 var (
 	errInvalid = errors.New("the config of Dovecot is invalid")
 	errStopped = errors.New("the config of Dovecot is correct, but Dovecot is stopped")
-	errHidden  = errors.New("the agent may not see whether Dovecot runs; fix: run the agent as root")
+	errHidden  = diagnosis.Errorf("the agent may not see whether Dovecot runs; fix: run the agent as root")
 )
 
 // verdict is an answer of Guard. Without errors, the guard is proven.
@@ -64,17 +64,16 @@ func (s *Server) Guard(ctx context.Context, peers []string) *v1.UserGuard {
 }
 
 func (v verdict) report() *v1.UserGuard {
-	return &v1.UserGuard{
-		Proven: v.fault == nil && v.unknown == nil, Fault: oneLine(v.fault), Unknown: oneLine(v.unknown),
-		SharesMailboxes: v.shares, Untrusted: v.untrusted,
-	}
+	g := &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, SharesMailboxes: v.shares, Untrusted: v.untrusted}
+	g.Fault, g.FaultDiagnosis = oneLine(v.fault).Fields()
+	g.Unknown, g.UnknownDiagnosis = oneLine(v.unknown).Fields()
+	return g
 }
 
-func oneLine(err error) string {
-	if err == nil {
-		return ""
-	}
-	return errtext.Line(strings.ReplaceAll(err.Error(), "\n", "; "), 390)
+func oneLine(err error) diagnosis.Text {
+	text := diagnosis.Of(err)
+	text.Cause = strings.ReplaceAll(text.Cause, "\n", "; ")
+	return text.Line(390)
 }
 
 func (s *Server) verify(ctx context.Context, peers []string) verdict {
@@ -92,7 +91,7 @@ func (s *Server) verify(ctx context.Context, peers []string) verdict {
 		g.last, g.peers = f, peers
 		g.last.untrusted = slice.Filter(peers, func(peer string) bool { return judgePeer(f.settings, peer) != nil })
 		if f.fault != nil {
-			g.last.fault = fmt.Errorf("%w, and reload Dovecot if it runs", f.fault)
+			g.last.fault = diagnosis.Errorf("%w; fix: then reload Dovecot if it runs", f.fault)
 		}
 	}
 	v := g.last.verdict
@@ -149,7 +148,7 @@ func (s *Server) onDisk(ctx context.Context, in instance, own netip.AddrPort) (f
 func judgeFolder(dir string) error {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(existing(dir), &fs); err == nil && fs.Type != unix.TMPFS_MAGIC {
-		return fmt.Errorf("%s %w; fix: mount a tmpfs there", dir, errNotTmpfs)
+		return diagnosis.Errorf("%s %w; fix: mount a tmpfs there", dir, errNotTmpfs)
 	}
 	return nil
 }

@@ -13,6 +13,8 @@ import (
 	"text/template"
 
 	"github.com/google/renameio/v2"
+
+	"roster/internal/diagnosis"
 )
 
 //go:embed include.tmpl
@@ -125,7 +127,7 @@ func writeConfig(path, text string) error {
 		return nil
 	}
 	if err := renameio.WriteFile(path, []byte(text), 0o644, renameio.IgnoreUmask()); err != nil {
-		return fmt.Errorf("write Roster's part of Dovecot's config: %w; fix: let the agent write to its data folder", err)
+		return diagnosis.Errorf("write Roster's part of Dovecot's config: %w; fix: let the agent write to its data folder", err)
 	}
 	return nil
 }

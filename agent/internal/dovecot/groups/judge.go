@@ -3,12 +3,13 @@ package groups
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
+
+	"roster/internal/diagnosis"
 )
 
 // The faults of the guard. Each is a part of a sentence.
@@ -58,10 +59,10 @@ func (s *Server) judgeChain(set settings, kind string, ours []database) error {
 	})
 	first := slices.IndexFunc(chain, func(db database) bool { return db.Name == ours[0].Name })
 	if first < 0 {
-		return fmt.Errorf("the config of Dovecot %w; fix: add `!include %s` at its end", errNotIncluded, s.cfg.Include)
+		return diagnosis.Errorf("the config of Dovecot %w; fix: add `!include %s` at its end", errNotIncluded, s.cfg.Include)
 	}
 	if first == 0 || len(chain) != first+len(ours) {
-		return fmt.Errorf("your own %s %w; fix: move `!include %s` below the last %s", kind, errMisplaced, s.cfg.Include, kind)
+		return diagnosis.Errorf("your own %s %w; fix: move `!include %s` below the last %s", kind, errMisplaced, s.cfg.Include, kind)
 	}
 	for i, want := range ours {
 		want.Settings["name"] = want.Name
@@ -73,7 +74,7 @@ func (s *Server) judgeChain(set settings, kind string, ours []database) error {
 }
 
 func overridden(what string) error {
-	return fmt.Errorf("%s %w; fix: remove any line that overrides it", what, errOverridden)
+	return diagnosis.Errorf("%s %w; fix: remove any line that overrides it", what, errOverridden)
 }
 
 // judgeResults checks that none of the operator's databases returns a success.
@@ -95,7 +96,7 @@ func judgeResults(chain []database) error {
 				fix, succeeded = success, true
 			}
 			if set[key] == "return-ok" || set[key] == "return" && succeeded {
-				return fmt.Errorf("the %s %.60s of Dovecot %w; fix: set `%s = %s` in it", db.Kind, db.Name, errBypass, key, fix)
+				return diagnosis.Errorf("the %s %.60s of Dovecot %w; fix: set `%s = %s` in it", db.Kind, db.Name, errBypass, key, fix)
 			}
 			found = found || set[key] == "continue-ok"
 		}
@@ -107,9 +108,9 @@ func judgeResults(chain []database) error {
 func judgeMailboxes(set settings, view, series string) error {
 	switch public := set.namespace("public"); {
 	case public != "":
-		return fmt.Errorf("the namespace %.60s of Dovecot %w; fix: remove it", public, errPublic)
+		return diagnosis.Errorf("the namespace %.60s of Dovecot %w; fix: remove it", public, errPublic)
 	case view == "imap" && series == series23 && set.on("imap_hibernate_timeout"):
-		return fmt.Errorf("%w; fix: set `imap_hibernate_timeout = 0`", errHibernation)
+		return diagnosis.Errorf("%w; fix: set `imap_hibernate_timeout = 0`", errHibernation)
 	}
 	return nil
 }

@@ -2,10 +2,10 @@ package groups
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"roster/agent/internal/dovecot/authsocket"
+	"roster/internal/diagnosis"
 )
 
 // inventedUser begins the names that the agent looks up.
@@ -25,7 +25,7 @@ func (s *Server) lookUp(ctx context.Context, in instance, user string, protocols
 		case answer.Has("user_group"), answer.Reason == refusal:
 			found = true
 		case answer.Found:
-			return false, fmt.Errorf("a userdb of Dovecot %w; fix: set `result_success = continue-ok` in each one", errBypass)
+			return false, diagnosis.Errorf("a userdb of Dovecot %w; fix: set `result_success = continue-ok` in each one", errBypass)
 		case answer.Failed:
 			return false, nil
 		}

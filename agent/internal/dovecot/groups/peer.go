@@ -4,11 +4,11 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"math"
 	"net/netip"
 	"regexp"
 	"roster/agent/daemon/sockets"
+	"roster/internal/diagnosis"
 )
 
 // protocols are in the order of their ports. The first four have logins.
@@ -29,7 +29,7 @@ const quota, peerPorts = 6, 7
 func parseAddress(address string) (netip.AddrPort, error) {
 	a, err := netip.ParseAddrPort(address)
 	if err != nil || a.Addr().Zone() != "" || a.Addr().IsUnspecified() || a.Port() == 0 || int(a.Port())+len(protocols)-1 > math.MaxUint16 {
-		return netip.AddrPort{}, fmt.Errorf("%.80q %w; fix: set peer_address, such as 10.0.0.11:7430, in the config of that node's agent", address, errAddress)
+		return netip.AddrPort{}, diagnosis.Errorf("%.80q %w; fix: set peer_address, such as 10.0.0.11:7430, in the config of that node's agent", address, errAddress)
 	}
 	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()), nil
 }

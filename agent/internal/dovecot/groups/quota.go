@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"roster/internal/diagnosis"
 	"roster/internal/quotapolicy"
 	"roster/internal/usergroup"
 )
@@ -65,7 +66,7 @@ func (s *Server) judgeQuotaPorts(ctx context.Context, peers []string) error {
 	for i, peer := range peers {
 		asking.Go(func() {
 			if s.lacksQuotaPort(ctx, peer) {
-				found[i] = fmt.Errorf("the node at %s %w; fix: include %s there, and open that port", quotaAddress(peer), errNoQuotaPort, quotaInclude)
+				found[i] = diagnosis.Errorf("the node at %s %w; fix: include %s there, and open that port", quotaAddress(peer), errNoQuotaPort, quotaInclude)
 			}
 		})
 	}

@@ -3,7 +3,6 @@ package groups
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -14,12 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon/procfs"
+	"roster/internal/diagnosis"
 	"roster/internal/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
-var errDoubtful = errors.New("may have a mailbox open, but may belong to another Dovecot; fix: end it")
+var errDoubtful = diagnosis.Errorf("may have a mailbox open, but may belong to another Dovecot; fix: end it")
 
 // release is what Own and Release keep between calls.
 type release struct {

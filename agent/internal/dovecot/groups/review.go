@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
 )
@@ -68,7 +69,7 @@ func droppedProtocols(running, disk map[string]settings) (gaps []error) {
 	}
 	for _, protocol := range enabled(running) {
 		if !slices.Contains(enabled(disk), protocol) {
-			gaps = append(gaps, fmt.Errorf("other nodes pass %s to this one, and `protocols` no longer has it; "+
+			gaps = append(gaps, diagnosis.Errorf("other nodes pass %s to this one, and `protocols` no longer has it; "+
 				"fix: add it again, unless you remove it from all nodes", protocol))
 		}
 	}

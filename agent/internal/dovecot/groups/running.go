@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/versions"
+	"roster/internal/diagnosis"
 )
 
 // This file finds out which config a running Dovecot uses. 2.3 tells its settings. 2.4 has no public
@@ -26,7 +27,7 @@ const rereadAfter = 10 * time.Second
 // loadedFile has the settings of a running 2.4, for `roster agent check` and the next agent process.
 const loadedFile = "loaded.json"
 
-var errUnproven = errors.New("the config of Dovecot has changed since its last reload, and no lookup has shown the guard; fix: reload Dovecot")
+var errUnproven = diagnosis.Errorf("the config of Dovecot has changed since its last reload, and no lookup has shown the guard; fix: reload Dovecot")
 
 // loaded has the settings of one generation.
 type loaded struct {

@@ -20,6 +20,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/filetrial"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 )
 
 const (
@@ -150,7 +151,7 @@ func (s *Store) judgeWrite(p place, err error) error {
 	case errors.Is(err, filetrial.ErrNoRights):
 		return checkpart.NotTried("%v", err)
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
-		return fmt.Errorf("%w: %s takes no new mail; fix: make room there", checkpart.ErrFull, p.Folder)
+		return diagnosis.Errorf("%w: %s takes no new mail; fix: make room there", checkpart.ErrFull, p.Folder)
 	case errors.Is(err, fs.ErrPermission) && !p.WasWritten:
 		return checkpart.NotTried("the mail's owner may not write to %s, so the agent only reads", p.Folder)
 	}

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"roster/internal/diagnosis"
 )
 
 // smtpdOptions make an smtpd queue a message as it is, as FILTER_README does for mail that has
@@ -29,7 +31,7 @@ var smtpdOptions = []string{
 	"smtpd_hard_error_limit=1", "smtpd_forbid_unauth_pipelining=no", "smtpd_error_sleep_time=0", "notify_classes=", "soft_bounce=no",
 }
 
-var errNoAnswer = errors.New("smtpd ended without an answer; fix: see the log of Postfix")
+var errNoAnswer = diagnosis.Errorf("smtpd ended without an answer; fix: see the log of Postfix")
 
 // intake gives messages to the Postfix of this host.
 type intake struct {

@@ -3,7 +3,6 @@ package handover
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
+	"roster/internal/diagnosis"
 )
 
 // A route says where the mail for one recipient ends up. Equal routes on two nodes lead to the same
@@ -134,7 +134,7 @@ func readResolved(from *bufio.Reader) (resolved, error) {
 	}
 	flags, err := strconv.Atoi(values["flags"])
 	if err != nil || flags&resolveFailed != 0 || values["transport"] == "" {
-		return resolved{}, errors.New("a lookup failed; fix: see the log of trivial-rewrite")
+		return resolved{}, diagnosis.Errorf("a lookup failed; fix: see the log of trivial-rewrite")
 	}
 	return resolved{values["transport"], values["nexthop"], flags}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"roster/agent/internal/queue"
+	"roster/internal/diagnosis"
 )
 
 const (
@@ -32,7 +33,7 @@ const (
 )
 
 var (
-	errNoConnection = errors.New("fix: let this node connect to that port")
+	errNoConnection = errors.New("there is no connection")
 	errNewKey       = errors.New("the agents do not have each other's keys yet; that takes a few seconds after a restart")
 )
 
@@ -114,7 +115,7 @@ func (w *agentWay) prove(ctx context.Context) error {
 		w.proof = a
 		return a.err()
 	case failed.Op == "dial":
-		return fmt.Errorf("%w; %w", err, errNoConnection)
+		return diagnosis.Errorf("%w: %w; fix: let this node connect to that port", errNoConnection, err)
 	case failed.Op == "remote error" || errors.Is(err, errOtherKey): // one side has ended the TLS handshake
 		return fmt.Errorf("%w (%s)", errNewKey, err.Error()) // the port answers, so this is not queue.ErrNoAnswer
 	}

@@ -20,6 +20,7 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/queue"
+	"roster/internal/diagnosis"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -53,7 +54,7 @@ func (w *portWay) fits(o offer) error {
 
 func (w *portWay) prove(ctx context.Context) error {
 	if w.isOwn() {
-		return fmt.Errorf("%s is a port of this Postfix; fix: list the target's own address first in its endpoints", hostport.Join(w.host, w.port))
+		return diagnosis.Errorf("%s is a port of this Postfix; fix: list the target's own address first in its endpoints", hostport.Join(w.host, w.port))
 	}
 	return w.session(ctx, func(*smtp.Client) error { return nil })
 }
