@@ -81,7 +81,7 @@ func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software, se
 }
 
 // beginQueue prepares the keeper of the queue. The config's commands run only for a daemon that is watched.
-func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, server mailserver.Server, watched bool) {
+func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, software daemon.Software, server mailserver.Server, watched bool) {
 	if !hasLocalQueue(w.spec) {
 		return
 	}
@@ -91,6 +91,10 @@ func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, server mailserver.Serve
 	}
 	if own, has := mailserver.As[mailserver.QueueKeeper](server); has {
 		c = own.Queue(c)
+	}
+	stopsSafely := software.AwaitsDeliveries || d.GetDriver() == DriverBuiltin
+	if len(c.List) == 0 && !stopsSafely {
+		w.health.PutReport(func(r *v1.DaemonReport) { r.DeliveriesUnknown = true })
 	}
 	if !watched && len(c.List) == 0 {
 		return

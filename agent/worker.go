@@ -125,7 +125,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	if watched {
 		w.watch.begin(d, w.software, w.server)
 	}
-	w.watch.beginQueue(d, w.server, watched)
+	w.watch.beginQueue(d, w.software, w.server, watched)
 	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)
 	w.watch.beginIdentity(d, w.server, w.prober)
 	w.watch.beginUsers(d, w.server)

@@ -127,6 +127,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.MailCertificate.unknown_diagnosis":      {schema: schema4},
 	"roster.v1.MailCertificate.reload_diagnosis":       {schema: schema4},
 	"roster.v1.Sender.unknown_diagnosis":               {schema: schema4},
+	"roster.v1.DaemonReport.deliveries_unknown":        {schema: schema4},
 	"roster.v1.DaemonReport.flow":                      {schema: schema4},
 	"roster.v1.Maintenance.known_evidence":             {schema: schema4},
 	"roster.v1.Canary.known_evidence":                  {schema: schema4},

@@ -175,6 +175,8 @@ type Software struct {
 	KeepsBans bool
 	// GoodbyeAtStop names a service whose sessions get a goodbye only when the process ends.
 	GoodbyeAtStop string
+	// AwaitsDeliveries is true if the driver lets deliveries end before it stops a process.
+	AwaitsDeliveries bool
 }
 
 // Spec has the data that every driver needs.

@@ -51,6 +51,7 @@ var daemonTexts = map[string]string{
 	QueueWillMove: `{{.node}} has {{left "" "" .messages}}, and hands its queue to another node first`,
 	QueueHoldsWork: `{{.node}} has {{left "" "" .messages}}, and the maintenance stops unless its queue is empty after {{.delay}} of its drain; fix: ` +
 		"{{if eq .why \"agent\"}}upgrade its agent, which does not know --queue, or use `roster queue move` during the drain" +
+		"{{else if eq .why \"deliveries\"}}give its daemon a command `list_queue`, which --queue keep needs" +
 		`{{else if eq .why "target"}}use --queue keep, since this queue can move to no other node` +
 		`{{else}}add --queue keep, or --queue move if the work erases the disk{{end}}`,
 	QueueMayMove: "to hand the queue of {{.node}} to another node, run `roster queue move {{.node}} --to NODE`",

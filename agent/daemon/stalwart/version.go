@@ -117,7 +117,7 @@ func (d *Driver) versionAt(ctx context.Context, a api) (version, error) {
 func (f *Foreign) Software() daemon.Software {
 	return daemon.Software{
 		Name: "stalwart", Program: cmp.Or(f.d.config.GetProgram(), "stalwart"), VersionFlag: "--version", ConfigFile: f.d.config.GetConfig(),
-		NeedsPermit: true, GoodbyeAtStop: "imap",
+		NeedsPermit: true, GoodbyeAtStop: "imap", AwaitsDeliveries: true,
 	}
 }
 

@@ -7,23 +7,26 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestAKeptQueueWaitsOnlyForDeliveriesThatHaveTime(t *testing.T) {
+func TestAKeptQueueWaitsOnlyForDeliveries(t *testing.T) {
+	stays := Need{Why: "keep_running"}
 	for name, c := range map[string]struct {
 		keeps         bool
 		deliversSince time.Time
 		left          time.Duration
+		need          Need
 		drained       bool
 	}{
-		"without the order":         {left: -time.Hour},
-		"only deferred mail":        {keeps: true, left: time.Minute, drained: true},
-		"a delivery":                {keeps: true, deliversSince: now.Add(-time.Minute), left: time.Minute},
-		"a new delivery at the end": {keeps: true, deliversSince: now, left: -time.Minute},
-		"deliveries without an end": {keeps: true, deliversSince: now.Add(-time.Minute), left: -lastDeliveryWithin, drained: true},
+		"without the order":            {left: -time.Hour},
+		"only deferred mail":           {keeps: true, left: time.Minute, drained: true},
+		"a delivery":                   {keeps: true, deliversSince: now.Add(-time.Minute), left: time.Minute},
+		"a new delivery at the end":    {keeps: true, deliversSince: now, left: -time.Minute, need: stays},
+		"deliveries without an end":    {keeps: true, deliversSince: now.Add(-time.Minute), left: -time.Hour},
+		"those of a daemon that stays": {keeps: true, deliversSince: now.Add(-time.Minute), left: -lastDeliveryWithin, need: stays, drained: true},
 	} {
 		noSessions := func(s *Service) { s.Is.Sessions = new(uint32) }
 		d := with(has("smtp", Request{Wanted: v1.Wanted_WANTED_DRAINING}, closed, drainsFor(c.left, 0), noSessions))
 		d.Goal.KeepsQueue, d.DeliversSince, d.Seen.Queued = c.keeps, c.deliversSince, new(uint32(3))
-		d.KeptMail = d.HasKeptMail()
+		d.Need, d.KeptMail = c.need, d.HasKeptMail()
 		if got := Step(d).Choices["smtp"]; got.Drained != c.drained || d.LeavesMail() != c.drained || d.MayStopWithMail() != c.keeps {
 			t.Errorf("%s: %+v, leaves mail: %v", name, got, d.LeavesMail())
 		}

@@ -65,9 +65,12 @@ type DaemonReport struct {
 	// Null unless the daemon is a Dovecot with a shared store.
 	Users *UserReport `protobuf:"bytes,17,opt,name=users,proto3" json:"users,omitempty"`
 	// Null while new mail leaves this daemon and its peers.
-	Flow          *MailFlow `protobuf:"bytes,18,opt,name=flow,proto3" json:"flow,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Flow *MailFlow `protobuf:"bytes,18,opt,name=flow,proto3" json:"flow,omitempty"`
+	// The daemon has a local queue, and the agent cannot see whether it delivers a
+	// message now. So a maintenance cannot keep that queue.
+	DeliveriesUnknown bool `protobuf:"varint,19,opt,name=deliveries_unknown,json=deliveriesUnknown,proto3" json:"deliveries_unknown,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DaemonReport) Reset() {
@@ -224,6 +227,13 @@ func (x *DaemonReport) GetFlow() *MailFlow {
 		return x.Flow
 	}
 	return nil
+}
+
+func (x *DaemonReport) GetDeliveriesUnknown() bool {
+	if x != nil {
+		return x.DeliveriesUnknown
+	}
+	return false
 }
 
 // PushShards says for which accounts a node sends push. Stalwart divides the
@@ -426,7 +436,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xe0\x05\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\x8f\x06\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -447,7 +457,8 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\fcertificates\x18\x0f \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\x12)\n" +
 	"\x06sender\x18\x10 \x01(\v2\x11.roster.v1.SenderR\x06sender\x12+\n" +
 	"\x05users\x18\x11 \x01(\v2\x15.roster.v1.UserReportR\x05users\x12'\n" +
-	"\x04flow\x18\x12 \x01(\v2\x13.roster.v1.MailFlowR\x04flow\"_\n" +
+	"\x04flow\x18\x12 \x01(\v2\x13.roster.v1.MailFlowR\x04flow\x12-\n" +
+	"\x12deliveries_unknown\x18\x13 \x01(\bR\x11deliveriesUnknown\"_\n" +
 	"\n" +
 	"PushShards\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x16\n" +

@@ -38,6 +38,8 @@ func (v *maintenanceView) queueNotice(n *v1.Node) *v1.Reason {
 		return holds("agent")
 	case choice == maintenance.WaitForQueue:
 		return holds("wait")
+	case choice == maintenance.KeepQueue && !maintenance.SeesDeliveries(n):
+		return holds("deliveries")
 	case choice == maintenance.KeepQueue:
 		return reasons.New(reasons.QueueKept, "node", n.GetId(), "messages", messages)
 	case used.Uncounted || slices.ContainsFunc(filledQueues(n), lacksTarget):

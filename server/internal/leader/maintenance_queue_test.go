@@ -46,10 +46,14 @@ func TestThePlanSaysWhatHappensToEachQueue(t *testing.T) {
 			{maintenance.WaitForQueue, 18, 4, reasons.QueueHoldsWork, "wait"},
 			{maintenance.KeepQueue, 18, 4, reasons.QueueKept, ""},
 			{maintenance.KeepQueue, 18, 3, reasons.QueueHoldsWork, "agent"},
+			{maintenance.KeepQueue, 18, 4, reasons.QueueHoldsWork, "deliveries"},
 			{maintenance.MoveQueue, 18, 4, reasons.QueueHoldsWork, "target"},
 		} {
 			v, n := s.withQueue(c.choice, c.messages)
 			n.AgentCapability = c.capability
+			if c.why == "deliveries" {
+				n.Daemons = []*v1.DaemonReport{{DeliveriesUnknown: true}}
+			}
 			if got := v.queueNotice(n); got.GetCode() != c.code || got.GetArgs()["why"] != c.why {
 				s.t.Errorf("%+v: %v", c, got)
 			}
