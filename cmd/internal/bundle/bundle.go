@@ -68,6 +68,9 @@ var secrets = []*regexp.Regexp{
 	regexp.MustCompile(`(://[^\s/:@"\\]*:)[^\s/"\\]+(@)`),
 	regexp.MustCompile(`(?i)((?:pass|password|passwd|secret|token|key) ?= ?)(?:\\"[^"\\]*\\"|'[^'"\\]*'|[^\s"\\]+)()`),
 	regexp.MustCompile(`(?i)(--password |password: |Authorization: \w+ )[^\s"\\]+()`),
+	regexp.MustCompile(`(?i)(\\"\w*(?:password|secret|token)\\": ?\\")[^"\\]*()`),
+	regexp.MustCompile(`((?: -u| --user) ?[^\s:"\\]+:)[^\s"\\]+()`),
+	regexp.MustCompile(`(AUTH(?:ENTICATE)? PLAIN )[\w+/]{8,}=*()`),
 	regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w+/= ]|\\n)*()`),
 }
 

@@ -14,6 +14,9 @@ func TestSecretsLeaveAndJSONStaysValid(t *testing.T) {
 		`PGPASSWORD="my hunter2" psql`,
 		"dnpass = 'my hunter2'",
 		"fence --password hunter2",
+		`the body was {"db_password": "my hunter2"}`,
+		"curl -u probe:hunter2 failed",
+		"AUTH PLAIN AHBhunter2A= was refused",
 		"Authorization: Bearer hunter2",
 		"-----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END",
 	} {
