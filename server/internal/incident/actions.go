@@ -34,6 +34,9 @@ var reactions = []string{
 // progress shows how far planned work is.
 var progress = []string{fsm.EventMaintenanceGranted, fsm.EventMaintenanceNodeDone, fsm.EventMaintenanceStopped}
 
+// queueResults say where the queued mail of a node is now.
+var queueResults = []string{fsm.EventQueueMoved, fsm.EventQueueMoveFailed}
+
 // actions returns what operators and Roster did, and when nodes came back. events has the oldest first.
 func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 	standIns := map[string]bool{}
@@ -51,6 +54,8 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 			continue
 		case i.GetKind() == Planned && slices.Contains(progress, kind):
 			s.Automatic, s.minor = true, kind == fsm.EventMaintenanceGranted
+		case slices.Contains(queueResults, kind) && (isOwn || i.GetKind() == Planned):
+			s.Automatic = true
 		case isOwn && (kind == fsm.EventNodeUp || kind == fsm.EventNodeDrained):
 			s.Automatic = kind == fsm.EventNodeDrained
 		case i.GetKind() == Planned:

@@ -137,9 +137,13 @@ func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
 
 // effectOfSilence returns what users notice while some nodes are suspect. Clients may still be sent there.
 func effectOfSilence(s *v1.Status, nodes []string) *v1.Reason {
+	silent := map[string]bool{}
+	for _, node := range nodes {
+		silent[node] = true
+	}
 	var services []string
 	for _, row := range s.GetNodes() {
-		if row.GetState() == v1.NodeState_NODE_STATE_SUSPECT && slices.Contains(nodes, row.GetId()) {
+		if row.GetState() == v1.NodeState_NODE_STATE_SUSPECT && silent[row.GetId()] {
 			services = append(services, row.GetServices()...)
 		}
 	}

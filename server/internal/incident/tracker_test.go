@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm"
 	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -181,4 +182,35 @@ func TestAHostWhosePortsCloseBeforeItIsDownFlapsInOneIncident(t *testing.T) {
 		n.pass(time.Minute)
 	}
 	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 2 3m0s")
+}
+
+func TestATimelineSaysThatAQueueDidNotMove(t *testing.T) {
+	n := newNight()
+	n.pass(time.Minute, sick("mail-1"))
+	for _, node := range []string{"mail-1", "mail-2"} {
+		n.events = append(n.events, &v1.Event{Time: timestamppb.New(n.now), Kind: fsm.EventQueueMoveFailed, Node: node})
+	}
+	slices.Reverse(n.events)
+	steps, _ := Timeline(In(n.events)[0], n.events)
+	last := steps[len(steps)-1].GetMessage()
+	if last.GetCode() != reasons.EventCode(fsm.EventQueueMoveFailed) || last.GetArgs()["node"] != "mail-1" {
+		t.Errorf("the steps are %v", steps)
+	}
+}
+
+// One operation is what the leader does each second, beside the status.
+func BenchmarkAnIncidentOfFiveThousandNodes(b *testing.B) {
+	s := &v1.Status{}
+	var ids []string
+	for i := range 5000 {
+		ids = append(ids, fmt.Sprint("mail-", i))
+		s.Nodes = append(s.Nodes, &v1.NodeStatus{Id: ids[i], State: v1.NodeState_NODE_STATE_SUSPECT, Services: []string{"imap"}})
+	}
+	s.Findings = []*v1.Finding{finding(reasons.NodeSuspect, reasons.List(ids), reasons.EffectUnknown)}
+	n := newNight()
+	n.pass(10*time.Second, s.GetFindings()...)
+	for b.Loop() {
+		n.tracker.Observe(s, n.now)
+		n.tracker.Due(n.now, time.Time{})
+	}
 }
