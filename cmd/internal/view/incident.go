@@ -73,7 +73,7 @@ func timeline(look Look, r *v1.GetIncidentResponse) *table.Table {
 			by = "operator"
 		}
 		if s.GetCount() > 1 {
-			what += ", and again later"
+			what += fmt.Sprintf(" (%d times or more)", s.GetCount())
 		}
 		t.Row(word.Clock(s.GetTime()), roughly(after), by, what)
 	}
@@ -122,6 +122,9 @@ var effectWords = map[string]string{
 }
 
 func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
+	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {
+		return "reconnects only"
+	}
 	effect := i.GetEffect()
 	words := cmp.Or(effectWords[effect.GetCode()], reasons.Text(effect))
 	if effect.GetCode() == reasons.UsersOffline {
@@ -134,6 +137,9 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 }
 
 func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
+	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {
+		return "sessions that outlasted a drain had to reconnect; any other harm has its own incident"
+	}
 	periods := worstPeriods(i)
 	if i.GetEffect().GetCode() == reasons.EffectNone {
 		return effectWords[reasons.EffectNone]
@@ -167,7 +173,10 @@ func totalOf(periods []*v1.IncidentPeriod, now *timestamppb.Timestamp) string {
 // shortCause returns the main cause of an incident. It leaves out a long message.
 func shortCause(i *v1.Incident) string {
 	const longest = 100
-	text := table.Cut(reasons.Text(cmp.Or(i.GetCauses()...)), longest)
+	text := reasons.Text(cmp.Or(i.GetCauses()...))
+	if len(text) > longest {
+		text = text[:strings.LastIndex(text[:longest], " ")+1] + "…"
+	}
 	if more := len(i.GetCauses()) - 1; more > 0 {
 		text += ", and " + english.Count(more, "more cause")
 	}

@@ -34,7 +34,7 @@ function one({ incident, steps, omitted_steps, time }) {
     h("section", { id: "timeline" }, h("h2", null, "Timeline, UTC"),
       h("ol", { class: "log" }, steps.map((step) => h("li", null,
         h("time", { datetime: step.time, title: moment(step.time) }, clock(step.time)),
-        h("span", null, step.message.text, step.count > 1 && ", and again later"),
+        h("span", null, step.message.text, step.count > 1 && ` (${step.count} times or more)`),
         h("span", { class: "dim" }, step.automatic ? "Roster" : who(step.actor)))))),
     omitted_steps > 0 && h("p", { class: "dim" }, `History has ${count(omitted_steps, "more step")}.`),
   ];
@@ -53,7 +53,8 @@ function summary(incident, now) {
 }
 
 // users returns the worst effect, and when it lasted.
-function users({ effect, periods }, now) {
+function users({ kind, effect, periods }, now) {
+  if (kind === "planned") return "sessions that outlasted a drain had to reconnect; any other harm has its own incident";
   const worst = periods.filter((period) => period.effect.code === effect.code);
   if (effect.code === "EFFECT_NONE") return "not affected";
   if (harmless.includes(effect.code) || worst.length === 0) return effect.text;
