@@ -31,7 +31,11 @@ func shortageSentence(file string, plan *v1.Plan) string {
 		sentences = append(sentences, fmt.Sprintf("%s (%s)", strings.TrimRight(reasons.Text(c.GetReason()), "."), strings.Join(rules, "; ")))
 	}
 	if len(sentences) == 0 {
-		for _, s := range plan.GetShortages() {
+		short := plan.GetShortages()
+		if ofPools := slice.Filter(short, func(s *v1.Shortage) bool { return s.GetPool() != "" }); len(ofPools) > 0 {
+			short = ofPools // the others follow from them, or only say what the plan waits for
+		}
+		for _, s := range short {
 			sentences = append(sentences, strings.TrimRight(reasons.Text(s.GetReason()), "."))
 		}
 	}
