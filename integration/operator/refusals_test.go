@@ -53,7 +53,7 @@ func TestWhatIsWrongIsRefusedInClearWordsAndChangesNothing(t *testing.T) {
 
 // fingerprint returns everything that a refused call might have changed: the records of
 // nodes, members, freezes, plans and topologies, and all events except those about
-// which nodes and services answer, about refused callers, and about backups.
+// which nodes and services answer, about incidents, refused callers and backups.
 func (s *fixture) fingerprint() string {
 	s.t.Helper()
 	var out strings.Builder
@@ -85,6 +85,9 @@ func (s *fixture) fingerprint() string {
 		print("member", []any{m.ID, m.Name, m.Voter})
 	}
 	for _, e := range s.recent(0) {
+		if strings.HasPrefix(e.Kind, "incident.") {
+			continue // the time without a leader is one
+		}
 		if !slices.Contains([]string{"node.up", "node.suspect", "node.down", "service.ready", "service.not_ready", "floor.broken", "floor.restored", "rollout.settled", "access.refused", "snapshot.saved"}, e.Kind) {
 			fmt.Fprintf(&out, "event %d: %s %s %s\n", e.Index, e.Kind, e.Node, e.Service)
 		}
