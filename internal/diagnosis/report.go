@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,11 +28,15 @@ func Read(whole string, parts *v1.Diagnosis) Text {
 	if whole == "" {
 		return Text{}
 	}
-	return In(reasons.QuoteAgent(whole, parts))
+	return in(reasons.QuoteAgent(whole, parts))
 }
 
-// In returns the text of a reason, which may be nil.
-func In(r *v1.Reason) Text {
+// Quoted returns the text that a reason quotes. It may be empty.
+func Quoted(r *v1.Reason) Text {
+	return in(slice.Find(r.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted))
+}
+
+func in(r *v1.Reason) Text {
 	cause, fix := reasons.CutFix(r)
 	return Text{reasons.Text(cause), reasons.Text(fix)}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -20,7 +21,7 @@ func (t *sources) impairedServices() (all []*problem) {
 		h := health.Of(n, a.GetService())
 		if h.Grade >= health.Impaired && record.Ready(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
 			p := fault(health.Why(n, a.GetService()))
-			p.Alike = h.Cause + " " + faultOf(n, messageIn(p.Cause))
+			p.Alike = h.Cause + " " + faultOf(n, diagnosis.Quoted(p.Cause))
 			all = append(all, p)
 		}
 	}

@@ -113,7 +113,7 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 	}
 	k, args := cmp.Or(kinds[cause.GetCode()], otherKind), cause.GetArgs()
 	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"]))
-	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(messageIn(cause))}
+	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(diagnosis.Quoted(cause))}
 	return p
 }
 
@@ -147,11 +147,6 @@ func (k kind) commandFor(cause *v1.Reason) *v1.Reason {
 
 func run(command string, args ...string) *v1.Reason {
 	return reasons.New(reasons.FixRun, append(args, "command", command)...)
-}
-
-// messageIn returns the message that a cause quotes. It may be empty.
-func messageIn(cause *v1.Reason) diagnosis.Text {
-	return diagnosis.In(slice.Find(cause.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted))
 }
 
 // faultOf returns what is equal in the messages of all nodes with the same fault.

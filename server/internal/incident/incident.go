@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/agenttext"
+	"roster/internal/diagnosis"
 	"roster/internal/harm"
 	"roster/internal/slice"
 	"roster/internal/subject"
@@ -146,9 +148,9 @@ func withNames(r, other *v1.Reason, lists ...string) *v1.Reason {
 	return r
 }
 
-// addCause records a cause. An incident keeps only those that explain most, and one of each code.
+// addCause records a cause. An incident keeps only those that explain most.
 func addCause(i *v1.Incident, cause *v1.Reason) {
-	at := slices.IndexFunc(i.GetCauses(), func(known *v1.Reason) bool { return known.GetCode() == cause.GetCode() })
+	at := slices.IndexFunc(i.GetCauses(), func(known *v1.Reason) bool { return sameCause(known, cause) })
 	switch {
 	case len(i.GetCauses()) == 0 || weight(cause) > weight(i.GetCauses()[0]):
 		i.Causes = []*v1.Reason{cause}
@@ -157,6 +159,19 @@ func addCause(i *v1.Incident, cause *v1.Reason) {
 	case weight(cause) == weight(i.GetCauses()[0]) && len(i.GetCauses()) < mostCauses:
 		i.Causes = append(i.Causes, cause)
 	}
+}
+
+// sameCause reports whether one cause can stand for another. The message of a node changes over time, but
+// it says nothing about a node with another message.
+func sameCause(a, b *v1.Reason) bool {
+	if a.GetCode() != b.GetCode() {
+		return false
+	}
+	if agenttext.Fault(diagnosis.Quoted(a), nil) == agenttext.Fault(diagnosis.Quoted(b), nil) {
+		return true
+	}
+	known, nodes := subject.Nodes(a), subject.Nodes(b)
+	return len(nodes) == 0 || slices.Contains(known, nodes[0])
 }
 
 // addObstacles records the first obstacle of each code.

@@ -214,3 +214,21 @@ func BenchmarkAnIncidentOfFiveThousandNodes(b *testing.B) {
 		n.tracker.Due(n.now, time.Time{})
 	}
 }
+
+func TestTheMessageOfOneNodeIsNotToldOfOthers(t *testing.T) {
+	says := func(nodes, message string) *v1.Finding {
+		f := sick(nodes)
+		reasons.With(f.GetCause(), reasons.Quote(message))
+		return f
+	}
+	n := newNight()
+	n.pass(5*time.Second, says("mail-1", "no store after 3s"))
+	n.pass(5*time.Second, says("mail-1,mail-2", "no store after 4s"), says("mail-3", "its port is closed"))
+	var got []string
+	for _, cause := range n.events[len(n.events)-1].GetIncident().GetCauses() {
+		got = append(got, cause.GetArgs()["nodes"])
+	}
+	if !slices.Equal(got, []string{"mail-1,mail-2", "mail-3"}) {
+		t.Errorf("the causes are about %q", got)
+	}
+}
