@@ -22,19 +22,29 @@ func (d *draft) noteIncident(c *storev1.NoteIncident) *storev1.Result {
 	if parts := len(i.GetCauses()) + len(i.GetPeriods()) + len(i.GetObstacles()); parts > maxIncidentParts {
 		return invalid(fmt.Errorf("the incident has %d parts; at most %d", parts, maxIncidentParts))
 	}
-	emit := func(kind string, args ...string) {
+	emit := func(kind string, why *v1.Reason, args ...string) {
 		args = append(args, "incident", reasons.Number(i.GetId()), "planned", reasons.Flag(i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED))
-		d.emit(&v1.Event{Kind: kind, Message: reasons.OfEvent(kind, args...), Reason: i.GetCauses()[0], Incident: i})
+		d.emit(&v1.Event{Kind: kind, Message: reasons.OfEvent(kind, args...), Reason: why, Incident: i})
 	}
+	cause := i.GetCauses()[0]
 	if c.GetBegins() {
-		emit(eventIncidentBegan, "again", reasons.Flag(i.GetOccurrences() > 1))
+		emit(eventIncidentBegan, cause, "again", reasons.Flag(i.GetOccurrences() > 1))
 	}
 	if i.GetEndTime() != nil {
-		emit(eventIncidentEnded, "duration", duration.Seconds(i.GetEndTime().AsTime().Sub(i.GetStartTime().AsTime())))
+		emit(eventIncidentEnded, cause, "duration", duration.Seconds(i.GetEndTime().AsTime().Sub(i.GetStartTime().AsTime())))
 	} else if !c.GetBegins() {
-		emit(eventIncidentChanged)
+		emit(eventIncidentChanged, presentEffect(i))
 	}
 	return &storev1.Result{Changed: true}
+}
+
+// presentEffect returns what users notice now, or nil while the incident is quiet.
+func presentEffect(i *v1.Incident) *v1.Reason {
+	last := i.GetPeriods()[len(i.GetPeriods())-1]
+	if last.GetEndTime() != nil {
+		return nil
+	}
+	return last.GetEffect()
 }
 
 // incidentSize returns what an incident adds to the result of eventSize.
