@@ -17,6 +17,7 @@ import (
 
 	"roster/cmd/internal/bundle"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
@@ -54,7 +55,7 @@ FILE must not exist. Its default is roster-debug-TIME.tar.gz.`,
 		}
 		for _, part := range parts {
 			if part.Err != nil {
-				sh.printProse("Missing: %s: %s", part.Name, status.Convert(part.Err).Message())
+				sh.printProse("Missing: %s: %s", part.Name, exit.Sentence(part.Err))
 			}
 		}
 		return sh.printResult(&filev1.WrittenFiles{Files: []string{name}}, "Wrote %s.", name)
