@@ -12,6 +12,8 @@ host mail-5 region=a store=a zone=a2
 49s freeze-host mail-2 for=31s
 50s hang mail-2 mail-3 for=36s service=smtp-inbound
 1m8s freeze-host mail-4 for=31s
+expect event node.drain mail-3
+expect never event maintenance.granted mail-3 until=86s
 -- t1 --
 name: t1
 pools:
