@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"syscall"
 	"time"
+
+	"roster/internal/redact"
 )
 
 // maxOutput is how many bytes of a command's output an error repeats.
@@ -29,7 +31,7 @@ func (c *Check) command(ctx context.Context, env ...string) error {
 		c.watched = watchedPaths(string(output))
 		return nil
 	}
-	output = bytes.TrimSpace(output)
+	output = redact.Secrets(bytes.TrimSpace(output)) // every viewer can read a report
 	output = output[max(0, len(output)-maxOutput):]
 	if err = fmt.Errorf("%s: %w", argv[0], err); len(output) > 0 {
 		err = fmt.Errorf("%w: %q", err, output)

@@ -9,9 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"time"
+
+	"roster/internal/redact"
 )
 
 // File is one part of an archive. If it could not be read, Err says why.
@@ -41,7 +42,7 @@ func Write(w io.Writer, files []File, now time.Time) error {
 	packer := gzip.NewWriter(w)
 	archive := tar.NewWriter(packer)
 	for _, f := range present {
-		text := withoutSecrets(f.Text)
+		text := redact.Secrets(f.Text) // an operator's reason or a daemon's error may have one
 		if err := archive.WriteHeader(&tar.Header{Name: folder + f.Name, Mode: 0o600, Size: int64(len(text)), ModTime: now}); err != nil {
 			return err
 		}
@@ -60,23 +61,4 @@ func Unpacked(name string, packed []byte) File {
 	}
 	text, err := io.ReadAll(reader)
 	return File{name, text, err}
-}
-
-// secrets match secrets in quoted texts. The cluster stores none of its own in these files, but the error
-// of a check or an operator's reason may have one. The first and the second group stay.
-var secrets = []*regexp.Regexp{
-	regexp.MustCompile(`(://[^\s/:@"\\]*:)[^\s/"\\]+(@)`),
-	regexp.MustCompile(`(?i)((?:pass|password|passwd|secret|token|key) ?= ?)(?:\\"[^"\\]*\\"|'[^'"\\]*'|[^\s"\\]+)()`),
-	regexp.MustCompile(`(?i)(--password |password: |Authorization: \w+ )[^\s"\\]+()`),
-	regexp.MustCompile(`(?i)(\\"\w*(?:password|secret|token)\\": ?\\")[^"\\]*()`),
-	regexp.MustCompile(`((?: -u| --user) ?[^\s:"\\]+:)[^\s"\\]+()`),
-	regexp.MustCompile(`(AUTH(?:ENTICATE)? PLAIN )[\w+/]{8,}=*()`),
-	regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w+/= ]|\\n)*()`),
-}
-
-func withoutSecrets(text []byte) []byte {
-	for _, secret := range secrets {
-		text = secret.ReplaceAll(text, []byte("${1}REMOVED${2}"))
-	}
-	return text
 }

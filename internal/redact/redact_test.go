@@ -1,8 +1,9 @@
-package bundle
+package redact
 
 import (
 	"bytes"
 	"encoding/json"
+	"strconv"
 	"testing"
 )
 
@@ -13,6 +14,10 @@ func TestSecretsLeaveAndJSONStaysValid(t *testing.T) {
 		"connect host=db password=hunter2 failed",
 		`PGPASSWORD="my hunter2" psql`,
 		"dnpass = 'my hunter2'",
+		"mysql -umail -phunter2 failed",
+		"ldapsearch -x -w hunter2",
+		"a1 LOGIN probe hunter2",
+		"it ends with password=",
 		"fence --password hunter2",
 		`the body was {"db_password": "my hunter2"}`,
 		"curl -u probe:hunter2 failed",
@@ -20,8 +25,11 @@ func TestSecretsLeaveAndJSONStaysValid(t *testing.T) {
 		"Authorization: Bearer hunter2",
 		"-----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END",
 	} {
-		text, _ := json.Marshal(map[string]string{"detail": message, "node": "mail-1"})
-		if got := withoutSecrets(text); bytes.Contains(got, []byte("hunter2")) || !bytes.Contains(got, []byte("mail-1")) || !json.Valid(got) {
+		if got := Secrets([]byte(message)); bytes.Contains(got, []byte("hunter2")) {
+			t.Errorf("%s becomes %s", message, got)
+		}
+		text, _ := json.Marshal(map[string]string{"detail": message, "quoted": strconv.Quote(message), "node": "mail-1"})
+		if got := Secrets(text); bytes.Contains(got, []byte("hunter2")) || !bytes.Contains(got, []byte("mail-1")) || !json.Valid(got) {
 			t.Errorf("%s becomes %s", text, got)
 		}
 	}
