@@ -51,14 +51,14 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 		} else {
 			config.Daemons = append(config.Daemons, d.Config)
 		}
-		notes = append(notes, d.Name()+": "+strings.Join(d.Notes, "\n#   "))
+		notes = append(notes, d.Name()+": "+strings.Join(d.Notes, "\n"))
 	}
 	text := firstConfigHeading
 	if len(found) > 0 {
 		text = "# Until its node is activated, this agent only reports.\n# See docs/reference/agent-config.md.\n"
 	}
 	for _, note := range notes {
-		text += "# " + note + "\n"
+		text += "# " + strings.ReplaceAll(note, "\n", "\n#   ") + "\n" // a daemon's error may have several lines
 	}
 	text += formatDiscovered(config)
 	raw := &filev1.AgentConfig{}
