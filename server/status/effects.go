@@ -69,6 +69,7 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 		services[effect] = append(services[effect], service)
 	}
 	args := map[string][]string{
+		reasons.EffectUnknown:  {"nodes", reasons.List(l.nodes())},
 		reasons.EffectUnserved: {"stores", sortedList(stores)},
 		reasons.MailboxesAway:  {"nodes", sortedList(local), "down", reasons.Flag(l.Shown.GetCode() == reasons.NodeDown)},
 	}

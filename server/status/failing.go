@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"roster/fsm/record"
@@ -9,6 +10,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
+	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -23,6 +25,11 @@ type serviceFailure struct {
 // failsCheck reports whether the service answers, and is sick for another signal.
 func (x serviceFailure) failsCheck() bool {
 	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(x.report).Sick
+}
+
+// flaps reports whether the agent keeps the service closed for a time, since it has failed often.
+func (x serviceFailure) flaps() bool {
+	return slices.ContainsFunc(x.report.GetNotices(), func(n *v1.Notice) bool { return subject.Flaps(reasons.OfNotice(n, x.node, x.service)) })
 }
 
 // hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.

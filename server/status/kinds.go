@@ -112,7 +112,11 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 		return p
 	}
 	k, args := cmp.Or(kinds[cause.GetCode()], otherKind), cause.GetArgs()
-	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"]))
+	unseen := ""
+	if subject.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed) {
+		unseen = sortedList(subject.Nodes(cause))
+	}
+	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen))
 	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(diagnosis.Quoted(cause))}
 	return p
 }

@@ -112,7 +112,7 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 		}
 	}
 	if node.GetState() == v1.NodeState_NODE_STATE_SUSPECT || node.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		say("its agent has not reported since %s; REPORTS shows its last report", word.Time(node.GetStateChangeTime()))
+		say("its agent does not report; REPORTS shows its last report")
 	}
 	if node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
 		say("observes: its agent only reports; to let Roster manage it, run `roster node activate %s`", node.GetId())

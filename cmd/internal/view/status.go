@@ -50,6 +50,10 @@ const usualLines = 25
 
 func hostCounts(s *v1.Status) string {
 	up := slice.Filter(s.GetNodes(), func(n *v1.NodeStatus) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP })
+	isUnknown := func(m *v1.StatusMember) bool { return m.GetState() == v1.MemberState_MEMBER_STATE_UNSPECIFIED }
+	if s.GetStale() && slices.ContainsFunc(s.GetMembers(), isUnknown) {
+		return fmt.Sprintf("%d of %s were up; the members were not asked", len(up), english.Count(len(s.GetNodes()), "node"))
+	}
 	heard := slice.Filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_SILENT })
 	return fmt.Sprintf("%d of %s and %d of %s are up", len(up), english.Count(len(s.GetNodes()), "node"), len(heard), english.Count(len(s.GetMembers()), "member"))
 }

@@ -45,16 +45,24 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 
 func keepsFloor(r *v1.Reason) bool { return r.GetCode() == reasons.StopKeepsFloor }
 
+func missesFloor(r *v1.Reason) bool {
+	return subject.Is(r, reasons.StopBreaksFloor, reasons.StopUnderFloor)
+}
+
 // readyLeft returns the counts that no sentence has: those of the floors that are kept, and of the other services.
 func readyLeft(look Look, response *v1.CheckStopResponse) *table.Table {
-	t := look.table("SERVICE", ">READY NODES LEFT", ">FLOOR")
+	title := "SERVICE"
+	if slices.ContainsFunc(response.GetReasons(), missesFloor) {
+		title = "OTHER SERVICE"
+	}
+	t := look.table(title, ">READY NODES LEFT", ">FLOOR")
 	others := maps.Clone(response.GetReady())
 	for _, r := range response.GetReasons() {
 		args := r.GetArgs()
 		if keepsFloor(r) {
 			t.Row(Where(args["service"], args["part"]), args["ready"], args["floor"])
 		}
-		if subject.Is(r, reasons.StopKeepsFloor, reasons.StopBreaksFloor, reasons.StopUnderFloor) && args["part"] == "" {
+		if hasCount := keepsFloor(r) || missesFloor(r); hasCount && args["part"] == "" {
 			delete(others, args["service"])
 		}
 	}
