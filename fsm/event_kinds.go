@@ -116,9 +116,10 @@ const (
 
 // Kinds of the events that NoteIncident records.
 const (
-	eventIncidentBegan   = "incident.began"
-	eventIncidentChanged = "incident.changed"
-	eventIncidentEnded   = "incident.ended"
+	eventIncidentBegan    = "incident.began"
+	eventIncidentWorsened = "incident.worsened"
+	eventIncidentChanged  = "incident.changed"
+	eventIncidentEnded    = "incident.ended"
 )
 
 // Kinds of the events that NoteAccess records.

@@ -30,9 +30,13 @@ func (d *draft) noteIncident(c *storev1.NoteIncident) *storev1.Result {
 	if c.GetBegins() {
 		emit(eventIncidentBegan, cause, "again", reasons.Flag(i.GetOccurrences() > 1))
 	}
-	if i.GetEndTime() != nil {
+	switch {
+	case i.GetEndTime() != nil:
 		emit(eventIncidentEnded, cause, "duration", duration.Seconds(i.GetEndTime().AsTime().Sub(i.GetStartTime().AsTime())))
-	} else if !c.GetBegins() {
+	case c.GetBegins():
+	case c.GetWorsens():
+		emit(eventIncidentWorsened, cause)
+	default:
 		emit(eventIncidentChanged, presentEffect(i))
 	}
 	return &storev1.Result{Changed: true}

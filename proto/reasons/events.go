@@ -104,6 +104,7 @@ var kindTexts = map[string]string{
 	"renderer.forgotten":          `the renderer {{.name}} is no longer expected to report`,
 	"verifier.forgotten":          `the verifier {{.verifier}} is no longer expected to report`,
 	"incident.began":              `{{if .planned}}planned work{{else}}incident{{end}} {{.incident}} began{{if .again}} again{{end}}`,
+	"incident.worsened":           `incident {{.incident}} got worse`,
 	"incident.changed":            `{{if .planned}}planned work{{else}}incident{{end}} {{.incident}} goes on`,
 	"incident.ended":              `{{if .planned}}planned work{{else}}incident{{end}} {{.incident}} is over after {{.duration}}`,
 	"token.revoked":               `join token {{.token}} was revoked`,

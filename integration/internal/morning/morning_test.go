@@ -93,22 +93,38 @@ func TestTheWebhookGetsTheBeginningAndTheEndOfAnIncident(t *testing.T) {
 	dir := t.TempDir()
 	stop := startRecipe(t, c, dir, chat.URL)
 	position := nextPosition(t, dir, "")
+	// awaitPost skips only posts about a worse effect, since their number depends on the timing.
+	awaitPost := func(want string) {
+		t.Helper()
+		for {
+			select {
+			case text := <-posts:
+				if regexp.MustCompile(want).MatchString(text) {
+					return
+				}
+				if !strings.Contains(text, "got worse") {
+					t.Fatalf("the message %q does not match %s", text, want)
+				}
+			case <-time.After(bound):
+				t.Fatalf("no message matches %s", want)
+			}
+		}
+	}
 
 	agents[1].Kill()
-	position = nextPosition(t, dir, position)
+	awaitPost("1 began.*mail-2.*imap")
+	nextPosition(t, dir, position)
+	agents[0].Kill()
+	awaitPost("1 got worse.*no node is ready")
 	stop()
 	leader := c.Leader(bound)
 	leader.Stop()
 	leader.Start()
+	agents[0].Start()
 	agents[1].Start()
 	startRecipe(t, c, dir, chat.URL)
-	nextPosition(t, dir, position)
+	awaitPost("1 is over.*mail-2.*imap")
 
-	for _, want := range []string{"1 began", "1 is over"} {
-		if text := <-posts; !strings.Contains(text, want) || !strings.Contains(text, "mail-2") || !strings.Contains(text, "imap") {
-			t.Errorf("the message that %s is %q", want, text)
-		}
-	}
 	screens := c.CLI("incident", "list", "--since", "1h").OK(t).Stdout + c.CLI("incident", "get", "1").OK(t).Stdout
 	t.Log("\n" + screens)
 	for line := range strings.SplitSeq(screens, "\n") {

@@ -106,16 +106,21 @@ func (t *Tracker) Due(now, keptSince time.Time) (all []*storev1.NoteIncident) {
 		next := proto.CloneOf(i.Incident)
 		next.Version++
 		wasOver := i.event == nil || i.event.GetIncident().GetEndTime() != nil
-		all = append(all, &storev1.NoteIncident{Incident: next, Begins: wasOver})
+		all = append(all, &storev1.NoteIncident{Incident: next, Begins: wasOver, Worsens: !wasOver && i.hasWorsened()})
 	}
 	return all
+}
+
+// hasWorsened reports whether the effect is worse than the newest event says.
+func (i *tracked) hasWorsened() bool {
+	return harm.Of(i.GetEffect()) > harm.Of(i.event.GetIncident().GetEffect())
 }
 
 // isDue reports whether an incident needs an event. Its beginning, its end and a worse effect never wait.
 func (i *tracked) isDue(now, keptSince time.Time) bool {
 	written, at := i.event.GetIncident(), i.event.GetTime().AsTime()
 	switch {
-	case written == nil, !proto.Equal(written.GetEndTime(), i.GetEndTime()), harm.Of(i.GetEffect()) > harm.Of(written.GetEffect()):
+	case written == nil, !proto.Equal(written.GetEndTime(), i.GetEndTime()), i.hasWorsened():
 		return true
 	case i.GetEndTime() == nil && at.Before(keptSince):
 		return true

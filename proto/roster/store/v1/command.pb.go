@@ -1402,7 +1402,9 @@ type NoteIncident struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Incident *v1.Incident           `protobuf:"bytes,1,opt,name=incident,proto3" json:"incident,omitempty"`
 	// It is new, or was over.
-	Begins        bool `protobuf:"varint,2,opt,name=begins,proto3" json:"begins,omitempty"`
+	Begins bool `protobuf:"varint,2,opt,name=begins,proto3" json:"begins,omitempty"`
+	// Its effect is worse than in all its earlier events.
+	Worsens       bool `protobuf:"varint,3,opt,name=worsens,proto3" json:"worsens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1447,6 +1449,13 @@ func (x *NoteIncident) GetIncident() *v1.Incident {
 func (x *NoteIncident) GetBegins() bool {
 	if x != nil {
 		return x.Begins
+	}
+	return false
+}
+
+func (x *NoteIncident) GetWorsens() bool {
+	if x != nil {
+		return x.Worsens
 	}
 	return false
 }
@@ -5698,10 +5707,11 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05round\x18\x02 \x01(\v2\x16.roster.v1.VerifyRoundR\x05round\x12+\n" +
 	"\x03age\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03age\x125\n" +
-	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"W\n" +
+	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"q\n" +
 	"\fNoteIncident\x12/\n" +
 	"\bincident\x18\x01 \x01(\v2\x13.roster.v1.IncidentR\bincident\x12\x16\n" +
-	"\x06begins\x18\x02 \x01(\bR\x06begins\"$\n" +
+	"\x06begins\x18\x02 \x01(\bR\x06begins\x12\x18\n" +
+	"\aworsens\x18\x03 \x01(\bR\aworsens\"$\n" +
 	"\x0eForgetVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
 	"\vResizePools\x12\x14\n" +
