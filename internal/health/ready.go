@@ -54,3 +54,6 @@ type Flags struct {
 func FlagsOf(r *v1.ServiceReport) Flags {
 	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed(), r.GetRefusesClients()}
 }
+
+// EndedWithAgent reports whether a member has found the port of a service closed after its agent had gone.
+func EndedWithAgent(r *v1.ServiceReport) bool { return r.GetPortClosed() }

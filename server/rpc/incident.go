@@ -76,7 +76,11 @@ func (s *incidentServer) incidents(ctx context.Context, stale bool) (*fsm.State,
 	}
 	all := incident.In(allEvents(state, func(e *v1.Event) bool { return e.GetIncident() != nil }))
 	if leaderless > 0 {
-		all = slices.Insert(all, 0, incident.WithoutLeader(s.Leader.timeOf(state).Add(-leaderless), nil))
+		gap := incident.WithoutLeader(s.Leader.timeOf(state).Add(-leaderless), nil)
+		for _, i := range all {
+			incident.Interrupt(i, gap)
+		}
+		all = slices.Insert(all, 0, gap)
 	}
 	return state, all, nil
 }

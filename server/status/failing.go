@@ -92,7 +92,8 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 	message := diagnosis.Detail(first.report)
 	message.Cause = reasons.CheckMessage(message.Cause)
 	l.Cause = reasons.With(reasons.New(reasons.DaemonFails, "daemons", sortedList(slice.Map(failures, t.daemonOf)),
-		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck())), message.Quote())
+		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()),
+		"agent_gone", reasons.Flag(health.EndedWithAgent(first.report))), message.Quote())
 	l.Actions = t.nextAttempts(first)
 	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}
 	if message.Fix == "" && t.sharesStore(l) {

@@ -133,7 +133,7 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	if isHarmless(effect) {
 		return words
 	}
-	return words + " for " + totalOf(worstPeriods(i), now)
+	return words + " for " + worstLasted(i, now)
 }
 
 func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
@@ -151,21 +151,26 @@ func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	if end := periods[len(periods)-1].GetEndTime(); end != nil {
 		until = word.Clock(end)
 	}
-	return fmt.Sprintf("for %s between %s and %s: %s", totalOf(periods, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
+	return fmt.Sprintf("for %s between %s and %s: %s", worstLasted(i, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
 }
 
 func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {
 	return slice.Filter(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return p.GetEffect().GetCode() == i.GetEffect().GetCode() })
 }
 
-// totalOf returns how long some periods lasted together.
-func totalOf(periods []*v1.IncidentPeriod, now *timestamppb.Timestamp) string {
+// worstLasted returns how long the worst effect lasted in all.
+func worstLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
+	periods := worstPeriods(i)
 	var total time.Duration
 	for _, p := range periods {
 		total += between(p.GetStartTime(), p.GetEndTime(), now)
 	}
 	if slices.ContainsFunc(periods, (*v1.IncidentPeriod).GetMerged) {
 		return "up to " + roughly(total)
+	}
+	isUnknown := func(p *v1.IncidentPeriod) bool { return p.GetEffect().GetCode() == reasons.EffectUnknown }
+	if slices.ContainsFunc(i.GetPeriods(), isUnknown) && !slices.ContainsFunc(periods, isUnknown) {
+		return "at least " + roughly(total)
 	}
 	return roughly(total)
 }
@@ -182,7 +187,7 @@ func shortCause(i *v1.Incident) string {
 	}
 	if i.GetOccurrences() > 1 {
 		text = fmt.Sprintf("%d times: %s", i.GetOccurrences(), text)
-	} else if slices.ContainsFunc(i.GetObstacles(), subject.Flaps) {
+	} else if len(i.GetNodes()) == 1 && slices.ContainsFunc(i.GetObstacles(), subject.Flaps) {
 		text = "again and again: " + text
 	}
 	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {

@@ -59,7 +59,9 @@ function users({ kind, effect, periods }, now) {
   if (effect.code === "EFFECT_NONE") return "not affected";
   if (harmless.includes(effect.code) || worst.length === 0) return effect.text;
   const total = roughly(worst.reduce((sum, period) => sum + seconds(period, now), 0));
-  const limit = worst.some((period) => period.merged) ? "up to " : "";
+  const partlyUnknown = periods.some((period) => period.effect.code === "EFFECT_UNKNOWN" && !worst.includes(period));
+  let limit = partlyUnknown ? "at least " : "";
+  if (worst.some((period) => period.merged)) limit = "up to ";
   return `for ${limit}${total} between ${clock(worst[0].start_time)} and ${clock(worst.at(-1).end_time) || "now"}: ${effect.text}`;
 }
 

@@ -49,15 +49,17 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 		reactsEarly := reacts && early < 2*time.Second
 		switch kind := e.GetKind(); {
 		case slices.Contains(orders, kind) && !byMember(e):
-			s.Actor, s.minor = e.GetActor(), !isOwn
+			s.Actor, s.importance = e.GetActor(), minorIf(!isOwn)
 		case early > 0 && !reactsEarly:
 			continue
 		case i.GetKind() == Planned && slices.Contains(progress, kind):
-			s.Automatic, s.minor = true, kind == fsm.EventMaintenanceGranted
+			s.Automatic, s.importance = true, minorIf(kind == fsm.EventMaintenanceGranted)
 		case slices.Contains(queueResults, kind) && (isOwn || i.GetKind() == Planned):
 			s.Automatic = true
-		case isOwn && (kind == fsm.EventNodeUp || kind == fsm.EventNodeDrained):
-			s.Automatic = kind == fsm.EventNodeDrained
+		case isOwn && kind == fsm.EventNodeDrained:
+			s.Automatic = true
+		case isOwn && kind == fsm.EventNodeUp:
+			s.importance = minorIf(!wasSilent(i, e.GetNode())) // the others have only changed their member
 		case i.GetKind() == Planned:
 			continue
 		case reactsTo(i, e):
@@ -76,6 +78,19 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 		all = appendStep(all, s)
 	}
 	return all
+}
+
+func minorIf(is bool) importance {
+	if is {
+		return minor
+	}
+	return usual
+}
+
+func wasSilent(i *v1.Incident, node string) bool {
+	return slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool {
+		return isSilence(cause) && slices.Contains(subject.Nodes(cause), node)
+	})
 }
 
 func byMember(e *v1.Event) bool {
@@ -114,18 +129,18 @@ func startsFor(i *v1.Incident, e *v1.Event) bool {
 	return slices.Contains(subject.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
 }
 
-// appendStep adds a step. Services that start or become ready together are one step.
+// appendStep adds a step. Services that start or become ready together are one step, at the time of the last.
 func appendStep(all []step, s step) []step {
 	if !subject.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
 		return append(all, s)
 	}
 	for _, earlier := range slices.Backward(all) {
-		if s.GetTime().AsTime().Sub(earlier.GetTime().AsTime()) > sameStep {
+		if s.began.Sub(earlier.began) > sameStep {
 			break
 		}
 		a, b := earlier.GetMessage(), s.GetMessage()
 		if a.GetCode() == b.GetCode() && a.GetArgs()["again"] == b.GetArgs()["again"] {
-			earlier.Message = withNames(a, b, "nodes", "services")
+			earlier.Time, earlier.Message = s.GetTime(), withNames(a, b, "nodes", "services")
 			return all
 		}
 	}

@@ -55,16 +55,19 @@ var symptoms = []string{
 
 // isSilence reports whether a cause is a host that is not heard. That is another fault than a sick daemon there.
 func isSilence(cause *v1.Reason) bool {
-	return subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost,
+	return lacksAgent(cause) || subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost,
 		reasons.MembersSilent, reasons.MemberUnreached)
 }
+
+// lacksAgent reports whether a daemon has ended together with its agent. Its node is about to be down.
+func lacksAgent(cause *v1.Reason) bool { return cause.GetArgs()["agent_gone"] != "" }
 
 // weight is greater for a cause that explains more.
 func weight(cause *v1.Reason) int {
 	switch {
 	case subject.Is(cause, consequences...):
 		return 0
-	case subject.Is(cause, symptoms...):
+	case subject.Is(cause, symptoms...), lacksAgent(cause):
 		return 1
 	}
 	return 2

@@ -14,14 +14,11 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/agenttext"
-	"roster/internal/diagnosis"
 	"roster/internal/harm"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/internal/moment"
 )
 
 // The kinds of incidents.
@@ -74,6 +71,20 @@ func WithoutLeader(from time.Time, until *timestamppb.Timestamp) *v1.Incident {
 		Periods:     []*v1.IncidentPeriod{{StartTime: timestamppb.New(from), EndTime: until, Effect: effect}},
 		Occurrences: 1,
 	}
+}
+
+// Interrupt records that the effect of a present fault is unknown during a time without a leader.
+func Interrupt(i, gap *v1.Incident) {
+	if i.GetKind() != Fault || !isActive(i) {
+		return
+	}
+	last, worst := lastPeriod(i), i.GetEffect()
+	before := last.GetEffect()
+	setEffect(i, gap.GetEffect(), moment.Later(gap.GetStartTime().AsTime(), last.GetStartTime().AsTime()))
+	if gap.GetEndTime() != nil {
+		setEffect(i, before, gap.GetEndTime().AsTime()) // until the agents have reported again
+	}
+	i.Effect = worst
 }
 
 func lastPeriod(i *v1.Incident) *v1.IncidentPeriod {
@@ -135,50 +146,4 @@ func worse(a, b *v1.Reason) *v1.Reason {
 func share(effect *v1.Reason) int {
 	percent, _ := strconv.Atoi(effect.GetArgs()["percent"]) // most effects have none
 	return percent
-}
-
-// withNames returns a reason that also has the names in some lists of another one.
-func withNames(r, other *v1.Reason, lists ...string) *v1.Reason {
-	r = proto.CloneOf(r)
-	for _, list := range lists {
-		if r.GetArgs()[list] != "" {
-			r.Args[list] = reasons.List(problems.Sorted(append(subject.Values(r, list), subject.Values(other, list)...)))
-		}
-	}
-	return r
-}
-
-// addCause records a cause. An incident keeps only those that explain most.
-func addCause(i *v1.Incident, cause *v1.Reason) {
-	at := slices.IndexFunc(i.GetCauses(), func(known *v1.Reason) bool { return sameCause(known, cause) })
-	switch {
-	case len(i.GetCauses()) == 0 || weight(cause) > weight(i.GetCauses()[0]):
-		i.Causes = []*v1.Reason{cause}
-	case at >= 0:
-		i.Causes[at] = withNames(i.Causes[at], cause, "nodes", "members", "addresses", "daemons")
-	case weight(cause) == weight(i.GetCauses()[0]) && len(i.GetCauses()) < mostCauses:
-		i.Causes = append(i.Causes, cause)
-	}
-}
-
-// sameCause reports whether one cause can stand for another. The message of a node changes over time, but
-// it says nothing about a node with another message.
-func sameCause(a, b *v1.Reason) bool {
-	if a.GetCode() != b.GetCode() {
-		return false
-	}
-	if agenttext.Fault(diagnosis.Quoted(a), nil) == agenttext.Fault(diagnosis.Quoted(b), nil) {
-		return true
-	}
-	known, nodes := subject.Nodes(a), subject.Nodes(b)
-	return len(nodes) == 0 || slices.Contains(known, nodes[0])
-}
-
-// addObstacles records the first obstacle of each code.
-func addObstacles(i *v1.Incident, obstacles []*v1.Reason) {
-	for _, r := range obstacles {
-		if slice.Find(i.GetObstacles(), (*v1.Reason).GetCode, r.GetCode()) == nil {
-			i.Obstacles = append(i.Obstacles, r)
-		}
-	}
 }

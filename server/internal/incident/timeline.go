@@ -22,14 +22,31 @@ const (
 	sameStep = 10 * time.Second
 )
 
-// step is a line of a timeline. A minor one is left out first.
+// step is a line of a timeline.
 type step struct {
 	*v1.IncidentStep
-	minor bool
+	importance importance
+	// began is the time of the first event that it stands for.
+	began time.Time
+}
+
+// importance says which steps a long timeline leaves out first.
+type importance int
+
+const (
+	minor importance = iota - 1
+	usual
+	// essential are the causes, the beginning and the end of the worst effect, and the end.
+	essential
+)
+
+func (s step) as(is importance) step {
+	s.importance = is
+	return s
 }
 
 func newStep(at *timestamppb.Timestamp, message *v1.Reason) step {
-	return step{IncidentStep: &v1.IncidentStep{Time: at, Message: message, Count: 1}}
+	return step{IncidentStep: &v1.IncidentStep{Time: at, Message: message, Count: 1}, began: at.AsTime()}
 }
 
 // During reports whether an event may belong to the timeline of an incident.
@@ -59,13 +76,13 @@ func findings(i *v1.Incident, events []*v1.Event) (all []step) {
 	if i.GetKind() == Planned {
 		return nil // the operator's command is the first step
 	}
-	named := map[string]bool{}
+	var named []*v1.Reason
 	var lastGap uint32
 	for _, e := range events {
 		then := e.GetIncident()
 		if then.GetKind() == Unknown {
 			if overlap(i, then) && then.GetId() != lastGap { // a gap has two events
-				all = append(all, newStep(then.GetStartTime(), then.GetCauses()[0]))
+				all = append(all, newStep(then.GetStartTime(), then.GetCauses()[0]).as(essential))
 			}
 			lastGap = then.GetId()
 			continue
@@ -78,10 +95,14 @@ func findings(i *v1.Incident, events []*v1.Event) (all []step) {
 			at = i.GetStartTime()
 		}
 		for _, r := range slices.Concat(then.GetCauses(), then.GetObstacles()) {
-			if !named[r.GetCode()] {
-				named[r.GetCode()] = true
-				all = append(all, newStep(at, noticed(r)))
+			if indexOfCause(named, r) >= 0 {
+				continue
 			}
+			s := newStep(at, noticed(r))
+			if len(named) == 0 || indexOfCause(i.GetCauses(), r) >= 0 {
+				s.importance = essential
+			}
+			named, all = append(named, r), append(all, s)
 		}
 	}
 	return all
@@ -116,22 +137,26 @@ func effects(i *v1.Incident) (all []step) {
 		}
 		isNews := p.GetEffect().GetCode() != reasons.EffectNone || harm.Of(before) > harm.Rank(reasons.EffectServed)
 		if i.GetKind() == Fault && isNews {
-			all = append(all, newStep(p.GetStartTime(), reasons.With(reasons.New(code), p.GetEffect())))
+			s := newStep(p.GetStartTime(), reasons.With(reasons.New(code), p.GetEffect()))
+			if subject.Is(i.GetEffect(), p.GetEffect().GetCode(), before.GetCode()) {
+				s.importance = essential
+			}
+			all = append(all, s)
 		}
 		before = p.GetEffect()
 	}
 	if i.GetEndTime() != nil {
-		all = append(all, newStep(i.GetEndTime(), reasons.New(reasons.IncidentOver)))
+		all = append(all, newStep(i.GetEndTime(), reasons.New(reasons.IncidentOver)).as(essential))
 	}
 	return all
 }
 
-// counted keeps only the first of equal steps, with their number.
+// counted keeps only the first of equal steps, with their number. A more important one gets its own line.
 func counted(all []step) (kept []step) {
 	first := map[string]step{}
 	for _, s := range all {
 		key := s.GetActor() + " " + reasons.Key(s.GetMessage())
-		if known, repeats := first[key]; repeats {
+		if known, repeats := first[key]; repeats && s.importance <= known.importance {
 			known.Count++
 			continue
 		}
@@ -141,15 +166,14 @@ func counted(all []step) (kept []step) {
 	return kept
 }
 
-// shortened leaves out the last minor steps, and then those in the middle.
+// shortened leaves out the least important steps, the latest first. The last step always stays.
 func shortened(all []step) []step {
-	for at := len(all) - 1; at >= 0 && len(all) > mostSteps; at-- {
-		if all[at].minor {
-			all = slices.Delete(all, at, at+1)
+	for least := minor; least <= essential; least++ {
+		for at := len(all) - 2; at >= 0 && len(all) > mostSteps; at-- {
+			if all[at].importance == least {
+				all = slices.Delete(all, at, at+1)
+			}
 		}
-	}
-	if len(all) > mostSteps {
-		all = slices.Delete(all, mostSteps/2, len(all)-mostSteps/2)
 	}
 	return all
 }

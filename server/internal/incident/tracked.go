@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -46,8 +47,22 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	if i.beganWithItsMember(now) && effect.GetCode() == reasons.EffectMayFail {
 		i.Periods[0].Effect = effect
 	}
+	i.chooseMainCause(origins, nodes)
 	setEffect(i.Incident, effect, now)
 	return effect
+}
+
+// chooseMainCause puts the cause of the worst effect first. Of several, it takes the one with most nodes.
+func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string) {
+	worst := harm.Of(i.GetEffect())
+	for _, o := range origins {
+		first := i.GetCauses()[0]
+		order := cmp.Or(cmp.Compare(harm.Of(o.effect), worst), cmp.Compare(len(nodes[o]), len(subject.Nodes(first))))
+		if order > 0 && weight(o.cause) == weight(first) {
+			putFirst(i.Incident, onlyAbout(o.cause, nodes[o]))
+			worst = harm.Of(o.effect)
+		}
+	}
 }
 
 // beganWithItsMember reports whether a silent host has so far shown only as a silent member. A new leader

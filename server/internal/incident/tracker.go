@@ -71,9 +71,14 @@ func (t *Tracker) Learn(events []*v1.Event) {
 
 // NoLeader records a time in which nobody observed the cluster.
 func (t *Tracker) NoLeader(from, until time.Time) {
-	if until.Sub(from) >= ShortestGap {
-		t.add(WithoutLeader(from, timestamppb.New(until)), until)
+	if until.Sub(from) < ShortestGap {
+		return
 	}
+	gap := WithoutLeader(from, timestamppb.New(until))
+	for _, i := range t.recent {
+		Interrupt(i.Incident, gap)
+	}
+	t.add(gap, until)
 }
 
 func (t *Tracker) add(i *v1.Incident, now time.Time) *tracked {

@@ -177,11 +177,13 @@ func TestClientsFailFromTheFirstSignOfTheLeadersLostHost(t *testing.T) {
 func TestAHostWhosePortsCloseBeforeItIsDownFlapsInOneIncident(t *testing.T) {
 	n := newNight()
 	for range 2 {
-		n.pass(2*time.Second, sick("a"))
+		closed := sick("a")
+		closed.Cause.Args["agent_gone"] = "true"
+		n.pass(2*time.Second, closed)
 		n.pass(58*time.Second, down("a"))
 		n.pass(time.Minute)
 	}
-	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 2 3m0s")
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 2 3m0s")
 }
 
 func TestATimelineSaysThatAQueueDidNotMove(t *testing.T) {
@@ -230,5 +232,44 @@ func TestTheMessageOfOneNodeIsNotToldOfOthers(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{"mail-1,mail-2", "mail-3"}) {
 		t.Errorf("the causes are about %q", got)
+	}
+}
+
+func TestAnOutageAmongOtherFaultsHasItsOwnCauseTimeAndSteps(t *testing.T) {
+	n := newNight()
+	noise := func() {
+		for i := range mostSteps {
+			actor := fmt.Sprint(len(n.events), i)
+			n.events = append(n.events, &v1.Event{Time: timestamppb.New(n.now), Kind: fsm.EventNodeCordoned, Node: "a", Actor: actor})
+		}
+	}
+	noise()
+	n.pass(20*time.Second, down("a"))
+	n.pass(5*time.Second, finding(reasons.NodeDown, "a", reasons.EffectUnserved), storeOutage("b,c,d"))
+	n.changeLeader()
+	n.now = n.now.Add(time.Minute)
+	n.tracker.NoLeader(n.now.Add(-time.Minute), n.now)
+	n.pass(time.Minute, down("a"))
+	noise()
+	n.pass(time.Minute)
+
+	slices.Reverse(n.events)
+	i := In(n.events)[1]
+	var outage time.Duration
+	for _, p := range i.GetPeriods() {
+		if p.GetEffect().GetCode() == reasons.EffectUnserved {
+			outage += p.GetEndTime().AsTime().Sub(p.GetStartTime().AsTime())
+		}
+	}
+	if i.GetCauses()[0].GetCode() != reasons.DaemonFails || outage != 5*time.Second {
+		t.Errorf("the outage lasts %s in %v", outage, i)
+	}
+	steps, _ := Timeline(i, n.events)
+	for _, code := range []string{reasons.DaemonFails, reasons.EffectUnserved, reasons.IncidentNoLeader, reasons.EffectServed} {
+		at := slices.IndexFunc(steps, func(s *v1.IncidentStep) bool { return subject.Has(s.GetMessage(), code) })
+		if at < 0 {
+			t.Fatalf("%s is not among %v", code, steps)
+		}
+		steps = steps[at:]
 	}
 }

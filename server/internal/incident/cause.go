@@ -1,0 +1,74 @@
+package incident
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/agenttext"
+	"roster/internal/diagnosis"
+	"roster/internal/slice"
+	"roster/internal/subject"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
+)
+
+// withNames returns a reason that also has the names in some lists of another one.
+func withNames(r, other *v1.Reason, lists ...string) *v1.Reason {
+	r = proto.CloneOf(r)
+	for _, list := range lists {
+		if r.GetArgs()[list] != "" {
+			r.Args[list] = reasons.List(problems.Sorted(append(subject.Values(r, list), subject.Values(other, list)...)))
+		}
+	}
+	return r
+}
+
+// addCause records a cause. An incident keeps only those that explain most.
+func addCause(i *v1.Incident, cause *v1.Reason) {
+	at := indexOfCause(i.GetCauses(), cause)
+	switch {
+	case len(i.GetCauses()) == 0 || weight(cause) > weight(i.GetCauses()[0]):
+		i.Causes = []*v1.Reason{cause}
+	case at >= 0:
+		i.Causes[at] = withNames(i.Causes[at], cause, "nodes", "members", "addresses", "daemons")
+	case weight(cause) == weight(i.GetCauses()[0]) && len(i.GetCauses()) < mostCauses:
+		i.Causes = append(i.Causes, cause)
+	}
+}
+
+// putFirst makes a cause the main one. If it had no room, the last one is left out.
+func putFirst(i *v1.Incident, cause *v1.Reason) {
+	if at := indexOfCause(i.GetCauses(), cause); at >= 0 {
+		cause = i.Causes[at]
+		i.Causes = slices.Delete(i.Causes, at, at+1)
+	}
+	i.Causes = slices.Insert(i.Causes[:min(len(i.Causes), mostCauses-1)], 0, cause)
+}
+
+func indexOfCause(all []*v1.Reason, cause *v1.Reason) int {
+	return slices.IndexFunc(all, func(known *v1.Reason) bool { return sameCause(known, cause) })
+}
+
+// sameCause reports whether one cause can stand for another. The message of a node changes over time, but
+// it says nothing about a node with another message.
+func sameCause(a, b *v1.Reason) bool {
+	if a.GetCode() != b.GetCode() {
+		return false
+	}
+	if agenttext.Fault(diagnosis.Quoted(a), nil) == agenttext.Fault(diagnosis.Quoted(b), nil) {
+		return true
+	}
+	known, nodes := subject.Nodes(a), subject.Nodes(b)
+	return len(nodes) == 0 || slices.Contains(known, nodes[0])
+}
+
+// addObstacles records the first obstacle of each code.
+func addObstacles(i *v1.Incident, obstacles []*v1.Reason) {
+	for _, r := range obstacles {
+		if slice.Find(i.GetObstacles(), (*v1.Reason).GetCode, r.GetCode()) == nil {
+			i.Obstacles = append(i.Obstacles, r)
+		}
+	}
+}
