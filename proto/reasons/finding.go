@@ -31,7 +31,7 @@ var findingTexts = map[string]string{
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
 	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,
-	EffectUnknown:    `unknown; Roster cannot see {{if .nodes}}whether {{nodes . "still serves" "still serve"}}{{else}}which nodes serve{{end}}`,
+	EffectUnknown:    `unknown; Roster cannot see {{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} cannot be delivered{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
 
