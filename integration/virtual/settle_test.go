@@ -38,8 +38,14 @@ func (w *world) settle(zero time.Time) {
 	}
 	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
 	began := time.Now()
-	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
+	countsFrom := began.Add(aftermath)
+	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(countsFrom) {
+		before := time.Now()
 		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
+		// Only an order takes time. A status from before it does not show what it has set off.
+		if now := time.Now(); now.After(before) && now.After(countsFrom) {
+			countsFrom = now
+		}
 	}
 	w.readIncidents(zero)
 	w.locked(func() {
@@ -55,7 +61,7 @@ func (w *world) settled(since time.Time) (is bool) {
 		for name, s := range w.said.GetServices() {
 			inForce[judge.Part{Service: name}] = int(s.GetFloorInForce())
 		}
-		is = judge.Settled(w.learnt.demands, inForce, w.learnt.look, w.learnt.said) && w.faults == 0 && !w.hasMail() && w.learnt.said.Asked.After(since.Add(aftermath))
+		is = judge.Settled(w.learnt.demands, inForce, w.learnt.look, w.learnt.said) && w.faults == 0 && !w.hasMail() && w.learnt.said.Asked.After(since)
 	})
 	return is
 }

@@ -3,6 +3,7 @@ cluster imap seed=1
 host mail-1 region=a store=a zone=a1
 host mail-2 region=a store=a zone=a1
 host mail-3 region=a store=a zone=a1
+0s load for=20s total=90
 1s power-off mail-1 for=20s
 18s restore after=35s
 22s load for=50s total=300
