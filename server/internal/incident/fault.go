@@ -73,12 +73,18 @@ func weight(cause *v1.Reason) int {
 	return 2
 }
 
-// patience returns how long a fault must last to be recorded. Agents restart and services start for the
-// first time without any harm.
+func (o *origin) isOfMembers() bool {
+	return subject.Is(o.cause, reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached)
+}
+
+// patience returns how long a fault must last to be recorded. Agents and members restart, and services
+// start for the first time, without any harm.
 func (o *origin) patience() time.Duration {
 	switch {
 	case weight(o.cause) == 0 && o.firstStart:
 		return 30 * time.Second
+	case o.isOfMembers():
+		return 15 * time.Second
 	case weight(o.cause) == 0, subject.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
 		return 5 * time.Second
 	case o.kind == Fault && subject.Is(o.effect, reasons.EffectNone, reasons.EffectUnknown):

@@ -165,8 +165,11 @@ func (s *sighting) counts() bool {
 // admit gives an incident to each waiting fault that has lasted long enough.
 func (t *Tracker) admit(now time.Time) {
 	before, again := t.earlierIncidents()
+	// A silent member is the first sign of its lost host, so that incident begins with it.
+	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
 	t.waiting = slices.DeleteFunc(t.waiting, func(s *sighting) bool {
-		if !s.counts() {
+		isFirstSign := hostIsLost && s.isOfMembers()
+		if !s.counts() && !isFirstSign {
 			return false
 		}
 		i := t.beganWith(s)
