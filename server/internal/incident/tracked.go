@@ -65,6 +65,16 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 	}
 }
 
+// continuesWith reports whether a fault with one of its keys belongs to an incident. After its node has
+// worked again, a fault of another kind does not.
+func (i *tracked) continuesWith(f fault) bool {
+	return isActive(i.Incident) || !subject.Is(f.cause, serviceFaults...) || i.hasCauseLike(f.cause)
+}
+
+func (i *tracked) hasCauseLike(cause *v1.Reason) bool {
+	return slices.ContainsFunc(i.GetCauses(), func(known *v1.Reason) bool { return isSilence(known) == isSilence(cause) })
+}
+
 // beganWithItsMember reports whether a silent host has so far shown only as a silent member. A new leader
 // gives agents time to reconnect, but clients have failed there meanwhile.
 func (i *tracked) beganWithItsMember(now time.Time) bool {

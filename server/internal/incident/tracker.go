@@ -127,7 +127,7 @@ func (t *Tracker) known(all []fault) (present map[*tracked][]fault, others []fau
 	}
 	present = map[*tracked][]fault{}
 	for _, f := range all {
-		if i := owners[f.key]; i != nil {
+		if i := owners[f.key]; i != nil && i.continuesWith(f) {
 			present[i] = append(present[i], f)
 		} else {
 			others = append(others, f)
@@ -177,8 +177,7 @@ func (t *Tracker) admit(now time.Time) {
 			if now.Sub(s.first) < gather {
 				return false
 			}
-			isAlike := func(cause *v1.Reason) bool { return isSilence(cause) == isSilence(s.cause) }
-			if again[earlier] && slices.ContainsFunc(earlier.GetCauses(), isAlike) {
+			if again[earlier] && earlier.hasCauseLike(s.cause) {
 				i, earlier.returned = earlier, s.first
 			}
 		}

@@ -273,3 +273,12 @@ func TestAnOutageAmongOtherFaultsHasItsOwnCauseTimeAndSteps(t *testing.T) {
 		steps = steps[at:]
 	}
 }
+
+func TestAHostThatHasJustReturnedIsNotBlamedForAnOutageOfTheStore(t *testing.T) {
+	n := newNight()
+	n.pass(30*time.Second, down("a"))
+	n.pass(8 * time.Second)
+	n.pass(40*time.Second, storeOutage("a,b,c"))
+	n.pass(time.Minute)
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 30s", "a,b,c DAEMON_FAILS EFFECT_UNSERVED 1 40s")
+}
