@@ -137,6 +137,9 @@ func (c *Client) verifyCertificate(state tls.ConnectionState) error {
 	if slices.ContainsFunc(c.Names, func(name string) bool { return leaf.VerifyHostname(name) == nil }) {
 		return nil
 	}
+	if len(leaf.DNSNames) == 0 {
+		return &Error{Obstacle: untrusted, Answer: "the certificate has no DNS name, and its CN does not count; fix: issue one with a subjectAltName"}
+	}
 	answer := fmt.Sprintf("the certificate is for %q, not for %s", leaf.DNSNames[:min(len(leaf.DNSNames), 3)], c.ServerName)
 	if c.Node != "" {
 		answer += "; fix: if that name is yours, give it as --tls-name"
