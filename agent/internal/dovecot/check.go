@@ -44,7 +44,9 @@ func (s *Server) CheckParts() []checkpart.Part {
 	users := lookupPart(checkpart.UserLookup, authsocket.UserDB, "the user database answers for a new name")
 	passwords := lookupPart(checkpart.PasswordLookup, authsocket.PassDB, "the password database answers for a new name")
 	passwords.MayNotFit = true // some databases answer only together with a password
-	return append(store.Parts(), users, passwords, checkpart.WithoutLogin(""))
+	login := checkpart.WithoutLogin("")
+	login.Does += ", but not in a pool with `users`"
+	return append(store.Parts(), users, passwords, login)
 }
 
 // Envelope implements envelope.Adviser. The name never changes, since a static userdb knows every name,
