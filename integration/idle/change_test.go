@@ -142,7 +142,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	if !uploader.wait() {
 		t.Error("the session of the upload ended without a goodbye")
 	}
-	files, _ := filepath.Glob(filepath.Join(c.Dir, at, "mail", "uploader", "[cn][ue][rw]", "*"))
+	files, _ := filepath.Glob(filepath.Join(c.Dir, at, "mail", "ann", "[cn][ue][rw]", "*"))
 	if len(files) != 1 {
 		t.Fatalf("the mailbox of the upload has the files %v", files)
 	}
