@@ -1,8 +1,8 @@
 # With `repair: approve`, a drain does not close the last node that works after its peer has died.
 cluster imap smtp-inbound round-trip=100 seed=1798850193157 users=manual
-host mail-1 member=m2 region=c store=a zone=c1
-host mail-2 member=m3 region=b store=a zone=b1
-host mail-3 member=m1 region=a store=a zone=a2
+host mail-1 region=c store=a zone=c1
+host mail-2 region=b store=a zone=b1
+host mail-3 region=a store=a zone=a2
 2s confirm-off mail-1 for=12s
 3s apply t2
 1m10s apply t3
