@@ -34,8 +34,9 @@ func login(address, user string) (*session, error) {
 	return s, nil
 }
 
-// ask sends text, and reads up to a line with a prefix.
+// ask sends text, and reads up to a line with a prefix. It fails if the server refuses the command.
 func (s *session) ask(text, prefix string) error {
+	tag, _, _ := strings.Cut(text, " ")
 	_ = s.SetDeadline(time.Now().Add(bound))
 	if _, err := io.WriteString(s, text); err != nil {
 		return err
@@ -47,6 +48,9 @@ func (s *session) ask(text, prefix string) error {
 		}
 		if strings.HasPrefix(line, prefix) {
 			return s.SetDeadline(time.Time{})
+		}
+		if strings.HasPrefix(line, tag+" NO") || strings.HasPrefix(line, tag+" BAD") {
+			return fmt.Errorf("waiting for %q, the server said %q", prefix, line)
 		}
 	}
 }

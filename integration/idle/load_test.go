@@ -13,6 +13,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/daemons"
 	"roster/integration/haproxy"
+	"roster/integration/internal/platform/accounts"
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/proto/pause"
@@ -56,7 +57,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	connect := func(count int) (on map[string]int) {
 		on = map[string]int{}
 		for range count {
-			s, err := login(public, fmt.Sprintf("user%d", len(open)))
+			s, err := login(public, accounts.User(len(open)))
 			if err != nil {
 				t.Fatalf("session %d: %v", len(open), err)
 			}
