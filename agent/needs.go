@@ -28,8 +28,8 @@ type daemonState struct {
 	// changed has one element if the state of a dependent has changed.
 	changed chan struct{}
 	// observed is false until the first put.
-	observed, runs, shouldRun atomic.Bool
-	health                    *monitor.Daemon
+	observed, runs, shouldRun, hasWork atomic.Bool
+	health                             *monitor.Daemon
 }
 
 // newDaemonStates returns the state of each daemon. The config has no cycle of needs.
@@ -55,12 +55,13 @@ func (a *Agent) newDaemonStates(daemons []*filev1.DaemonConfig) map[string]*daem
 	return all
 }
 
-// put stores whether the daemon runs, whether it should, and whether it certainly does not.
-func (d *daemonState) put(runs, shouldRun, down bool) {
+// put stores whether the daemon runs, whether it should, whether it has work, and whether it certainly does not run.
+func (d *daemonState) put(runs, shouldRun, hasWork, down bool) {
 	d.health.PutDown(down)
-	if d.observed.Load() && d.runs.Load() == runs && d.shouldRun.Load() == shouldRun {
+	if d.observed.Load() && d.runs.Load() == runs && d.shouldRun.Load() == shouldRun && d.hasWork.Load() == hasWork {
 		return
 	}
+	d.hasWork.Store(hasWork)
 	d.shouldRun.Store(shouldRun)
 	d.runs.Store(runs)
 	d.observed.Store(true)
@@ -72,15 +73,20 @@ func (d *daemonState) put(runs, shouldRun, down bool) {
 // need says why the daemon must run without a service.
 func (d *daemonState) need() (need decide.Need) {
 	if hasUsers, _ := d.health.Users(); hasUsers {
-		return decide.Need{Why: "its users have not moved yet", Sure: true, HasUsers: true}
+		return decide.Need{Why: "its users have not moved yet", Sure: true, InUse: true, HasUsers: true}
+	}
+	for _, other := range d.dependents {
+		goal, _ := d.a.held.GoalOf(other.name) // its worker may not have seen the newest set yet
+		if other.hasWork.Load() || goal.Starts() {
+			return decide.Need{Why: other.name + " needs it", Sure: true, InUse: true}
+		}
 	}
 	if d.keepRunning {
 		return decide.Need{Why: "it has `keep_running`", Sure: true}
 	}
 	for _, other := range d.dependents {
 		unknown := !other.observed.Load()
-		goal, _ := d.a.held.GoalOf(other.name) // its worker may not have seen the newest set yet
-		if other.runs.Load() || other.shouldRun.Load() || other.keepRunning || goal.Starts() {
+		if other.runs.Load() || other.shouldRun.Load() || other.keepRunning {
 			return decide.Need{Why: other.name + " needs it", Sure: true}
 		}
 		if unknown {

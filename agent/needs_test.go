@@ -118,3 +118,41 @@ func TestAMaintenanceReplacesDaemonsThatRunWithoutServing(t *testing.T) {
 		r.waitFor("both run again", func() bool { return running() == "ab" && stopped(false) })
 	})
 }
+
+func TestOnADrainedNodeOnlyWorkStartsADaemon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, running := idleFixture(t)
+		r.cfg.Daemons[0].KeepRunning, r.cfg.Daemons[0].Needs = new(true), []string{"b"}
+		operatorStops := func(name string) {
+			if err := r.cfg.Drivers[name].Set(t.Context(), nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		staysAt := func(want string) {
+			t.Helper()
+			if advance(2 * time.Minute); running() != want {
+				t.Fatalf("%q runs, want %q", running(), want)
+			}
+		}
+		withDrain := func(s *v1.AssignmentSet) *v1.AssignmentSet {
+			s.Drain = true
+			return s
+		}
+		m := r.net.member(t, "127.0.0.1:1")
+		m.sendSet(withDrain(set(1, "a", serving))) // the drain waits for a floor
+		r.start()
+		staysAt("ab")
+		operatorStops("b")
+		staysAt("ab")
+
+		m.sendSet(withDrain(set(2)))
+		staysAt("ab")
+		operatorStops("b")
+		staysAt("a")
+		operatorStops("a")
+		staysAt("")
+
+		m.sendSet(set(2)) // the end of a drain does not raise the generation
+		staysAt("ab")
+	})
+}

@@ -49,7 +49,7 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 	w.watch.tellQueue(d, all)
 	shouldRun := all.Set().Runs()
 	fails := d.Seen.Crashed || shouldRun && w.retry.Why != "" && !w.retry.portTaken
-	w.state.put(w.process.runs, shouldRun, fails && !w.process.runs)
+	w.state.put(w.process.runs, shouldRun, all.HasWork(), fails && !w.process.runs)
 }
 
 // notKept returns an error if an idle daemon could not be started. No service fails then, so

@@ -18,6 +18,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// drainCapability is the first capability of agents that know AssignmentSet.drain.
+const drainCapability = 4
+
 // version orders the sets of a node. An agent never accepts an older set.
 type version struct{ epoch, generation uint64 }
 
@@ -31,6 +34,7 @@ type agentUpdate struct {
 	version
 	observe      bool
 	keepQueue    bool
+	drain        bool
 	freezes      []nodeFreeze
 	supersedes   *v1.SetVersion
 	placedTasks  []string
@@ -44,6 +48,7 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 		version:    version{state.Cluster().GetEpoch(), node.GetGeneration()},
 		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
 		keepQueue:  maintenance.KeepsQueue(node),
+		drain:      node.GetSettings().GetDrain() != nil && node.GetAgentCapability() >= drainCapability,
 		freezes:    freezesOf(freezes, node),
 		supersedes: node.GetSupersedes(),
 		leastDelay: leastDelay(state, node),
@@ -64,8 +69,9 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 	if w.version != sent.version {
 		return sent.before(w.version)
 	}
-	return w.observe != sent.observe || w.keepQueue != sent.keepQueue || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes) ||
-		!slices.Equal(w.placedTasks, sent.placedTasks) || !slices.Equal(w.standbyTasks, sent.standbyTasks)
+	sameFlags := w.observe == sent.observe && w.keepQueue == sent.keepQueue && w.drain == sent.drain
+	sameTasks := slices.Equal(w.placedTasks, sent.placedTasks) && slices.Equal(w.standbyTasks, sent.standbyTasks)
+	return !sameFlags || !sameTasks || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes)
 }
 
 // message returns the set of a node. now is the cluster's time.
@@ -75,7 +81,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
-		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks, KeepQueue: w.keepQueue,
+		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks, KeepQueue: w.keepQueue, Drain: w.drain,
 	}}}
 }
 

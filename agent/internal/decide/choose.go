@@ -40,6 +40,12 @@ func (all Choices) Set() daemon.Set {
 	return set
 }
 
+// HasWork reports whether the daemon runs for a service or its queue, and is not just idle.
+func (all Choices) HasWork() bool {
+	_, idle := all[daemon.Idle]
+	return !idle && all.Set().Runs()
+}
+
 // Accepts reports whether the service keeps accepting new sessions.
 func (c Choice) Accepts() bool { return c.Mode == daemon.Open && !c.Drains }
 

@@ -14,6 +14,8 @@ type Goal struct {
 	// services.
 	Known    bool
 	Services map[string]Request
+	// NodeDrains means that the node has a drain, so an operator may be working on the host.
+	NodeDrains bool
 	// StopsDaemon means that a maintenance replaces the daemon, so it must not run without a service.
 	StopsDaemon bool
 	// KeepsQueue means that a maintenance leaves queued mail on the disk.
@@ -66,7 +68,8 @@ func (r Restraint) Forbids(wanted v1.Wanted) bool {
 
 // Equal reports whether both goals have the same requests.
 func (g Goal) Equal(other Goal) bool {
-	return g.Known == other.Known && g.StopsDaemon == other.StopsDaemon && g.KeepsQueue == other.KeepsQueue && maps.Equal(g.Services, other.Services)
+	sameOrders := g.NodeDrains == other.NodeDrains && g.StopsDaemon == other.StopsDaemon && g.KeepsQueue == other.KeepsQueue
+	return g.Known == other.Known && sameOrders && maps.Equal(g.Services, other.Services)
 }
 
 // asks reports whether one of the requests fits.

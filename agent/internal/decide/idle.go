@@ -15,6 +15,8 @@ type Need struct {
 	// Sure is false if the state of a daemon that needs it is unknown. That is enough to keep it,
 	// but not to start it.
 	Sure bool
+	// InUse is true if clients or queued mail depend on it now.
+	InUse bool
 	// HasUsers is true if other hosts pass sessions to it, which a new process would end.
 	HasUsers bool
 }
@@ -54,6 +56,9 @@ func (d Daemon) keepRunning(all Choices) {
 // mayStartIdle reports whether the agent may start a daemon that has no service. A freeze
 // allows at most the restart after a crash.
 func (d Daemon) mayStartIdle() bool {
+	if d.Goal.NodeDrains && !d.Need.InUse {
+		return false // the operator may have stopped it to work on it
+	}
 	return d.Need.Sure && d.Goal.Known && !d.Unmanaged && !slices.ContainsFunc(d.Services, func(s Service) bool {
 		return s.Asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Asked.Blocked.Why != "" && !d.Seen.Crashed
 	})

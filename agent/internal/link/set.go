@@ -70,15 +70,20 @@ func (h *HeldSet) validate(set *v1.AssignmentSet) error {
 	switch same := versionOf(set) == versionOf(h.set); {
 	case h.set == nil || replaces(set, h.set):
 		return nil
-	case same && set.GetKeepQueue() != h.set.GetKeepQueue():
-		return nil
-	case same && set.GetObserve() == h.set.GetObserve() && len(set.GetFreezes())+len(h.set.GetFreezes()) == 0 &&
-		slices.Equal(set.GetPlacedTasks(), h.set.GetPlacedTasks()) && slices.Equal(set.GetStandbyTasks(), h.set.GetStandbyTasks()):
+	case same && sameConditions(set, h.set):
 		return errHeld
 	case same:
-		return nil // the assignments are the same, but the mode, the freezes or the facts about tasks may differ
+		return nil
 	}
 	return fmt.Errorf("%w: %s, held is %s", errOlder, versionOf(set), versionOf(h.set))
+}
+
+// sameConditions compares the parts of two sets that can change without a new version. Freezes
+// never count as the same, since each set says how long they still last.
+func sameConditions(a, b *v1.AssignmentSet) bool {
+	sameFlags := a.GetObserve() == b.GetObserve() && a.GetKeepQueue() == b.GetKeepQueue() && a.GetDrain() == b.GetDrain()
+	sameTasks := slices.Equal(a.GetPlacedTasks(), b.GetPlacedTasks()) && slices.Equal(a.GetStandbyTasks(), b.GetStandbyTasks())
+	return sameFlags && sameTasks && len(a.GetFreezes())+len(b.GetFreezes()) == 0
 }
 
 // replace replaces the held set with one that validate has accepted.
@@ -95,7 +100,10 @@ func (h *HeldSet) replace(set *v1.AssignmentSet, r changeLimits) {
 func (h *HeldSet) updateGoals() {
 	h.serial++
 	for _, g := range h.goals {
-		next := decide.Goal{Known: h.set != nil, StopsDaemon: h.set.GetStopDaemons(), KeepsQueue: h.set.GetKeepQueue(), Services: g.requests(h.set, h.limits)}
+		next := decide.Goal{
+			Known: h.set != nil, Services: g.requests(h.set, h.limits),
+			NodeDrains: h.set.GetDrain(), StopsDaemon: h.set.GetStopDaemons(), KeepsQueue: h.set.GetKeepQueue(),
+		}
 		if !next.Equal(g.Goal) {
 			g.supersede()
 			next.Serial, next.Set = h.serial, versionOf(h.set).String()

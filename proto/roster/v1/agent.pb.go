@@ -588,7 +588,11 @@ type AssignmentSet struct {
 	StandbyTasks []string `protobuf:"bytes,63,rep,name=standby_tasks,json=standbyTasks,proto3" json:"standby_tasks,omitempty"`
 	// A maintenance leaves queued mail on the disk. So a drain waits only for the
 	// deliveries that have begun. Only agents with capability 4 get it.
-	KeepQueue     bool `protobuf:"varint,64,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
+	KeepQueue bool `protobuf:"varint,64,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
+	// The node has a drain, so an operator may stop its daemons to work on them.
+	// The agent starts only those that a service or queued mail needs. Only agents
+	// with capability 4 get it.
+	Drain         bool `protobuf:"varint,65,opt,name=drain,proto3" json:"drain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,6 +707,13 @@ func (x *AssignmentSet) GetStandbyTasks() []string {
 func (x *AssignmentSet) GetKeepQueue() bool {
 	if x != nil {
 		return x.KeepQueue
+	}
+	return false
+}
+
+func (x *AssignmentSet) GetDrain() bool {
+	if x != nil {
+		return x.Drain
 	}
 	return false
 }
@@ -1178,7 +1189,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0euser_groupings\x18\a \x03(\v2%.roster.v1.Welcome.UserGroupingsEntryR\ruserGroupings\x1aU\n" +
 	"\x12UserGroupingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x13.roster.v1.GroupingR\x05value:\x028\x01\"\xc3\x03\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x13.roster.v1.GroupingR\x05value:\x028\x01\"\xd9\x03\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -1197,7 +1208,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\fplaced_tasks\x18> \x03(\tR\vplacedTasks\x12#\n" +
 	"\rstandby_tasks\x18? \x03(\tR\fstandbyTasks\x12\x1d\n" +
 	"\n" +
-	"keep_queue\x18@ \x01(\bR\tkeepQueue\"\x80\x02\n" +
+	"keep_queue\x18@ \x01(\bR\tkeepQueue\x12\x14\n" +
+	"\x05drain\x18A \x01(\bR\x05drain\"\x80\x02\n" +
 	"\x0eFrozenServices\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
