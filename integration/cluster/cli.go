@@ -106,6 +106,13 @@ func (c *Cluster) CLI(args ...string) Result {
 	return RunWith(c.t, c.environment(), args...)
 }
 
+// Shell runs a script in the cluster's folder, with `roster` as in CLI. It ends at the first failure.
+func (c *Cluster) Shell(script string) Result {
+	c.t.Helper()
+	const setup = `cd "$1"; program=$2; roster() { "$program" "$@"; }` + "\n"
+	return run(c.t, "bash", c.environment(), []string{"-ec", setup + script, "bash", c.Dir, Binary(c.t)})
+}
+
 // Background starts a command against the cluster. It runs until the test ends.
 func (c *Cluster) Background(name string, args ...string) *Process {
 	c.t.Helper()

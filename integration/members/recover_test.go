@@ -9,6 +9,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/internal/manual"
 )
 
 func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
@@ -50,8 +51,10 @@ func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 	}
 	wantWords(t, result.Stdout, "last entry", "of term", "forgotten", gone[0].Name, gone[1].Name)
 	wantWords(t, result.Stderr, "nothing was changed", "--yes")
+	shown := manual.Read(t, "../..", "docs/troubleshoot/lost-quorum.md").Examples()
+	shown[0].Check(t, result.Stdout)
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes").OK(t)
-	t.Log(result)
+	shown[1].Check(t, result.Stdout)
 	wantWords(t, result.Stdout, "last entry", "committed", "lost", "roster server --data", "move its data folder away", "roster join")
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes")
 	if result.Code != 1 {

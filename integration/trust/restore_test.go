@@ -10,6 +10,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/internal/manual"
 )
 
 func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
@@ -18,14 +19,17 @@ func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
 	c := cluster.New(t, cluster.Options{Validity: time.Hour, Members: 1})
 	agent := c.StartAgents(bound, cluster.Builtin(t, "node-1", "eu", "1", "imap"))[0]
 	user, passphrase := createUser(t, c, "anna"), []string{"ROSTER_PASSPHRASE=correct horse battery staple"}
-	snapshot, recovery := filepath.Join(c.Dir, "snapshot"), filepath.Join(c.Dir, "recovery")
+	snapshot, recovery := filepath.Join(c.Dir, "snapshot"), filepath.Join(c.Dir, "mail.recovery")
 	c.CLI("member", "snapshot", "save", snapshot).OK(t)
 	admin := c.Admin()
-	cluster.RunWith(t, passphrase, "ca", "export", recovery, "--member", c.Members[0].Address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key).OK(t)
+	shown := manual.Read(t, "../..", "docs/operate/backups.md").Examples()
+	result := cluster.RunWith(t, passphrase, "ca", "export", recovery, "--member", c.Members[0].Address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key).OK(t)
+	shown[0].Check(t, result.Stdout)
 	c.Members[0].Kill()
 
 	restored := c.NewMember("restored", nil)
-	cluster.RunWith(t, passphrase, append([]string{"member", "restore", "--from", snapshot, "--recovery-file", recovery}, restored.Place()...)...).OK(t)
+	result = cluster.RunWith(t, passphrase, append([]string{"member", "restore", "--from", snapshot, "--recovery-file", recovery}, restored.Place()...)...).OK(t)
+	shown[1].Check(t, result.Stdout)
 	restored.Start()
 	c.Members = []*cluster.Member{restored}
 	cluster.Until(t, bound, "a user's certificate is still accepted", func() error {
