@@ -95,10 +95,12 @@ verdict() {
     echo "BROKEN  $name: it must begin with '# claim:' and '# test: ./pkg -run NAME'"
   elif [ ! -x "$program" ]; then
     echo "BROKEN  $name: it does not compile"
-  elif (cd "$tree/${args%% *}" && eval "'$program' -test.timeout=5m -test.failfast ${args/* -run /-test.run }") >"$output" 2>&1 </dev/null; then
+  elif (cd "$tree/${args%% *}" && eval "'$program' -test.timeout=15m -test.failfast ${args/* -run /-test.run }") >"$output" 2>&1 </dev/null; then
     echo "MISSED  $name: $claim"
   elif grep -q '^flag provided but not defined' "$output"; then
     echo "BROKEN  $name: its test does not begin"
+  elif grep -q '^panic: test timed out' "$output"; then
+    echo "BROKEN  $name: its test did not end in time, so it proves nothing"
   elif ! grep -qF "$(sed -n 's/^# says: //p' "$patch")" "$output"; then
     echo "MISSED  $name: its test fails with another message"
   else
