@@ -106,6 +106,12 @@ func (c *Cluster) CLI(args ...string) Result {
 	return RunWith(c.t, c.environment(), args...)
 }
 
+// CLIOf is like CLI with another build of roster.
+func (c *Cluster) CLIOf(program string, args ...string) Result {
+	c.t.Helper()
+	return run(c.t, program, c.environment(), args)
+}
+
 // Shell runs a script in the cluster's folder, with `roster` as in CLI. It ends at the first failure.
 func (c *Cluster) Shell(script string) Result {
 	c.t.Helper()
@@ -136,7 +142,7 @@ func (c *Cluster) JSON(into any, args ...string) error {
 // JSONOf is like JSON with another build of roster.
 func (c *Cluster) JSONOf(program string, into any, args ...string) error {
 	c.t.Helper()
-	result := run(c.t, program, c.environment(), append(args, "-o", "json"))
+	result := c.CLIOf(program, append(args, "-o", "json")...)
 	if err := json.Unmarshal([]byte(result.Stdout), into); err != nil {
 		return fmt.Errorf("%s: %w", result, err)
 	}

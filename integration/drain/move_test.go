@@ -16,6 +16,7 @@ import (
 	"roster/integration/daemons"
 	"roster/integration/netns"
 	"roster/integration/require"
+	"roster/internal/manual"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -194,7 +195,9 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 		s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held", "--timeout", "1s")
 		s.killTargetAndAgent(total-held, held)
 	}
-	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t), time.Since(began))
+	moved := s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t)
+	t.Log(moved, time.Since(began))
+	manual.Read(t, "../..", "docs/operate/queues.md").Examples()[0].Check(t, strings.ReplaceAll(moved.Stdout, "out-", "mail-"))
 	if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, `"hold"`) != held || strings.Count(list, "\n") != held {
 		t.Fatalf("after a move with --keep-held:\n%s", list)
 	}

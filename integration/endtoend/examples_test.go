@@ -1,6 +1,7 @@
 package endtoend
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ var asTyped = strings.NewReplacer(
 	"# then edit the file", "; sed -i '/name: imap/s/count: 2/count: 3/; /name: webdav/s/count: 2/count: 1/' mail.yaml",
 	"topology apply", "topology apply --yes",
 	"topology rollback", "topology rollback --yes",
+	"member leave", "member leave --yes",
 	"&& ssh", "&& echo",
 )
 
@@ -22,15 +24,37 @@ func TestTheExamplesForDailyWorkShowWhatTheCommandsPrint(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
 	c := cluster.Dev(t)
-	for _, page := range []string{"what-if", "changing-the-topology", "drains"} {
-		examples := manual.Read(t, "../..", "docs/operate/"+page+".md").Examples()
-		if len(examples) == 0 {
-			t.Errorf("%s has no example", page)
+	for _, page := range []string{"monitoring", "what-if", "changing-the-topology", "drains", "members"} {
+		runExamples(t, c, "service-specific", page)
+	}
+}
+
+func TestTheExamplesForLoadShowWhatTheCommandsPrint(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	c := cluster.Dev(t, "--model", "elastic")
+	c.Settled(tourBound, "elastic")
+	c.Shell("roster topology get > mail.yaml; roster dev load imap 9000").OK(t)
+	cluster.Until(t, tourBound, "the pool has grown, and every figure is known", func() error {
+		top := strings.Join(strings.Fields(c.CLI("top").Stdout), " ")
+		if !strings.Contains(top, "imap 5 9,000 0 ") {
+			return errors.New(top)
 		}
-		for _, example := range examples {
-			c.Settled(tourBound, "service-specific")
-			result := c.Shell(asTyped.Replace(example.Commands)).OK(t)
-			example.Check(t, strings.ReplaceAll(result.Stdout, "node-", "mail-"))
-		}
+		return nil
+	})
+	runExamples(t, c, "elastic", "load")
+}
+
+// runExamples runs the examples of a page in docs/operate. Each begins when the topology is settled.
+func runExamples(t *testing.T, c *cluster.Cluster, topology, page string) {
+	t.Helper()
+	examples := manual.Read(t, "../..", "docs/operate/"+page+".md").Examples()
+	if len(examples) == 0 {
+		t.Errorf("%s has no example", page)
+	}
+	for _, example := range examples {
+		c.Settled(tourBound, topology)
+		result := c.Shell(asTyped.Replace(example.Commands)).OK(t)
+		example.Check(t, strings.ReplaceAll(result.Stdout, "node-", "mail-"))
 	}
 }

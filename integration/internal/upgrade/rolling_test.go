@@ -19,6 +19,7 @@ import (
 	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/integration/session"
+	"roster/internal/manual"
 	"roster/internal/release"
 )
 
@@ -82,6 +83,7 @@ func upgradeFrom(t *testing.T, from release.Release) {
 		u.lead(c.Members[1])
 	})
 	check("with one new member", oldSchema)
+	manual.Read(t, root, "docs/operate/upgrades.md").Examples()[0].Check(t, c.CLIOf(current, "status").OK(t).Stdout)
 	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
 	if oldSchema >= 2 {
 		u.useSchema2(agents)
