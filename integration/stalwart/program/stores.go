@@ -30,8 +30,8 @@ const startWithin = 2 * time.Minute
 // host and in their own folder. The caller must stop them.
 func StartStores(host string) (s Stores, stop func(), err error) {
 	binaries, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
-	if len(binaries) == 0 {
-		return s, nil, errors.New("PostgreSQL is missing; fix: install the packages postgresql and redis-server")
+	if _, err := exec.LookPath("redis-server"); err != nil || len(binaries) == 0 {
+		return s, nil, errors.New("PostgreSQL or Redis is missing; fix: install the packages postgresql and redis-server")
 	}
 	dir, err := os.MkdirTemp("", "stores")
 	if err != nil {
