@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -25,17 +26,30 @@ func withNames(r, other *v1.Reason, lists ...string) *v1.Reason {
 	return r
 }
 
-// addCause records a cause. An incident keeps only those that explain most.
+// addCause records a cause, unless a known one explains it.
 func addCause(i *v1.Incident, cause *v1.Reason) {
-	at := indexOfCause(i.GetCauses(), cause)
-	switch {
-	case len(i.GetCauses()) == 0 || weight(cause) > weight(i.GetCauses()[0]):
-		i.Causes = []*v1.Reason{cause}
-	case at >= 0:
-		i.Causes[at] = withNames(i.Causes[at], cause, "nodes", "members", "addresses", "daemons")
-	case weight(cause) == weight(i.GetCauses()[0]) && len(i.GetCauses()) < mostCauses:
-		i.Causes = append(i.Causes, cause)
+	if !slices.ContainsFunc(i.GetCauses(), func(known *v1.Reason) bool { return explains(known, cause) }) {
+		addOwnCause(i, cause)
 	}
+}
+
+// addOwnCause records a cause in place of those that it explains.
+func addOwnCause(i *v1.Incident, cause *v1.Reason) {
+	if at := indexOfCause(i.GetCauses(), cause); at >= 0 && !explains(cause, i.Causes[at]) {
+		i.Causes[at] = withNames(i.Causes[at], cause, "nodes", "members", "addresses", "daemons")
+		return
+	}
+	i.Causes = slices.DeleteFunc(i.Causes, func(known *v1.Reason) bool { return explains(cause, known) })
+	i.Causes = append(i.Causes, cause)
+	slices.SortStableFunc(i.Causes, func(a, b *v1.Reason) int { return cmp.Compare(weight(b), weight(a)) })
+	i.Causes = i.Causes[:min(len(i.Causes), mostCauses)]
+}
+
+// explains reports whether another cause may be only a sign of this one. A sick daemon does not explain why
+// a host or a member is not heard.
+func explains(cause, other *v1.Reason) bool {
+	isUnheard := isOfMembers(other) || subject.Is(other, reasons.NodeSuspect)
+	return weight(cause) > weight(other) && (isSilence(cause) || !isUnheard)
 }
 
 // putFirst makes a cause the main one. If it had no room, the last one is left out.

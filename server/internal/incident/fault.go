@@ -73,8 +73,8 @@ func weight(cause *v1.Reason) int {
 	return 2
 }
 
-func (o *origin) isOfMembers() bool {
-	return subject.Is(o.cause, reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached)
+func isOfMembers(cause *v1.Reason) bool {
+	return subject.Is(cause, reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached)
 }
 
 // patience returns how long a fault must last to be recorded. Agents and members restart, and services
@@ -83,7 +83,7 @@ func (o *origin) patience() time.Duration {
 	switch {
 	case weight(o.cause) == 0 && o.firstStart:
 		return 30 * time.Second
-	case o.isOfMembers():
+	case isOfMembers(o.cause):
 		return 15 * time.Second
 	case weight(o.cause) == 0, subject.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
 		return 5 * time.Second

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/internal/harm"
+	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -35,6 +36,11 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 		}
 		effect = worse(effect, o.effect)
 	}
+	if i.lostHostsHaveNoMember() {
+		for _, o := range slice.Filter(origins, func(o *origin) bool { return isOfMembers(o.cause) }) {
+			addOwnCause(i.Incident, o.cause)
+		}
+	}
 	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
 
 	getsWorse := isActive(i.Incident) && harm.Of(effect) > harm.Of(lastPeriod(i.Incident).GetEffect())
@@ -50,6 +56,13 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	i.chooseMainCause(origins, nodes)
 	setEffect(i.Incident, effect, now)
 	return effect
+}
+
+// lostHostsHaveNoMember reports whether hosts are down, and status names no member in their findings. A silent
+// member is then another fault.
+func (i *tracked) lostHostsHaveNoMember() bool {
+	lost := slice.Filter(i.faults, func(f fault) bool { return subject.Is(f.cause, reasons.NodeDown) })
+	return len(lost) > 0 && !slices.ContainsFunc(lost, func(f fault) bool { return f.node == "" })
 }
 
 // chooseMainCause puts the cause of the worst effect first. Of several, it takes the one with most nodes.

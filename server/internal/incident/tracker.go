@@ -168,7 +168,7 @@ func (t *Tracker) admit(now time.Time) {
 	// A silent member is the first sign of its lost host, so that incident begins with it.
 	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
 	t.waiting = slices.DeleteFunc(t.waiting, func(s *sighting) bool {
-		isFirstSign := hostIsLost && s.isOfMembers()
+		isFirstSign := hostIsLost && isOfMembers(s.cause)
 		if !s.counts() && !isFirstSign {
 			return false
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -281,4 +282,34 @@ func TestAHostThatHasJustReturnedIsNotBlamedForAnOutageOfTheStore(t *testing.T) 
 	n.pass(40*time.Second, storeOutage("a,b,c"))
 	n.pass(time.Minute)
 	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 30s", "a,b,c DAEMON_FAILS EFFECT_UNSERVED 1 40s")
+}
+
+func TestAnIncidentKeepsEachCauseThatNoOtherExplains(t *testing.T) {
+	member := &v1.Finding{
+		Cause: reasons.New(reasons.MembersSilent, "members", "m1"), Subject: &v1.Subject{Members: []string{"m1"}},
+		Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(reasons.EffectNone)},
+	}
+	suspect := finding(reasons.NodeSuspect, "b", reasons.EffectUnknown)
+	for name, c := range map[string]struct {
+		// Each phase lasts 20 s.
+		phases [][]*v1.Finding
+		want   []string
+	}{
+		"a member outlasts a sick node":   {[][]*v1.Finding{{member, sick("a")}, {member}}, []string{reasons.DaemonFails, reasons.MembersSilent}},
+		"a sick node follows a member":    {[][]*v1.Finding{{member}, {member, sick("a")}}, []string{reasons.DaemonFails, reasons.MembersSilent}},
+		"a silent node beside a sick one": {[][]*v1.Finding{{sick("a"), suspect}}, []string{reasons.DaemonFails, reasons.NodeSuspect}},
+		"the silent node goes down":       {[][]*v1.Finding{{sick("a"), suspect}, {sick("a"), down("b")}}, []string{reasons.DaemonFails, reasons.NodeDown}},
+		"a member on a lost host":         {[][]*v1.Finding{{member}, {down("a")}, {member}}, []string{reasons.NodeDown}},
+		"a member beside a lost host":     {[][]*v1.Finding{{member, down("a")}}, []string{reasons.NodeDown, reasons.MembersSilent}},
+	} {
+		n := newNight()
+		for _, found := range c.phases {
+			n.pass(20*time.Second, found...)
+		}
+		n.pass(time.Minute)
+		last := n.events[len(n.events)-1].GetIncident()
+		if got := slice.Map(last.GetCauses(), (*v1.Reason).GetCode); last.GetId() != 1 || !slices.Equal(got, c.want) {
+			t.Errorf("%s: incident %d has the causes %v, not %v", name, last.GetId(), got, c.want)
+		}
+	}
 }
