@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
@@ -145,7 +146,13 @@ func (sh *shell) linkCommand(cmd *cobra.Command, do action) *cobra.Command {
 // readCommand completes a command that reads from the cluster, and adds --stale.
 func (sh *shell) readCommand(cmd *cobra.Command, stale *bool, do action) *cobra.Command {
 	addStaleFlag(cmd, stale)
-	return sh.linkCommand(cmd, do)
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		err := do(ctx, link, args)
+		if client.Reason(err) == client.NoLeader && !*stale {
+			return fmt.Errorf("%w\n  fix: add --stale, to see what a member knew last", err)
+		}
+		return err
+	})
 }
 
 func addStaleFlag(cmd *cobra.Command, stale *bool) {

@@ -97,6 +97,12 @@ func (s *site) noQuorum(left *cluster.Member) {
 	})
 	result := cluster.Run(s.t, append([]string{"status", "--member", left.Address}, s.UserFlags()...)...)
 	wantWords(s.t, result.Stdout, "NO QUORUM")
+	list := append([]string{"member", "list", "--member", left.Address}, s.UserFlags()...)
+	if result = cluster.Run(s.t, list...); result.Code != 4 {
+		s.t.Errorf("members were listed without a leader: %s", result)
+	}
+	wantWords(s.t, result.Stderr, "--stale")
+	wantWords(s.t, cluster.Run(s.t, append(list, "--stale")...).OK(s.t).Stdout, left.Name)
 }
 
 // oldMembersRefused starts the lost members with copies of their old data folders. Both must
