@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ If the command was interrupted, run it again with the same data folder.`,
 		}
 		sh.printLine("Member %s (%s) joins cluster %s (%s).\n", joined.Name, joined.ID, joined.ClusterName, joined.ClusterID)
 		if joined.Replaces != "" {
-			sh.printLine("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
+			sh.printLine("It replaces member %s, which is removed once this one has a vote.", cmp.Or(place.replace, joined.Replaces))
 		}
 		sh.noteLoopback(place.address, place.raftAddress)
 		if !place.start {

@@ -101,17 +101,17 @@ leader.`,
 		ValidArgsFunction: sh.complete(memberNames),
 	}
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
-		request := &v1.TransferLeadershipRequest{}
+		request, to := &v1.TransferLeadershipRequest{}, "another member"
 		if len(args) == 1 {
 			member, err := sh.member(ctx, link, args[0])
 			if err != nil {
 				return err
 			}
-			request.Id = member.GetId()
+			request.Id, to = member.GetId(), memberLabel(member)
 		}
 		response, err := call(ctx, sh, v1.NewClusterServiceClient(link).TransferLeadership, request)
 		if err != nil {
-			return err
+			return fmt.Errorf("transfer to %s: %w", to, err)
 		}
 		leads := response.GetLeader()
 		if member, err := sh.member(ctx, link, leads); err == nil {
