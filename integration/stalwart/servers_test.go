@@ -1,8 +1,6 @@
 package stalwart
 
 import (
-	"crypto/sha512"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -111,7 +109,7 @@ func (s *mailServers) prepare(o scenario) error {
 func addAdmin(now program.Settings) (domain string, err error) {
 	domain, err = now.Create("x:Domain", program.Object{"name": "host.test"})
 	_, err2 := now.Create("x:Account", program.Object{"@type": "User", "name": "admin", "domainId": domain, "roles": program.Object{"@type": "Admin"},
-		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password}}})
+		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(password)}}})
 	return domain, errors.Join(err, err2,
 		now.Update("x:SystemSettings", "singleton", program.Object{"defaultHostname": "mail.host.test", "defaultDomainId": domain}))
 }
@@ -137,12 +135,6 @@ func liftLimits(now program.Settings) error {
 	return errors.Join(limitConnections(now), now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}))
 }
 
-// cheapHash returns a hash of the password. Without optimisation, Stalwart's own hash takes a second for each login.
-func cheapHash() string {
-	sum := sha512.Sum512([]byte(password + "salt"))
-	return "{SSHA512}" + base64.StdEncoding.EncodeToString(append(sum[:], "salt"...))
-}
-
 // addUsers creates accounts through any node that serves JMAP.
 func (s *mailServers) addUsers(users ...string) error {
 	if s.is016 {
@@ -154,7 +146,7 @@ func (s *mailServers) addUsers(users ...string) error {
 			}
 			name, _, _ := strings.Cut(user, "@")
 			_, err = now.Create("x:Account", program.Object{"@type": "User", "name": name, "domainId": domain,
-				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": cheapHash()}}})
+				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(password)}}})
 		}
 		return err
 	}

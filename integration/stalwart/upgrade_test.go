@@ -89,7 +89,7 @@ func addReader(now program.Settings) error {
 	}
 	_, err2 := now.Create("x:Account", program.Object{"@type": "User", "name": "reader", "domainId": domain,
 		"roles": program.Object{"@type": "Admin"}, "permissions": program.Object{"@type": "Merge", "disabledPermissions": denied},
-		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": cheapHash()}}})
+		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(password)}}})
 	return errors.Join(err, err2)
 }
 

@@ -41,7 +41,7 @@ func (s settings) users(names ...string) (domain string) {
 
 func (s settings) account(domain, name, role, secret string) {
 	s.create("x:Account", program.Object{"@type": "User", "name": name, "domainId": domain, "roles": program.Object{"@type": role},
-		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": secret}}})
+		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(secret)}}})
 }
 
 type checker interface{ Check(context.Context) error }
