@@ -80,10 +80,13 @@ func upgradeFrom(t *testing.T, from release.Release) {
 		u.replace(c.Members[0], current, held)
 		agents[1].Replace(current)
 		u.lead(c.Members[0])
+		shown := manual.Read(t, root, "docs/operate/upgrades.md").Examples()[0].Shown
+		cluster.Until(t, bound, "status is as the manual shows it", func() error {
+			return manual.CompareOutput(shown, c.CLIOf(current, "status").Stdout)
+		})
 		u.lead(c.Members[1])
 	})
 	check("with one new member", oldSchema)
-	manual.Read(t, root, "docs/operate/upgrades.md").Examples()[0].Check(t, c.CLIOf(current, "status").OK(t).Stdout)
 	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
 	if oldSchema >= 2 {
 		u.useSchema2(agents)
