@@ -100,7 +100,8 @@ func (t *sources) downReason() *v1.Reason {
 	if len(gone.nodes) > 0 {
 		reasons.With(r, reasons.New(reasons.SlotGivenAway, gone.args()...))
 	}
-	if len(atStake) == 0 && t.s.GetSafeMode() == nil && !hasStrandedMail(lost[0]) {
+	mayRemove := t.canAct() && len(atStake) == 0 && t.s.GetSafeMode() == nil
+	if mayRemove && !hasStrandedMail(lost[0]) {
 		reasons.With(r, reasons.New(reasons.FixRemoveNode, "node", lost[0].GetId()))
 	}
 	return r
@@ -150,6 +151,9 @@ func (t *sources) atStake(lost []*v1.Node) (all []*v1.Reason) {
 			}
 			if record.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now) {
 				continue // the slot is already being reassigned
+			}
+			if !t.canAct() {
+				continue
 			}
 			why := t.forbidsReplacement(pool, at)
 			i := slices.IndexFunc(groups, func(g *group) bool { return reasons.Key(g.why) == reasons.Key(why) })

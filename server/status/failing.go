@@ -120,7 +120,7 @@ func (t *sources) nextAttempts(x serviceFailure) (all []*v1.Reason) {
 	if at := x.report.GetRetryTime(); at.AsTime().After(t.in.Now) {
 		all = append(all, reasons.New(reasons.StartRetried, t.until(at)...))
 	}
-	if t.willReplace(x) {
+	if t.canAct() && t.willReplace(x) {
 		all = append(all, present(t.standInDue(x))...)
 	}
 	return all

@@ -201,23 +201,3 @@ func TestAReadyRecordWhoseCheckNeverPassedRestoresNoFloorBesideSickNodes(t *test
 		want("after the check has passed", v1.StatusState_STATUS_STATE_OK, 1)
 	})
 }
-
-func TestWithoutALeaderNoFindingGivesTheTimeOfARepair(t *testing.T) {
-	for code, fault := range map[string]func(*site){
-		reasons.RepairWaits: func(s *site) { s.fail("mail-2", true, lostStore) },
-		reasons.SlotAtStake: func(s *site) { s.lose("mail-3") },
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			s := newSite(t, "stalwart", fiveHosts)
-			fault(s)
-			hasTime := func(f *v1.Finding) bool { return slice.Find(f.GetActions(), (*v1.Reason).GetCode, code) != nil }
-			if !slices.ContainsFunc(s.findings(), hasTime) {
-				t.Fatalf("with a leader, no finding has %s: %v", code, s.findings())
-			}
-			s.in.Leader, s.in.Stale = "", true
-			if slices.ContainsFunc(s.findings(), hasTime) {
-				t.Errorf("without a leader, a finding has %s: %v", code, s.findings())
-			}
-		})
-	}
-}

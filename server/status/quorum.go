@@ -6,7 +6,6 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/devcluster"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -93,14 +92,8 @@ func (t *sources) hostOf(m *v1.StatusMember) string {
 	return t.nameOf(m)
 }
 
-// dropTimesOfRepairs removes the actions that say when Roster will repair something. Only a leader repairs.
-func dropTimesOfRepairs(findings []*v1.Finding) {
-	for _, f := range findings {
-		f.Actions = slice.Filter(f.GetActions(), func(action *v1.Reason) bool {
-			return !subject.Is(action, reasons.RepairWaits, reasons.StandInDue, reasons.SlotAtStake)
-		})
-	}
-}
+// canAct reports whether there is a leader. Without one, no source gives a time for Roster's next step.
+func (t *sources) canAct() bool { return t.in.Leader != "" }
 
 // quorumAtRisk says that the next failure would lose the quorum, or returns nil.
 func (t *sources) quorumAtRisk() *v1.Reason {

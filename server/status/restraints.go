@@ -31,7 +31,7 @@ func freezesInForce(all []*v1.Freeze, now time.Time) []*v1.Freeze {
 
 func (t *sources) freezes() []*problem {
 	held, isDue := t.heldRepair()
-	urgent := t.in.Leader != "" && (anyBelow(t.s, (*v1.ServiceStatus).GetFloorInForce) || t.f.users.Offline > 0)
+	urgent := t.canAct() && (anyBelow(t.s, (*v1.ServiceStatus).GetFloorInForce) || t.f.users.Offline > 0)
 	return some(t.s.GetFreezes(), func(f *v1.Freeze) *problem {
 		r := reasons.With(reasons.New(reasons.Frozen, t.until(f.GetExpireTime(), "scope", f.GetScope(), "actor", f.GetActor())...), f.GetReason())
 		unfreeze := reasons.New(reasons.FixUnfreeze, "freeze", f.GetId(), "scope", f.GetScope(), "urgent", reasons.Flag(urgent))
@@ -120,7 +120,7 @@ func (t *sources) repairTime() (first time.Time) {
 // repairWait says that a repair waits for other checks, or for the policy.
 func (t *sources) repairWait() (all []*problem) {
 	held, isDue := t.heldRepair()
-	if at := t.repairTime(); !at.IsZero() {
+	if at := t.repairTime(); t.canAct() && !at.IsZero() {
 		p := note(reasons.New(reasons.RepairWaits, t.until(timestamppb.New(at))...))
 		freezeOutlastsIt := held != nil && !isDue
 		if !freezeOutlastsIt && t.s.GetSafeMode() == nil {

@@ -123,7 +123,7 @@ func (t *sources) canary() (all []*problem) {
 		return all
 	case len(c.GetNodes()) == 0:
 		why = reasons.New(reasons.CanaryBegins, "revision", revision)
-	case c.GetPromoteTime() != nil:
+	case t.canAct() && c.GetPromoteTime() != nil:
 		why = reasons.New(reasons.CanaryRuns, t.until(c.GetPromoteTime(), "revision", revision, "nodes", reasons.List(c.GetNodes()))...)
 	default:
 		bake := duration.Seconds(t.f.policy.GetRollout().GetBake().AsDuration())

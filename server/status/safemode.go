@@ -16,11 +16,7 @@ func (t *sources) safeMode() []*problem {
 	if mode == nil {
 		return nil
 	}
-	limits := reasons.New(reasons.SafeModeLimits)
-	if !mode.GetSlow() {
-		slowFrom := mode.GetStartTime().AsTime().Add(t.f.policy.GetSafeModeMax().AsDuration())
-		limits = reasons.New(reasons.SafeModeLimits, t.until(timestamppb.New(slowFrom))...)
-	}
+	limits := t.safeModeLimits(mode)
 	ends := reasons.New(reasons.SafeModeEnds, "percent", half(t.f.policy.GetSafeModeAbove().GetValue()))
 	p := newProblem(problems.SafeMode, reasons.With(reasons.New(reasons.SafeModeOn, t.since(mode.GetStartTime())...), mode.GetReason()))
 	p.Is(inSafeMode).Follows(worstLoss, anyFloor)
@@ -31,6 +27,18 @@ func (t *sources) safeMode() []*problem {
 		all = append(all, part.Follows(inSafeMode))
 	}
 	return all
+}
+
+// safeModeLimits says what Roster repairs in safe mode, and from when. It returns nil without a leader.
+func (t *sources) safeModeLimits(mode *v1.SafeMode) *v1.Reason {
+	if !t.canAct() {
+		return nil
+	}
+	if mode.GetSlow() {
+		return reasons.New(reasons.SafeModeLimits)
+	}
+	slowFrom := mode.GetStartTime().AsTime().Add(t.f.policy.GetSafeModeMax().AsDuration())
+	return reasons.New(reasons.SafeModeLimits, t.until(timestamppb.New(slowFrom))...)
 }
 
 func failingInSafeMode(mode *v1.SafeMode) *v1.Reason {

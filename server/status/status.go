@@ -104,9 +104,6 @@ func derive(s *v1.Status, all problems.List, workInProgress bool) {
 	s.State = all.State()
 	s.PlannedWork = workInProgress && all.OnlyPlanned()
 	s.Findings = all.Findings(s.GetPlannedWork())
-	if s.GetState() == v1.StatusState_STATUS_STATE_NO_QUORUM {
-		dropTimesOfRepairs(s.GetFindings())
-	}
 	s.Sentences = all.Sentences()
 	if s.GetPlannedWork() && s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
 		s.Sentences = slices.Insert(s.Sentences, 0, reasons.New(reasons.PlannedWork))
