@@ -28,6 +28,9 @@ func (w *world) readIncidents(zero time.Time) {
 	for _, i := range slices.Backward(answer.GetIncidents()) {
 		w.checkTexts(append(i.GetCauses(), i.GetEffect())...)
 		w.log.happens("incident", enum.Word(i.GetKind()), i.GetCauses()[0].GetCode(), i.GetEffect().GetCode(), reasons.List(i.GetNodes()))
+		for _, cause := range i.GetCauses() {
+			w.log.happens("cause", cause.GetCode())
+		}
 		w.log.say("morning", "incident %d, %d times: %s", i.GetId(), i.GetOccurrences(), reasons.Texts(i.GetCauses()))
 		one, err := api.GetIncident(ctx, &v1.GetIncidentRequest{Id: i.GetId()})
 		if err != nil {

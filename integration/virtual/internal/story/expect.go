@@ -115,6 +115,7 @@ func (s *Story) subjects() map[string][][]string {
 		"size":     {nil, nil},
 
 		"incidents": {nil},
+		"cause":     {nil},
 		"incident":  {{"fault", "planned", "unknown"}, nil, nil, nil},
 	}
 }
