@@ -2,8 +2,6 @@ package stalwart
 
 import (
 	"bufio"
-	"crypto/sha1"
-	"encoding/base64"
 	"fmt"
 	"net"
 	"os"
@@ -73,8 +71,8 @@ var writingUsers = []string{"writer1@example.test", "writer2@example.test", "wri
 
 // addWriters creates writingUsers with a cheap hash, since the test needs over 100 logins.
 func (s *mailSite) addWriters() {
-	settings, sum := program.Settings{Base: "http://" + front("jmap"), Password: password}, sha1.Sum([]byte(password))
-	secret := program.Object{"@type": "Password", "secret": "{SHA}" + base64.StdEncoding.EncodeToString(sum[:])}
+	settings := program.Settings{Base: "http://" + front("jmap"), Password: password}
+	secret := program.Object{"@type": "Password", "secret": program.CheapHash(password)}
 	domain, err := settings.Find("x:Domain", "example.test")
 	for _, user := range writingUsers {
 		if name, _, _ := strings.Cut(user, "@"); err == nil {
