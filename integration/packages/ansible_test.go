@@ -28,7 +28,8 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 	if !inside {
 		return
 	}
-	dir, blocks := t.TempDir(), manual.Read(t, "../..", "docs/start/ansible.md").Blocks
+	page := manual.Read(t, "../..", "docs/start/ansible.md")
+	dir, blocks := t.TempDir(), page.Blocks
 	write := func(name, text string) {
 		path := filepath.Join(dir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil {
@@ -70,7 +71,7 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 		}
 		return string(out)
 	}
-	play(false, "disabled inactive roster-agent")
+	page.Examples()[0].Check(t, play(false, "disabled inactive roster-agent"))
 	play(true, "enabled active root")
 	if again := play(true, "enabled active root"); strings.Count(again, " changed=0 ") != len(hosts) {
 		t.Errorf("the last run changed something:\n%s", again)

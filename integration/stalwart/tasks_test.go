@@ -23,6 +23,7 @@ import (
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
+	"roster/internal/manual"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -296,6 +297,8 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	if status.State != "ok" {
 		t.Errorf("status is %s: %v", status.State, status.Sentences)
 	}
+	shown := manual.Read(t, "../..", "docs/operate/stalwart-tasks.md").Examples()[0]
+	shown.Check(t, s.Shell(shown.Commands).OK(t).Stdout)
 	pause.For(t.Context(), 2*time.Second) // the reloads
 	before := s.purges()
 	s.finds("4002", "4003", "4004")

@@ -62,10 +62,10 @@ func (s *site) bootBalancer(root string) balancerHost {
 	return lb
 }
 
-// enable runs commands that end with `roster endpoint enable`.
-func (lb balancerHost) enable(commands, name string) {
+// enable runs commands that end with `roster endpoint enable`, and returns their output.
+func (lb balancerHost) enable(commands, name string) string {
 	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
-	lb.Run("sh", "-ec", strings.Replace(commands, "TOKEN", token, 1)+" --name "+name)
+	return lb.Run("sh", "-ec", strings.Replace(commands, "TOKEN", token, 1)+" --name "+name)
 }
 
 // Debian 13 has HAProxy 3.0. One host gets Roster's whole file, and the other keeps its own.

@@ -7,6 +7,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/daemons"
 	"roster/integration/require"
+	"roster/internal/manual"
 	"roster/proto/reasons"
 )
 
@@ -24,7 +25,8 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	on := lb.on
 	s.add("a")
 	s.apply("imap", "{name: all, services: [imap], all: true}")
-	enable := func() { lb.enable(recipe(t, "traffic", "--https-cert"), "lb") }
+	shown := manual.Read(t, "../..", "docs/operate/traffic.md").Examples()
+	enable := func() string { return lb.enable(recipe(t, "traffic", "--https-cert"), "lb") }
 	says := func(code string) {
 		t.Helper()
 		s.Until(bound, "status has "+code, func(status *cluster.Status) error {
@@ -37,7 +39,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	// Another HAProxy has port 25.
 	lb.Run("sh", "-c", `cp /etc/haproxy/haproxy.cfg /root/own.cfg; systemctl start haproxy
 		printf 'global\n noreuseport\nlisten other\n bind :25\n' >/root/other.cfg; systemd-run -u other haproxy -db -f /root/other.cfg`)
-	enable()
+	shown[0].Check(t, enable())
 	lb.Run("cmp", "/root/own.cfg", "/etc/haproxy/haproxy.cfg.before-roster")
 	for _, address := range []string{on.Address + ":143", "[" + on.IPv6 + "]:143"} {
 		session, err := daemons.Login(t.Context(), address, "ann")
@@ -50,6 +52,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	lb.Run("systemctl", "stop", "other")
 	says("")
 	must(t, daemons.SendMail(t.Context(), on.Address+":25", "ann@example.test", "hello"))
+	shown[1].Check(t, s.Shell(shown[1].Commands).OK(t).Stdout)
 
 	s.CLI("certs", "revoke", "user/host-lb", "--yes").OK(t)
 	says(reasons.RendererLockedOut)

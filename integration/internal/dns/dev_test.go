@@ -8,6 +8,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/netns"
 	"roster/integration/require"
+	"roster/internal/manual"
 )
 
 func TestTheCommandsForDNSWorkWithATestCluster(t *testing.T) {
@@ -30,6 +31,8 @@ func TestTheCommandsForDNSWorkWithATestCluster(t *testing.T) {
 	if zone := c.CLI("endpoint", "render", "--format", "zone").OK(t).Stdout; !strings.Contains(records, " MX ") || !accepted(t, zone+records) {
 		t.Errorf("records:\n%s", records)
 	}
+	shown := manual.Read(t, "../../..", "docs/operate/dns.md").Examples()[0]
+	shown.Check(t, c.Shell(shown.Commands).OK(t).Stdout)
 	for _, flags := range [][]string{{"records"}, {"records", "--domain", "a b"}, {"zone", "--domain", Zone}, {"zone", "--region", "a"}} {
 		if r := c.CLI(append([]string{"endpoint", "render", "--format"}, flags...)...); r.Code == 0 || r.Stdout != "" || !strings.Contains(r.Stderr, "fix:") {
 			t.Error(r)
