@@ -10,7 +10,7 @@ trap 'exit 130' INT TERM
 go build -o "$work/" ./cmd/roster ./integration/checker
 export ROSTER_BINARY=$work/roster ROSTER_TEST_SOAK=1
 
-measure() { go test -count=1 -p 1 -v "$@" | grep -vE '^ *=== '; }
+measure() { go test -count=1 -p 1 -v "$@" | grep --line-buffered -vE '^ *=== '; }
 
 case ${1:-} in
   bench)
