@@ -7,9 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/slice"
+	"roster/fsm"
 	"roster/internal/subject"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -51,15 +52,9 @@ func TestWithoutALeaderStatusGivesNoTimeForRostersNextStep(t *testing.T) {
 	}
 }
 
-// codesWithATime returns the reasons in sentences, problems and findings that name a future time.
+// codesWithATime returns the reasons that name a future time.
 func (s *site) codesWithATime() (codes []string) {
-	s.in.State, s.in.Now = s.Machine.State(), time.Now()
-	status := new(Cache).Compute(s.in)
-	all := slices.Concat(status.GetSentences(), slice.Map(status.GetProblems(), (*v1.Problem).GetCause))
-	for _, f := range status.GetFindings() {
-		all = append(all, f.GetActions()...)
-	}
-	for _, r := range all {
+	for _, r := range s.allReasons() {
 		for _, part := range subject.WithDetails(r) {
 			if part.GetArgs()["until"] != "" {
 				codes = append(codes, part.GetCode())
@@ -67,4 +62,52 @@ func (s *site) codesWithATime() (codes []string) {
 		}
 	}
 	return codes
+}
+
+func TestWithoutALeaderStatusDoesNotAdviseAFenceByHand(t *testing.T) {
+	for name, happen := range map[string]func(*site){
+		"a lost host": func(s *site) { s.lose("mail-2") },
+		"a replaced host": func(s *site) {
+			s.lose("mail-2")
+			s.Must(fsm.Command(&storev1.ReplaceNode{Id: "mail-2"}))
+		},
+		"a move that waits for a report": func(s *site) {
+			table := proto.CloneOf(s.Machine.State().UserTable("main"))
+			table.Version, table.Moving = 2, table.Hosts[1].GetOwned()
+			table.Hosts[1].Owned = nil
+			s.Must(fsm.Command(&storev1.PutUserTable{Table: table, ExpectedVersion: 1}))
+			time.Sleep(10 * time.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSite(t, "dovecot", dovecotHosts)
+				s.shareUsers()
+				happen(s)
+				hasCommand := func(r *v1.Reason) bool { return strings.Contains(reasons.Filled(r).GetText(), "roster node fenced") }
+				if all := s.allReasons(); !slices.ContainsFunc(all, hasCommand) {
+					t.Fatalf("with a leader, the command is missing: %s", reasons.Texts(all))
+				}
+				s.in.Leader, s.in.Stale = "", true
+				if all := s.allReasons(); slices.ContainsFunc(all, hasCommand) {
+					t.Errorf("without a leader, status has the command: %s", reasons.Texts(all))
+				}
+			})
+		})
+	}
+}
+
+// allReasons returns the sentences of the status, and the causes, actions and fixes of its problems and findings.
+func (s *site) allReasons() []*v1.Reason {
+	s.in.State, s.in.Now = s.Machine.State(), time.Now()
+	status := new(Cache).Compute(s.in)
+	all := status.GetSentences()
+	for _, p := range status.GetProblems() {
+		all = append(all, p.GetCause(), p.GetFix())
+	}
+	for _, f := range status.GetFindings() {
+		all = append(all, f.GetCause(), f.GetFix())
+		all = append(all, f.GetActions()...)
+	}
+	return present(all...)
 }

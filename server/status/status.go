@@ -86,7 +86,7 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		outside:        fromOutside(in.State, in.Now),
 		traffic:        c.backends.Rule(in.State),
 		zone:           c.checkZone(in.State),
-		users:          in.cluster().Users().Findings(),
+		users:          usersIn(in),
 		paused:         in.State.RolloutOrder().GetPause() != nil,
 		workInProgress: workInProgress(s.GetMaintenance(), nodes),
 		away:           map[string]bool{},
