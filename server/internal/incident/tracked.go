@@ -79,8 +79,12 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 }
 
 // continuesWith reports whether a fault with one of its keys belongs to an incident. After its node has
-// worked again, a fault of another kind does not.
-func (i *tracked) continuesWith(f fault) bool {
+// worked again, a fault of another kind does not. Neither does a host that is lost long after its member.
+func (i *tracked) continuesWith(f fault, now time.Time) bool {
+	isFirstHost := len(i.GetNodes()) == 0 && subject.Is(f.cause, reasons.NodeDown)
+	if isFirstHost && now.Sub(i.GetStartTime().AsTime()) >= together {
+		return false
+	}
 	return isActive(i.Incident) || !subject.Is(f.cause, serviceFaults...) || i.hasCauseLike(f.cause)
 }
 

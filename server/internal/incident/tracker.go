@@ -94,7 +94,7 @@ func (t *Tracker) Observe(s *v1.Status, now time.Time) {
 		isWritten := i.GetEndTime() != nil && i.event.GetIncident().GetEndTime() != nil
 		return isWritten && now.Sub(i.GetEndTime().AsTime()) > returnsWithin
 	})
-	present, others := t.known(faultsIn(s))
+	present, others := t.known(faultsIn(s), now)
 	for _, i := range t.recent {
 		if len(present[i]) != len(i.faults) {
 			i.changed = now
@@ -116,7 +116,7 @@ func (t *Tracker) Observe(s *v1.Status, now time.Time) {
 }
 
 // known sorts faults into the incidents that are not over, and returns the others.
-func (t *Tracker) known(all []fault) (present map[*tracked][]fault, others []fault) {
+func (t *Tracker) known(all []fault, now time.Time) (present map[*tracked][]fault, others []fault) {
 	owners := map[string]*tracked{}
 	for _, i := range t.recent {
 		for _, key := range i.GetKeys() {
@@ -127,7 +127,7 @@ func (t *Tracker) known(all []fault) (present map[*tracked][]fault, others []fau
 	}
 	present = map[*tracked][]fault{}
 	for _, f := range all {
-		if i := owners[f.key]; i != nil && i.continuesWith(f) {
+		if i := owners[f.key]; i != nil && i.continuesWith(f, now) {
 			present[i] = append(present[i], f)
 		} else {
 			others = append(others, f)
@@ -210,7 +210,11 @@ func (t *Tracker) earlierIncidents() (before map[string]*tracked, again map[*tra
 		}
 	}
 	for _, i := range t.recent {
-		again[i] = len(i.GetNodes()) == 0 || 2*shared[i] > max(len(i.GetNodes()), failing)
+		if len(i.GetNodes()) == 0 {
+			again[i] = shared[i] == failing // a lost host is not the return of its member's fault
+		} else {
+			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing)
+		}
 	}
 	return before, again
 }
@@ -222,7 +226,11 @@ func (t *Tracker) beganWith(s *sighting) *tracked {
 			continue
 		}
 		follows := weight(s.cause) == 0 && s.first.Sub(i.changed) < together
-		if follows || s.first.Sub(moment.Later(i.GetStartTime().AsTime(), i.returned)) < together {
+		began := i.GetStartTime().AsTime()
+		if isFirstNode := s.node != "" && len(i.GetNodes()) == 0; !isFirstNode {
+			began = moment.Later(began, i.returned)
+		}
+		if follows || s.first.Sub(began) < together {
 			return i
 		}
 	}

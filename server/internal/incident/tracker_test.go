@@ -69,6 +69,13 @@ func finding(code, nodes, effect string) *v1.Finding {
 func down(nodes string) *v1.Finding { return finding(reasons.NodeDown, nodes, reasons.EffectServed) }
 func sick(nodes string) *v1.Finding { return finding(reasons.DaemonFails, nodes, reasons.EffectServed) }
 
+func silentMember() *v1.Finding {
+	return &v1.Finding{
+		Cause: reasons.New(reasons.MembersSilent, "members", "m1"), Subject: &v1.Subject{Members: []string{"m1"}},
+		Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(reasons.EffectNone)},
+	}
+}
+
 func storeOutage(nodes string) *v1.Finding {
 	return finding(reasons.DaemonFails, nodes, reasons.EffectUnserved)
 }
@@ -285,10 +292,7 @@ func TestAHostThatHasJustReturnedIsNotBlamedForAnOutageOfTheStore(t *testing.T) 
 }
 
 func TestAnIncidentKeepsEachCauseThatNoOtherExplains(t *testing.T) {
-	member := &v1.Finding{
-		Cause: reasons.New(reasons.MembersSilent, "members", "m1"), Subject: &v1.Subject{Members: []string{"m1"}},
-		Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(reasons.EffectNone)},
-	}
+	member := silentMember()
 	suspect := finding(reasons.NodeSuspect, "b", reasons.EffectUnknown)
 	for name, c := range map[string]struct {
 		// Each phase lasts 20 s.
@@ -311,5 +315,24 @@ func TestAnIncidentKeepsEachCauseThatNoOtherExplains(t *testing.T) {
 		if got := slice.Map(last.GetCauses(), (*v1.Reason).GetCode); last.GetId() != 1 || !slices.Equal(got, c.want) {
 			t.Errorf("%s: incident %d has the causes %v, not %v", name, last.GetId(), got, c.want)
 		}
+	}
+}
+
+func TestALostHostDoesNotContinueAnEarlierIncidentOfItsMember(t *testing.T) {
+	host := down("a")
+	host.Subject.Members = []string{"m1"}
+	// The key is the time for which only the member is missed.
+	for alone, want := range map[time.Duration][]string{
+		0:                {" MEMBERS_SILENT EFFECT_NONE 1 1m0s", "a NODE_DOWN EFFECT_SERVED 1 1m0s"},
+		10 * time.Second: {" MEMBERS_SILENT EFFECT_NONE 1 1m0s", "a NODE_DOWN EFFECT_SERVED 1 1m10s"},
+		20 * time.Second: {" MEMBERS_SILENT EFFECT_NONE 2 11m20s", "a NODE_DOWN EFFECT_SERVED 1 1m0s"},
+	} {
+		n := newNight()
+		n.pass(time.Minute, silentMember())
+		n.pass(10 * time.Minute)
+		n.pass(alone, silentMember())
+		n.pass(time.Minute, host)
+		n.pass(time.Minute)
+		n.expect(t, want...)
 	}
 }
