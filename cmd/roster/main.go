@@ -26,9 +26,10 @@ func run() int {
 	// After the first signal, a second one ends the program immediately.
 	context.AfterFunc(ctx, stop)
 
-	err := newRoot(newShell()).ExecuteContext(ctx)
+	sh := newShell()
+	err := newRoot(sh).ExecuteContext(ctx)
 	if text := exit.Sentence(err); text != "" {
-		say(os.Stderr, "roster: %s%s", text, exit.Advice(err))
+		say(os.Stderr, "roster: %s%s", text, exit.Advice(err, sh.connect.Guessed()))
 	}
 	return exit.Code(err)
 }

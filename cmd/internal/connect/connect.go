@@ -44,7 +44,12 @@ type Flags struct {
 	noContext bool
 	learn     func(members []string)
 	link      *Link
+	// guessed means that no flag, variable or context has named a member.
+	guessed bool
 }
+
+// Guessed reports whether the command has called DefaultMember for lack of another address.
+func (f *Flags) Guessed() bool { return f.guessed }
 
 // environment has the variables that replace missing flags.
 var environment = []struct{ flag, name string }{

@@ -66,7 +66,7 @@ func (f *Flags) Open() (*Link, error) {
 		return nil, err
 	}
 	if len(f.Members) == 0 {
-		f.Members = []string{DefaultMember}
+		f.Members, f.guessed = []string{DefaultMember}, true
 	}
 	link := &Link{learn: f.learn}
 	config := client.Config{Members: f.Members, ClusterID: f.ClusterID}

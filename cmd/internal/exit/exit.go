@@ -90,7 +90,8 @@ func Sentence(err error) string {
 
 // Advice returns the lines that follow the error with which a command ends, if no member answered.
 // It returns "" for other errors, and if the cause is a certificate or the wrong port.
-func Advice(err error) string {
+// guessed means that the user has named no cluster, so its members may well run.
+func Advice(err error, guessed bool) string {
 	unanswered, is := errors.AsType[*client.UnansweredError](err)
 	if !is && status.Code(err) == codes.DeadlineExceeded {
 		return "\n  fix: the member may be busy; try again with a longer --timeout"
@@ -101,6 +102,11 @@ func Advice(err error) string {
 	}
 	if code := status.Code(unanswered); code != codes.Unavailable && code != codes.DeadlineExceeded {
 		return ""
+	}
+	if guessed {
+		return "\n  this user has no context, so only the default address was tried" +
+			"\n  fix: work on an admin's host, or copy a folder of `roster user create` to ~/.config/roster." +
+			" If a member should run at that address, start it"
 	}
 	return "\n  nodes keep serving without the members" +
 		"\n  if a pool has `users`, reboot no node: its users would stay offline until the members are back" +

@@ -87,3 +87,12 @@ func TestNoErrorShowsTheWordsOfHTTP2(t *testing.T) {
 		}
 	}
 }
+
+func TestAUserWithoutAContextLearnsHowToGetOne(t *testing.T) {
+	refused := &client.UnansweredError{Faults: []client.Fault{{Address: "m1:7401", Err: status.Error(codes.Unavailable, "connection refused")}}}
+	for guessed, command := range map[bool]string{true: "roster user create", false: "systemctl start roster-server"} {
+		if got := exit.Advice(refused, guessed); !strings.Contains(got, command) {
+			t.Errorf("with guessed=%v, the advice lacks %q: %s", guessed, command, got)
+		}
+	}
+}
