@@ -57,7 +57,7 @@ func (t Token) String() string {
 func ParseToken(text string, role Role) (Token, error) {
 	found, encoded, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(text), "roster-"), "-")
 	if !ok || !strings.HasPrefix(strings.TrimSpace(text), "roster-") {
-		return Token{}, fmt.Errorf("%w: it begins with `roster-%s-`: create one with `roster token create %s`", ErrToken, role, role)
+		return Token{}, fmt.Errorf("%w: a token begins with `roster-%s-`: create one with `roster token create %s`", ErrToken, role, role)
 	}
 	if Role(found) != role {
 		return Token{}, fmt.Errorf("%w for a %s, but for a %.20s: create one with `roster token create %s`", ErrToken, role, found, role)

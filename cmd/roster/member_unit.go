@@ -95,7 +95,7 @@ func startJoined(ctx context.Context, sh *shell, joined raftnode.Identity) error
 	if voters%2 == 0 {
 		sh.printLine("%d members survive no more failures than %d. Let one more host join.", voters, voters-1)
 	}
-	sh.printNext("Next, run the `roster agent join` line of `roster init` on each mail host. An admin gets a new one with:",
+	sh.printNext("Next, run the `roster agent join` line of `roster init` on each new mail host. An admin gets a new one with:",
 		fmt.Sprint("roster token create agent --uses ", firstAgentUses))
 	return nil
 }

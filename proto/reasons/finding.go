@@ -32,7 +32,7 @@ var findingTexts = map[string]string{
 	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,
 	EffectUnknown:    `unknown; Roster cannot see {{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}`,
-	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} cannot be delivered{{else}}mail may not be delivered{{end}}`,
+	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
 
 	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,

@@ -91,7 +91,7 @@ func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
 		return fmt.Errorf("read the settings of Dovecot: %w", err)
 	}
 	if l.mayCrash {
-		return checkpart.NotTried("this lookup can crash Dovecot if the passwords are in SQL; a `check` with a user tests the passwords")
+		return checkpart.NotTried("this lookup can crash Dovecot if the passwords are in SQL; `roster verify` tests the passwords")
 	}
 	return l.ask(ctx)
 }

@@ -25,7 +25,7 @@ func lastDeliveries(out *strings.Builder, look Look, s *v1.Status) {
 // Verifiers returns the last round of each verifier.
 func Verifiers(look Look, all []*v1.Verifier) string {
 	if len(all) == 0 {
-		return "No verifier reports. `roster verify enable --help` says how to start one.\n"
+		return "No verifier reports. A new one appears after its first round.\n`roster verify enable --help` says how to start one.\n"
 	}
 	var out strings.Builder
 	for i, v := range all {
