@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"roster/integration/await"
 	"roster/integration/cluster"
+	"roster/integration/internal/guides"
 	"roster/integration/internal/platform/accounts"
 	"roster/integration/require"
 	"roster/integration/systemd"
@@ -140,11 +140,12 @@ func (p *Platform) turnUsersOn() {
 		checked, _ := p.Hosts[0].check()
 		return allHave(wayOut, plan.String(), checked)
 	})
-	page, err := os.ReadFile("../../../docs/concepts/dovecot-ways.md")
-	p.must(err)
-	for _, block := range regexp.MustCompile("(?s)```bash\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+	for _, block := range guides.BlocksOf(p.t, "mail-servers/dovecot-failover.md") {
+		if block.Section != "If Postfix asks quota-status" {
+			continue
+		}
 		for _, h := range p.Hosts {
-			h.Sh(strings.ReplaceAll(block[1], "/usr/bin/roster", "/run/program"))
+			h.Sh(strings.ReplaceAll(block.Text, "/usr/bin/roster", "/run/program"))
 		}
 	}
 	p.untilAccepted("topology", "apply", "--yes", "--wait", "-f", on)

@@ -49,8 +49,10 @@ func followPage(s *site, root string) {
 	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
 	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
-	// The site has its member already.
-	r.rest = slices.DeleteFunc(r.rest, func(b guides.Block) bool { return b.Section == "Start the members" })
+	// The site has its member already. Package platform follows the part on quota.
+	r.rest = slices.DeleteFunc(r.rest, func(b guides.Block) bool {
+		return b.Section == "Start the members" || b.Section == "If Postfix asks quota-status"
+	})
 	s.start(s.nodes[0].address)
 
 	s.planned("steps 1 and 2", func() {
