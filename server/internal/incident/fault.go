@@ -30,7 +30,7 @@ type origin struct {
 	kind          v1.IncidentKind
 	cause, effect *v1.Reason
 	obstacles     []*v1.Reason
-	// firstStart means that some service has not reached its floor yet.
+	// firstStart is the result of startsFirst.
 	firstStart bool
 }
 
@@ -110,7 +110,7 @@ func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
 		cause:      stored(f.GetCause()),
 		effect:     stored(harm.Worst(f.GetEffects()...)),
 		obstacles:  slice.Map(slice.Filter(f.GetActions(), isObstacle), stored),
-		firstStart: slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool { return subject.Is(p.GetCause(), reasons.FloorNotReached) }),
+		firstStart: startsFirst(s),
 	}
 	about := f.GetSubject()
 	o.obstacles = append(o.obstacles, flapsOf(s, about.GetNodes())...)
@@ -132,6 +132,19 @@ func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
 	}
 	return all
 }
+
+// startsFirst reports whether some service has not reached its floor yet. A floor of 0 cannot show that, so
+// the rollout of the first topology counts too. A drain also runs as a rollout, but its outage is real.
+func startsFirst(s *v1.Status) bool {
+	r := s.GetRollout()
+	isFirstRollout := r.GetRevision() == 1 && r.GetState() != v1.RolloutState_ROLLOUT_STATE_DONE
+	if isFirstRollout && !slices.ContainsFunc(s.GetNodes(), isDrained) {
+		return true
+	}
+	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool { return subject.Is(p.GetCause(), reasons.FloorNotReached) })
+}
+
+func isDrained(row *v1.NodeStatus) bool { return row.GetDrained() || row.GetBeingDrained() }
 
 // flapsOf returns the warnings of agents that keep a service closed because its check flaps. Status shows
 // such a node as failing without a pause.
@@ -183,8 +196,7 @@ func plannedWork(s *v1.Status) (all []fault) {
 		all = append(all, fault{"maintenance " + reasons.Number(m.GetId()), "", &origin{kind: Planned, cause: cause, effect: none}})
 	}
 	for _, row := range s.GetNodes() {
-		isDrained := row.GetDrained() || row.GetBeingDrained()
-		if isDrained && maintenance.Find(m, row.GetId()) == nil {
+		if isDrained(row) && maintenance.Find(m, row.GetId()) == nil {
 			cause := reasons.New(reasons.IncidentDrain, "nodes", row.GetId())
 			all = append(all, fault{"drain " + row.GetId(), row.GetId(), &origin{kind: Planned, cause: cause, effect: none}})
 		}

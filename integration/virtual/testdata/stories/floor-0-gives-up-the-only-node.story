@@ -3,6 +3,7 @@ cluster imap seed=1 round-trip=200 latency=5ms
 host mail-1 region=a zone=a1
 10s drain mail-1 for=35s
 expect never refused
+expect incidents 2
 expect host mail-1 imap closed
 -- t1 --
 name: t1
