@@ -30,7 +30,7 @@ type origin struct {
 	kind          v1.IncidentKind
 	cause, effect *v1.Reason
 	obstacles     []*v1.Reason
-	// firstStart is the result of startsFirst.
+	// firstStart means that some service may be starting for the first time.
 	firstStart bool
 }
 
