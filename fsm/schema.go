@@ -18,10 +18,11 @@ const (
 	schema2 = 2
 	schema3 = 3
 	schema4 = 4
+	schema5 = 5
 
 	// Schema is the newest schema of commands and snapshots that this build reads.
 	// It reads all schemas from 1.
-	Schema = schema4
+	Schema = schema5
 )
 
 // since reports whether the rules of a schema apply to the current command.

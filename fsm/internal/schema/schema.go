@@ -11,6 +11,7 @@ const (
 	Second Number = 2
 	Third  Number = 3
 	Fourth Number = 4
+	Fifth  Number = 5
 )
 
 // Since reports whether the rules of another schema apply under n. 0 stands for the newest
