@@ -77,8 +77,8 @@ type Config struct {
 
 	// wrapStore lets tests wrap the log's store.
 	wrapStore func(logStore) logStore
-	// wrapMemory lets tests wrap this member's port of Memory.
-	wrapMemory func(raft.Transport) raft.Transport
+	// wrapPort lets tests wrap this member's transport.
+	wrapPort func(raft.Transport) raft.Transport
 	// afterRaftStart lets tests delay all that follows the start of raft.
 	afterRaftStart func(*Node)
 }

@@ -106,7 +106,7 @@ func (t *leadershipState) close() {
 
 // Leader returns the id of the leader, as far as this member knows.
 func (n *Node) Leader() (id string, ok bool) {
-	if n.raft() == nil {
+	if n.raft() == nil || n.Term() < n.heardTerm.Load() {
 		return "", false
 	}
 	_, leader := n.raft().LeaderWithID()

@@ -35,6 +35,11 @@ type Node struct {
 	transport  *ackTrackingTransport
 	cache      *logCache
 
+	// heardTerm is the newest term of a heartbeat that raft's loop had to handle.
+	heardTerm atomic.Uint64
+	// leaderNews gets a value when the result of Leader may have changed.
+	leaderNews chan raft.Observation
+
 	// node is set before started is closed.
 	node    atomic.Pointer[raft.Raft]
 	started chan struct{}

@@ -51,6 +51,14 @@ func (n *Node) configure(change func(*raft.Config)) {
 	stored.Store(conf)
 }
 
+// recordContact makes a follower act as if it had just handled a message of its leader.
+func recordContact(r *raft.Raft) {
+	private := privateFieldsOf(r)
+	private.lastContactLock.Lock()
+	defer private.lastContactLock.Unlock()
+	*private.lastContact = time.Now()
+}
+
 // expireHeartbeat makes a follower act as if its heartbeat timeout had passed, unless it has
 // heard a leader after heard. Raft has no call for this.
 func expireHeartbeat(r *raft.Raft, heard time.Time, timeout time.Duration) {

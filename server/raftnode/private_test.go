@@ -24,7 +24,9 @@ func TestRaftIsTheVersionWhosePrivateFieldsWereChecked(t *testing.T) {
   1. conf holds a Config. Raft loads it at each use, and stores it only in NewRaft and ReloadConfig.
   2. A leader works with a LeaderLeaseTimeout above its HeartbeatTimeout.
   3. lastContactLock guards lastContact.
-  4. After a signal on followerNotifyCh, a follower with an old lastContact starts an election.`, file)
+  4. After a signal on followerNotifyCh, a follower with an old lastContact starts an election.
+  5. A heartbeat of the current term changes only lastContact on a follower that knows its leader.
+If hashicorp/raft#695 is fixed, delete heartbeat.go.`, file)
 	}
 }
 

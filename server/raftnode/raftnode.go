@@ -15,8 +15,9 @@
 // recovery begins a new history, see epoch.go.
 //
 // A write goes through propose.go and replica.go, a read through readindex.go. A message
-// to another member goes through transport.go, admission.go and stream.go. The files
-// create.go, recover.go and restore.go work on the directory of a member that does not run.
+// to another member goes through transport.go, admission.go and stream.go. A heartbeat arrives
+// in heartbeat.go. The files create.go, recover.go and restore.go work on the directory of a
+// member that does not run.
 //
 // Start reading at Open and Run. Open locks the directory and opens the files. Run does
 // everything else, and blocks. The methods of Node may be called from any goroutine, at
@@ -48,7 +49,7 @@ func Open(cfg Config) (_ *Node, err error) {
 		cfg: cfg, leadership: newLeadershipState(), queue: newQueue(), reads: make(chan chan readAnswer),
 		started: make(chan struct{}), done: make(chan struct{}), gone: make(chan struct{}), fatal: make(chan error, 1),
 		calls: newCallGroup(), inFlight: make(chan struct{}, entriesInFlight),
-		watch: newDiskWatch(cfg.Dir, cfg.DiskBound), run: NewMemberID(),
+		watch: newDiskWatch(cfg.Dir, cfg.DiskBound), run: NewMemberID(), leaderNews: make(chan raft.Observation, 16),
 	}
 	n.watch.committed, n.watch.periods = n.CommitIndex, n.periods.times
 	n.conflicts.seen = map[Conflict]time.Time{}

@@ -27,16 +27,12 @@ const (
 // the port and all connections.
 func (n *Node) openTransport() {
 	if n.cfg.Memory != nil {
-		port := n.cfg.Memory.attach(n.cfg.Identity.RaftAddress)
-		if n.cfg.wrapMemory != nil {
-			port = n.cfg.wrapMemory(port)
-		}
-		n.transport = newAckTrackingTransport(port, n.leadershipEnded)
+		n.usePort(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress))
 		return
 	}
 	n.stream.loops.Go(n.stream.acceptLoop)
 	layer := streamLayer{stream: n.stream, node: n}
-	n.transport = newAckTrackingTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	sockets := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: layer,
 		// Disable pipelining. With it, a disk error on a follower can stop replication to that
 		// follower permanently. Group commit compensates for the lower throughput.
@@ -46,13 +42,23 @@ func (n *Node) openTransport() {
 		ServerAddressProvider:   layer,
 		Logger:                  newRaftLog(n.cfg.Logger),
 		MsgpackUseNewTimeFormat: true,
-	}), n.leadershipEnded)
+	})
+	port := &networkPort{NetworkTransport: sockets, node: n, calls: make(chan raft.RPC)}
+	n.stream.loops.Go(port.forward)
+	n.usePort(port)
 	after := func() time.Duration { return connectionTimeout(n.timeout.current()) }
 	n.transport.halfOpen = halfOpenGuard{after: after, closeOld: func(id raft.ServerID, made time.Time) {
 		if address, ok := n.raftAddress(string(id)); ok {
 			n.stream.closeOld(address, made)
 		}
 	}}
+}
+
+func (n *Node) usePort(port raft.Transport) {
+	if n.cfg.wrapPort != nil {
+		port = n.cfg.wrapPort(port)
+	}
+	n.transport = newAckTrackingTransport(port, n.leadershipEnded)
 }
 
 // start starts raft. Raft reads the snapshot and the log in this goroutine, and
@@ -110,8 +116,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 
 // followLeader announces the known leader, and then each change of it, until ctx ends.
 func (n *Node) followLeader(ctx context.Context) {
-	observations := make(chan raft.Observation, 16)
-	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
+	observer := raft.NewObserver(n.leaderNews, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
 	})
@@ -121,7 +126,7 @@ func (n *Node) followLeader(ctx context.Context) {
 	if _, known := n.Leader(); known {
 		n.announceLeader()
 	}
-	for range channel.Values(ctx, observations) {
+	for range channel.Values(ctx, n.leaderNews) {
 		n.announceLeader()
 	}
 }
@@ -154,7 +159,6 @@ func (n *Node) shutDown(cancel func(), running *sync.WaitGroup, graceful bool) b
 	n.withinStopBound(n.calls.Wait)
 	return n.withinStopBound(func() {
 		_ = n.raft().Shutdown().Error()
-		n.transport.refuseHeartbeats()
 		running.Wait()
 	})
 }

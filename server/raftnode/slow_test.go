@@ -36,7 +36,7 @@ func newSlowCluster(t *testing.T) *slowCluster {
 	c := &slowCluster{}
 	c.now.Store(steady(0))
 	c.testCluster, c.network = newVirtualCluster(t, 3, func(cfg *Config) {
-		cfg.wrapMemory = func(port raft.Transport) raft.Transport { return slowPort{port.(*raft.InmemTransport), c} }
+		cfg.wrapPort = func(port raft.Transport) raft.Transport { return slowPort{port.(*raft.InmemTransport), c} }
 		cfg.wrapStore = func(store logStore) logStore { return slowStore{store, c} }
 	})
 	c.write("k", "0")

@@ -52,11 +52,6 @@ type ackTrackingTransport struct {
 	votingAllowed chan struct{}
 	allowOnce     sync.Once
 
-	// handling is read-locked while raft handles a heartbeat. It guards refuses, which
-	// refuseHeartbeats sets at shutdown.
-	handling sync.RWMutex
-	refuses  bool
-
 	// quick is the last election that watchLeader began, or nil.
 	quick atomic.Pointer[quickElection]
 
@@ -118,28 +113,6 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 		}
 	}
 	return err
-}
-
-// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats in the goroutine of
-// their connection, and writes their term to the disk. It would do so even after its
-// shutdown, and then panic because the files are closed.
-func (w *ackTrackingTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	w.Transport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		w.handling.RLock()
-		defer w.handling.RUnlock()
-		if w.refuses {
-			rpc.Respond(nil, raft.ErrTransportShutdown)
-			return
-		}
-		handle(rpc)
-	})
-}
-
-// refuseHeartbeats waits for running heartbeat handlers, and refuses later heartbeats.
-func (w *ackTrackingTransport) refuseHeartbeats() {
-	w.handling.Lock()
-	defer w.handling.Unlock()
-	w.refuses = true
 }
 
 // AppendEntriesPipeline implements raft.Transport. It always fails, since messages
