@@ -140,6 +140,11 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.Command.report_verifier":          {schema: schema4},
 	"roster.store.v1.Command.forget_verifier":          {schema: schema4},
 	"roster.store.v1.SnapshotRecord.verifier":          {schema: schema4},
+	"roster.store.v1.MoveQueue.allow_other_tls":        {schema: schema5, agents: 5},
+	"roster.store.v1.MoveQueue.allow_other_transport":  {schema: schema5, agents: 5},
+	"roster.v1.QueueMove.allow_other_tls":              {schema: schema5},
+	"roster.v1.QueueMove.allow_other_transport":        {schema: schema5},
+	"roster.v1.QueueStay.allowable":                    {schema: schema5},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -381,10 +381,13 @@ type QueueMove struct {
 	SameStore bool `protobuf:"varint,12,opt,name=same_store,json=sameStore,proto3" json:"same_store,omitempty"`
 	// With to_daemon: the SMTP port that gets the messages if the target's agent
 	// does not answer. The port is 0 if the target has none.
-	FallbackHost  string `protobuf:"bytes,13,opt,name=fallback_host,json=fallbackHost,proto3" json:"fallback_host,omitempty"`
-	FallbackPort  uint32 `protobuf:"varint,14,opt,name=fallback_port,json=fallbackPort,proto3" json:"fallback_port,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FallbackHost string `protobuf:"bytes,13,opt,name=fallback_host,json=fallbackHost,proto3" json:"fallback_host,omitempty"`
+	FallbackPort uint32 `protobuf:"varint,14,opt,name=fallback_port,json=fallbackPort,proto3" json:"fallback_port,omitempty"`
+	// As in MoveQueueRequest.
+	AllowOtherTls       bool `protobuf:"varint,15,opt,name=allow_other_tls,json=allowOtherTls,proto3" json:"allow_other_tls,omitempty"`
+	AllowOtherTransport bool `protobuf:"varint,16,opt,name=allow_other_transport,json=allowOtherTransport,proto3" json:"allow_other_transport,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *QueueMove) Reset() {
@@ -513,6 +516,20 @@ func (x *QueueMove) GetFallbackPort() uint32 {
 		return x.FallbackPort
 	}
 	return 0
+}
+
+func (x *QueueMove) GetAllowOtherTls() bool {
+	if x != nil {
+		return x.AllowOtherTls
+	}
+	return false
+}
+
+func (x *QueueMove) GetAllowOtherTransport() bool {
+	if x != nil {
+		return x.AllowOtherTransport
+	}
+	return false
 }
 
 // QueueHandover says how an agent hands messages to another agent, and takes
@@ -663,7 +680,10 @@ type QueueStay struct {
 	Ids []string `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
 	// For the first of them: the filter, the domain, the option, the other node or
 	// the target's answer.
-	Detail        string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	// They move with consent: `allow_other_tls` for the cause `tls`, and
+	// `allow_other_transport` for `route` and `transport`.
+	Allowable     bool `protobuf:"varint,5,opt,name=allowable,proto3" json:"allowable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -724,6 +744,13 @@ func (x *QueueStay) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *QueueStay) GetAllowable() bool {
+	if x != nil {
+		return x.Allowable
+	}
+	return false
 }
 
 // QueueMoveProgress is what an agent reports about a move.
@@ -887,9 +914,16 @@ type MoveQueueRequest struct {
 	// `move_queue` decides.
 	KeepHeld bool `protobuf:"varint,5,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
 	// End the hold of the messages that move, so that the target delivers them.
-	ReleaseHeld   bool `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReleaseHeld bool `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
+	// Also move messages whose TLS policy differs on the target, or is unknown.
+	// The target may send them with weaker TLS or none, or keep them until they
+	// expire. Needs schema 5, and agents with capability 5 on both nodes.
+	AllowOtherTls bool `protobuf:"varint,7,opt,name=allow_other_tls,json=allowOtherTls,proto3" json:"allow_other_tls,omitempty"`
+	// Also move messages that the target sends to another next hop, or with other
+	// settings or logins. That next hop may bounce them. Needs the same versions.
+	AllowOtherTransport bool `protobuf:"varint,8,opt,name=allow_other_transport,json=allowOtherTransport,proto3" json:"allow_other_transport,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *MoveQueueRequest) Reset() {
@@ -960,6 +994,20 @@ func (x *MoveQueueRequest) GetKeepHeld() bool {
 func (x *MoveQueueRequest) GetReleaseHeld() bool {
 	if x != nil {
 		return x.ReleaseHeld
+	}
+	return false
+}
+
+func (x *MoveQueueRequest) GetAllowOtherTls() bool {
+	if x != nil {
+		return x.AllowOtherTls
+	}
+	return false
+}
+
+func (x *MoveQueueRequest) GetAllowOtherTransport() bool {
+	if x != nil {
+		return x.AllowOtherTransport
 	}
 	return false
 }
@@ -1344,7 +1392,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x03 \x01(\tR\tlastError\"\xba\x03\n" +
+	"last_error\x18\x03 \x01(\tR\tlastError\"\x96\x04\n" +
 	"\tQueueMove\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06daemon\x18\x02 \x01(\tR\x06daemon\x12\x0e\n" +
@@ -1363,7 +1411,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
 	"same_store\x18\f \x01(\bR\tsameStore\x12#\n" +
 	"\rfallback_host\x18\r \x01(\tR\ffallbackHost\x12#\n" +
-	"\rfallback_port\x18\x0e \x01(\rR\ffallbackPort\"K\n" +
+	"\rfallback_port\x18\x0e \x01(\rR\ffallbackPort\x12&\n" +
+	"\x0fallow_other_tls\x18\x0f \x01(\bR\rallowOtherTls\x122\n" +
+	"\x15allow_other_transport\x18\x10 \x01(\bR\x13allowOtherTransport\"K\n" +
 	"\rQueueHandover\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x14\n" +
@@ -1372,12 +1422,13 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
 	"\tto_daemon\x18\x03 \x01(\tR\btoDaemon\x12\x12\n" +
-	"\x04host\x18\x04 \x01(\tR\x04host\"g\n" +
+	"\x04host\x18\x04 \x01(\tR\x04host\"\x85\x01\n" +
 	"\tQueueStay\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x10\n" +
 	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"\x93\x03\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\x12\x1c\n" +
+	"\tallowable\x18\x05 \x01(\bR\tallowable\"\x93\x03\n" +
 	"\x11QueueMoveProgress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.roster.v1.QueueMoveStateR\x05state\x12\x14\n" +
@@ -1392,7 +1443,7 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\rused_fallback\x18\n" +
 	" \x01(\bR\fusedFallback\x12\x1a\n" +
 	"\bcompared\x18\v \x01(\bR\bcompared\x122\n" +
-	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xa9\x01\n" +
+	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\x85\x02\n" +
 	"\x10MoveQueueRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1400,7 +1451,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12\x16\n" +
 	"\x06daemon\x18\x04 \x01(\tR\x06daemon\x12\x1b\n" +
 	"\tkeep_held\x18\x05 \x01(\bR\bkeepHeld\x12!\n" +
-	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\")\n" +
+	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\x12&\n" +
+	"\x0fallow_other_tls\x18\a \x01(\bR\rallowOtherTls\x122\n" +
+	"\x15allow_other_transport\x18\b \x01(\bR\x13allowOtherTransport\")\n" +
 	"\x11MoveQueueResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"G\n" +
 	"\x16CancelQueueMoveRequest\x12\x1d\n" +

@@ -647,7 +647,9 @@ type CheckConfig struct {
 	// Turns parts of the default check on or off, by name.
 	Parts map[string]bool `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The local address for the part `envelope`. No mail is sent to it.
-	Recipient     string `protobuf:"bytes,6,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	Recipient string `protobuf:"bytes,6,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	// With false, the command does not run while the daemon is stopped. Default true.
+	WhenStopped   *bool `protobuf:"varint,7,opt,name=when_stopped,json=whenStopped,proto3,oneof" json:"when_stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -722,6 +724,13 @@ func (x *CheckConfig) GetRecipient() string {
 		return x.Recipient
 	}
 	return ""
+}
+
+func (x *CheckConfig) GetWhenStopped() bool {
+	if x != nil && x.WhenStopped != nil {
+		return *x.WhenStopped
+	}
+	return false
 }
 
 // SystemdConfig names the units that run a daemon.
@@ -1649,18 +1658,20 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
 	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
 	"\n" +
-	"relay_host\x18\x03 \x01(\tR\trelayHost\"\xad\x02\n" +
+	"relay_host\x18\x03 \x01(\tR\trelayHost\"\xe6\x02\n" +
 	"\vCheckConfig\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12#\n" +
 	"\rpassword_file\x18\x03 \x01(\tR\fpasswordFile\x125\n" +
 	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12<\n" +
 	"\x05parts\x18\x05 \x03(\v2&.roster.file.v1.CheckConfig.PartsEntryR\x05parts\x12\x1c\n" +
-	"\trecipient\x18\x06 \x01(\tR\trecipient\x1a8\n" +
+	"\trecipient\x18\x06 \x01(\tR\trecipient\x12&\n" +
+	"\fwhen_stopped\x18\a \x01(\bH\x00R\vwhenStopped\x88\x01\x01\x1a8\n" +
 	"\n" +
 	"PartsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\xad\x01\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01B\x0f\n" +
+	"\r_when_stopped\"\xad\x01\n" +
 	"\rSystemdConfig\x12\x12\n" +
 	"\x04unit\x18\x01 \x01(\tR\x04unit\x12\x1d\n" +
 	"\n" +
@@ -1829,6 +1840,7 @@ func file_roster_file_v1_agent_proto_init() {
 		return
 	}
 	file_roster_file_v1_agent_proto_msgTypes[2].OneofWrappers = []any{}
+	file_roster_file_v1_agent_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -2721,15 +2721,17 @@ func (x *RetryNode) GetService() string {
 
 // Begins or cancels the move of a node's queue; see roster.v1.MoveQueueRequest.
 type MoveQueue struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	Daemon        string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
-	KeepHeld      bool                   `protobuf:"varint,4,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
-	Cancel        bool                   `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
-	ReleaseHeld   bool                   `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Id                  string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	To                  string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Daemon              string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
+	KeepHeld            bool                   `protobuf:"varint,4,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
+	Cancel              bool                   `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	ReleaseHeld         bool                   `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
+	AllowOtherTls       bool                   `protobuf:"varint,7,opt,name=allow_other_tls,json=allowOtherTls,proto3" json:"allow_other_tls,omitempty"`
+	AllowOtherTransport bool                   `protobuf:"varint,8,opt,name=allow_other_transport,json=allowOtherTransport,proto3" json:"allow_other_transport,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *MoveQueue) Reset() {
@@ -2800,6 +2802,20 @@ func (x *MoveQueue) GetCancel() bool {
 func (x *MoveQueue) GetReleaseHeld() bool {
 	if x != nil {
 		return x.ReleaseHeld
+	}
+	return false
+}
+
+func (x *MoveQueue) GetAllowOtherTls() bool {
+	if x != nil {
+		return x.AllowOtherTls
+	}
+	return false
+}
+
+func (x *MoveQueue) GetAllowOtherTransport() bool {
+	if x != nil {
+		return x.AllowOtherTransport
 	}
 	return false
 }
@@ -5824,14 +5840,16 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aserviceB\x16\n" +
-	"\x14_expected_generation\"\x9b\x01\n" +
+	"\x14_expected_generation\"\xf7\x01\n" +
 	"\tMoveQueue\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x16\n" +
 	"\x06daemon\x18\x03 \x01(\tR\x06daemon\x12\x1b\n" +
 	"\tkeep_held\x18\x04 \x01(\bR\bkeepHeld\x12\x16\n" +
 	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12!\n" +
-	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\"\x81\x01\n" +
+	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\x12&\n" +
+	"\x0fallow_other_tls\x18\a \x01(\bR\rallowOtherTls\x122\n" +
+	"\x15allow_other_transport\x18\b \x01(\bR\x13allowOtherTransport\"\x81\x01\n" +
 	"\vReplaceNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x14\n" +
