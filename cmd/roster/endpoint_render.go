@@ -186,5 +186,8 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 
 // chosen returns the renderer that the flags ask for.
 func (r *renderer) chosen() render.Renderer {
-	return render.Renderer{Format: r.format, Options: r.options, Stale: r.stale, Limit: r.sh.connect.Call, Compute: r.computeTraffic}
+	return render.Renderer{
+		Format: r.format, Options: r.options, Path: r.keeper.Target.Path,
+		Stale: r.stale, Limit: r.sh.connect.Call, Compute: r.computeTraffic,
+	}
 }

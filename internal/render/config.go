@@ -55,12 +55,16 @@ type Backend struct {
 
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
+	// differentPorts is nil unless its port follows its nodes, and they disagree.
+	differentPorts nodesByPort
 	// aliases are its further names. main is true if the name of the service leads to it.
 	aliases []string
 	main    bool
 	// daemons has the daemon of each node.
 	daemons map[string]string
 }
+
+func (b *Backend) names() []string { return append([]string{b.Name}, b.aliases...) }
 
 // AsksHTTP reports whether a check can send a plain HTTP request to each server.
 func (b *Backend) AsksHTTP() bool {
@@ -154,7 +158,7 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 		if traits.Trusts {
 			b.usualPort = 0
 		} else if !traits.Known {
-			b.usualPort = uint16(winner(nodePorts))
+			b.followNodes(nodePorts, o.lastPorts)
 		}
 		c.Backends = append(c.Backends, b)
 	}

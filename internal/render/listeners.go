@@ -35,7 +35,7 @@ func (c *Config) addNamedPorts(byPort ports, o Options) (rest []*Backend, _ erro
 	unused := maps.Clone(o.Ports)
 	var others []*Backend
 	for _, b := range c.Backends {
-		names := append([]string{b.Name}, b.aliases...)
+		names := b.names()
 		switch i := slices.IndexFunc(names, func(name string) bool { _, named := unused[name]; return named }); {
 		case i < 0 && b.main:
 			rest = append(rest, b)
@@ -59,10 +59,19 @@ func (c *Config) addUsualPort(byPort ports, b *Backend, o Options) {
 	if b.HTTP && o.HTTPSCert == "" {
 		c.note(PlainHTTP, "web clients would send their passwords without TLS; fix: add --https-cert FILE")
 	}
-	if byPort.add(b, b.usualPort, o) {
-		return
+	has := fmt.Sprint("port ", b.usualPort)
+	if !byPort.add(b, b.usualPort, o) {
+		has = c.guessPort(byPort, b, o)
 	}
-	has := "no port"
+	if b.differentPorts != nil {
+		c.note(DifferentPorts, "the nodes of %s have different ports (%s), and the balancer has %s for it; "+
+			"fix: choose with --port %[1]s=PORT, or give all nodes the same port", b.Name, b.differentPorts, has)
+	}
+}
+
+// guessPort gives another port to a backend whose usual one is taken. It returns the result in words.
+func (c *Config) guessPort(byPort ports, b *Backend, o Options) (has string) {
+	has = "no port"
 	if port := b.usualPort; !o.noGuess {
 		for !byPort.add(b, port, o) {
 			port = max(1024, port+10000) // it wraps around at 65536
@@ -70,6 +79,7 @@ func (c *Config) addUsualPort(byPort ports, b *Backend, o Options) {
 		has = fmt.Sprint("port ", port)
 	}
 	c.note(GuessedPort, "%s has %s, since %s has port %d; fix: choose with --port %[1]s=PORT", b.Name, has, byPort[b.usualPort].Backend.Name, b.usualPort)
+	return has
 }
 
 // addListeners gives each backend a port. The operator's ports come first.

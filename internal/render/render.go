@@ -37,7 +37,11 @@ type Options struct {
 	// Socket is the path of HAProxy's stats socket. Empty: it has none.
 	Socket string
 	Host   Host
+	// Last is the file that the new one replaces. It may be empty.
+	Last []byte
 
+	// lastPorts has the ports in Last, by the name of a backend.
+	lastPorts map[string]uint16
 	// noGuess leaves out a backend whose usual port is taken. A guessed port could later lead to
 	// another store.
 	noGuess bool
@@ -89,6 +93,8 @@ const (
 	NoAddress
 	// MixesUsers means that balancing corrupts the mailboxes of a Dovecot.
 	MixesUsers
+	// DifferentPorts means that the nodes of a service disagree about the port that the balancer takes from them.
+	DifferentPorts
 )
 
 // Format makes a file from the backends of a cluster.
@@ -117,7 +123,16 @@ func builtIn(file string, can abilities) Format {
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}
-		return execute(t, in, o, can)
+		o.lastPorts = portsInConfig(o.Last)
+		config, text, err := execute(t, in, o, can)
+		if err != nil {
+			return File{}, err
+		}
+		result := File{Text: text, Notes: config.Notes}
+		if can.hasSocket && o.Socket != "" {
+			result.addSocket(config)
+		}
+		return result, nil
 	}
 }
 
@@ -130,27 +145,54 @@ func Template(path string, text []byte) (Format, error) {
 	if t.Tree == nil || parse.IsEmptyTree(t.Root) {
 		return nil, fmt.Errorf("the template %s writes nothing\n  fix: put its text outside of comments and `define`; docs/reference/templates.md has an example", path)
 	}
-	return func(in *v1.Traffic, o Options) (File, error) {
-		return execute(t, in, o, abilities{anyHeader: true, own: true})
-	}, nil
+	return func(in *v1.Traffic, o Options) (File, error) { return ownFile(t, in, o) }, nil
+}
+
+// ownFile fills in an operator's template.
+func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
+	can := abilities{anyHeader: true, own: true}
+	config, text, err := execute(t, in, o, can)
+	if err != nil {
+		return File{}, err
+	}
+	isAboutPorts := func(n Note) bool { return n.Kind == DifferentPorts }
+	if !slices.ContainsFunc(config.Notes, isAboutPorts) {
+		return File{Text: text, Notes: config.Notes}, nil
+	}
+	if !usesListeners(t, *config, text) {
+		return File{Text: text, Notes: slices.DeleteFunc(config.Notes, isAboutPorts)}, nil
+	}
+	o.lastPorts = portsInOwnFile(o.Last, config.Backends, func(ports map[string]uint16) ([]byte, error) {
+		tried := o
+		tried.lastPorts = ports
+		_, text, err := execute(t, in, tried, can)
+		return text, err
+	})
+	if config, text, err = execute(t, in, o, can); err != nil {
+		return File{}, err
+	}
+	return File{Text: text, Notes: config.Notes}, nil
+}
+
+// usesListeners reports whether a template needs the listeners to write a text.
+func usesListeners(t *template.Template, config Config, text []byte) bool {
+	config.Listeners = nil
+	var without bytes.Buffer
+	return t.Execute(&without, &config) != nil || !bytes.Equal(without.Bytes(), text)
 }
 
 func newTemplate(name string) *template.Template {
 	return template.New(name).Funcs(template.FuncMap{"join": strings.Join})
 }
 
-func execute(t *template.Template, in *v1.Traffic, o Options, can abilities) (File, error) {
+func execute(t *template.Template, in *v1.Traffic, o Options, can abilities) (*Config, []byte, error) {
 	config, err := newConfig(in, o, can)
 	if err != nil {
-		return File{}, err
+		return nil, nil, err
 	}
 	var text bytes.Buffer
 	if err := t.Execute(&text, config); err != nil {
-		return File{}, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
+		return nil, nil, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
 	}
-	file := File{Text: text.Bytes(), Notes: config.Notes}
-	if can.hasSocket && o.Socket != "" {
-		file.addSocket(config)
-	}
-	return file, nil
+	return config, text.Bytes(), nil
 }

@@ -133,6 +133,7 @@ func layoutCases(cert string) map[string]layoutCase {
 		},
 		"an own service has the port of most nodes": {
 			nodes: nodes(nodeOf(1, "", "xmpp:1"), nodeOf(2, "", "xmpp:5222"), nodeOf(3, "", "xmpp:5222")), want: "5222>xmpp 1:1 2:5222 3:5222",
+			notes: []NoteKind{DifferentPorts},
 		},
 		"a watch guesses no port, and the main store keeps its own": {
 			nodes: nodes(inPool(nodeOf(1, "old", "imap:143")), inPool(nodeOf(2, "a", "imap:143")), inPool(nodeOf(3, "a", "imap:143"))), options: Options{noGuess: true},

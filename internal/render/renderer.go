@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"os"
 	"sync"
 	"time"
 
@@ -25,6 +26,8 @@ const (
 type Renderer struct {
 	Format  Format
 	Options Options
+	// Path is the file that each result replaces. It may be empty.
+	Path string
 	// Stale lets any member answer from its own state.
 	Stale bool
 	// Limit returns the context for one call.
@@ -45,6 +48,7 @@ func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (Fi
 	if err != nil {
 		return File{}, err
 	}
+	r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
 	return r.Format(traffic, r.Options)
 }
 

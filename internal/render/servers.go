@@ -98,17 +98,18 @@ func (c *Config) addEndpoints(b *Backend, from []*v1.BackendServer, kind endpoin
 	b.Paths = slices.Sorted(maps.Keys(paths))
 }
 
-// portsOf counts the nodes that can serve a backend, by their port.
-func portsOf(from []*v1.BackendServer, b *Backend, kind endpointKind, can abilities) map[int]int {
+// portsOf returns the nodes that can serve a backend, by their port.
+func portsOf(from []*v1.BackendServer, b *Backend, kind endpointKind, can abilities) nodesByPort {
 	// In a new config, all names have an address. A host that is switched off may have none.
 	var fresh Config
-	counts := make(map[int]int)
+	nodes := make(nodesByPort)
 	for _, s := range from {
 		if e := fresh.endpointOf(s, b, kind, can); e != nil {
-			counts[int(e.GetPort())]++
+			port := uint16(e.GetPort())
+			nodes[port] = append(nodes[port], s.GetNode())
 		}
 	}
-	return counts
+	return nodes
 }
 
 func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
