@@ -76,10 +76,10 @@ func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan setup.
 	}
 	sh.printLine("Roster will:")
 	for i, step := range plan.Steps {
-		sh.printWrapped("  %d. %s", i+1, step.Text)
+		sh.printProse("  %d. %s", i+1, step.Text)
 	}
 	for _, note := range plan.Notes {
-		sh.printWrapped("Note: %s", note)
+		sh.printProse("Note: %s", note)
 	}
 	return flags.confirm(ctx, sh, "Make these changes?", "fix: add --yes")
 }
@@ -96,7 +96,7 @@ func runSetup(ctx context.Context, sh *shell, plan setup.Plan) error {
 		sh.printLine("Step %d of %d is done.", i+1, len(plan.Steps))
 	}
 	for _, advice := range plan.Advice {
-		sh.printWrapped("Note: %s", advice)
+		sh.printProse("Note: %s", advice)
 	}
 	return nil
 }

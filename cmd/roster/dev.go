@@ -183,7 +183,7 @@ func newDevControl(sh *shell, use, short string, exampleIDs ...string) *cobra.Co
 				if err := dev.Ask(ctx, verb, id, sh.connect.Members, sh.connect.ClusterID); err != nil {
 					return err
 				}
-				sh.printWrapped(devResults[verb], id)
+				sh.printProse(devResults[verb], id)
 			}
 			return nil
 		}),

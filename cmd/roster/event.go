@@ -29,8 +29,8 @@ func newEventList(sh *shell) *cobra.Command {
 		Short: "List what happened",
 		Long: `List what happened. Tables have the oldest event first. JSON and YAML have the newest first.
 
-If the same happens to several services of a node at once, they share a row. --wide shows each
-event, with its index.`,
+On a terminal, several services of a node share a row if the same happens to them at once. With
+--wide, and in a pipe, each event has a row with its index.`,
 		Example: "  roster event list --since 8h\n  roster event list --limit 20 --kind node.",
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "only events after the one with this `index`")

@@ -53,7 +53,7 @@ even on nodes that cannot reach a member.`,
 		if f.GetNoRestart() {
 			crashed = "Daemons that crash stay down."
 		}
-		return sh.printResult(response, "%s.\nRoster does not start, drain, stop or move any service there.\n%s\nTo end the freeze, run `roster unfreeze %s`.",
+		return sh.printResult(response, "%s.\nRoster does not start, drain, stop or move any service there. %s\nTo end the freeze, run `roster unfreeze %s`.",
 			reasons.Text(freeze.Reason(f)), crashed, f.GetId())
 	})
 }

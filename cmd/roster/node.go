@@ -39,7 +39,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),
 	}
-	cmd.Flags().Bool("wide", false, "also show a row for each stopped service; in a pipe, keep each row on one line")
+	cmd.Flags().Bool("wide", false, "show a row for each stopped service on a terminal too")
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, request)

@@ -46,7 +46,7 @@ Several nodes are activated in order, until one fails. JSON and YAML show the la
 				return one.outcome(err)
 			}
 		}
-		return sh.printResult(response, "Roster now manages %s, and starts and stops services there.\nThose that run continue without a restart.", strings.Join(nodes, ", "))
+		return sh.printResult(response, "Roster now manages %s, and starts and stops services there. Those that run continue without a restart.", strings.Join(nodes, ", "))
 	})
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1000), sh.completeNodes
 	return cmd

@@ -75,10 +75,10 @@ you press Ctrl-C, the drain continues.`,
 			return err
 		}
 		if notices := response.GetNotices(); len(notices) > 0 {
-			sh.printWrapped("Before you stop the host: %s.", strings.Join(reasons.Texts(notices), "; "))
+			sh.printProse("Before you stop the host: %s.", strings.Join(reasons.Texts(notices), "; "))
 		}
 		for _, text := range reasons.Texts(response.GetWarnings()) {
-			sh.printWrapped("Warning: %s.", text)
+			sh.printProse("Warning: %s.", text)
 		}
 		if !write.wait {
 			return nil
@@ -109,12 +109,12 @@ func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string,
 	sh.printLine("%s is drained: Roster has nothing on it any more.", id)
 	for _, n := range record.Notices(node) {
 		if n.GetHappenTime().AsTime().After(node.GetSettings().GetDrain().GetCreateTime().AsTime()) {
-			sh.printWrapped("Warning: %s", n.GetText())
+			sh.printProse("Warning: %s", n.GetText())
 		}
 	}
 	for _, r := range node.GetReports() {
 		if view.Runs(r) {
-			sh.printWrapped("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
+			sh.printProse("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
 		}
 	}
 	return nil

@@ -76,7 +76,7 @@ func refuseArguments(cmd *cobra.Command) {
 func addWideToLists(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		if sub.Name() == "list" {
-			sub.Flags().Bool("wide", false, "show every column and row; in a pipe, keep each row on one line")
+			sub.Flags().Bool("wide", false, "show every column and row on a terminal too")
 		}
 		addWideToLists(sub)
 	}

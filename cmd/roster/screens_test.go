@@ -2,15 +2,20 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"roster/cmd/internal/dev"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/output"
 	"roster/cmd/internal/table"
 	"roster/fsm/topology"
+	"roster/internal/testpty"
 )
 
 const production = `name: production
@@ -20,9 +25,9 @@ pools:
 services: [{name: imap, floor: 4}]
 `
 
-// everyday has the commands that only read. @1 stands for the name of the first node.
+// everyday has the commands that only read, and then end. @1 stands for the name of the first node.
 var everyday = []string{
-	"status", "status --all", "status --at 0s", "top",
+	"status", "status --all", "status --at 0s",
 	"node list", "node get @1", "node get @4", "node get @9", "node ok-to-stop @2", "node ok-to-stop @2 @3 @5 @6",
 	"event list", "incident list", "assignment list", "endpoint list", "member list", "queue list", "freeze list",
 	"topology plan -f larger.yaml", "topology history", "rollout status", "maintenance status", "safe-mode status",
@@ -67,8 +72,7 @@ func (c tenNodes) must(err error) {
 	}
 }
 
-func (c tenNodes) run(command string, more ...string) string {
-	c.t.Helper()
+func (c tenNodes) args(command string, more ...string) []string {
 	args := []string{"--member", c.Addresses()[0], "--timeout", "60s"}
 	for arg := range strings.FieldsSeq(command) {
 		if number, isNode := strings.CutPrefix(arg, "@"); isNode {
@@ -78,7 +82,34 @@ func (c tenNodes) run(command string, more ...string) string {
 		}
 		args = append(args, arg)
 	}
-	text, err := verb(c.t, append(args, more...)...)
+	return append(args, more...)
+}
+
+// run returns what a command prints into a pipe.
+func (c tenNodes) run(command string) string {
+	c.t.Helper()
+	text, err := verb(c.t, c.args(command)...)
+	if text == "" || exit.Sentence(err) != "" {
+		c.t.Fatalf("roster %s printed %q: %v", command, text, err)
+	}
+	return text
+}
+
+// onTerminal returns what a command prints on a terminal with 100 columns.
+func (c tenNodes) onTerminal(command string, more ...string) string {
+	c.t.Helper()
+	terminal, user := testpty.Open(c.t)
+	c.must(unix.IoctlSetWinsize(int(terminal.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 25, Col: 100}))
+	printed := make(chan []byte)
+	go func() {
+		text, _ := io.ReadAll(user) // it ends with an error when the terminal is closed
+		printed <- text
+	}()
+	root := newRoot(&shell{in: strings.NewReader(""), out: terminal, err: io.Discard, format: output.Table})
+	root.SetArgs(c.args(command, more...))
+	err := root.ExecuteContext(c.t.Context())
+	_ = terminal.Close()
+	text := table.Plain(strings.ReplaceAll(string(<-printed), "\r\n", "\n"))
 	if text == "" || exit.Sentence(err) != "" {
 		c.t.Fatalf("roster %s printed %q: %v", command, text, err)
 	}
@@ -92,7 +123,7 @@ func (c tenNodes) await(command, text string) {
 
 func (c tenNodes) fits(command string, more ...string) {
 	c.t.Helper()
-	for line := range strings.SplitSeq(c.run(command, more...), "\n") {
+	for line := range strings.SplitSeq(c.onTerminal(command, more...), "\n") {
 		if table.Width(line) > 100 {
 			c.t.Errorf("roster %s has %d columns: %s", command, table.Width(line), line)
 		}
@@ -102,7 +133,7 @@ func (c tenNodes) fits(command string, more ...string) {
 	}
 }
 
-func TestTheEverydayCommandsFit100ColumnsWithTenNodes(t *testing.T) {
+func TestTheEverydayCommandsFitATerminalAndAreWholeInAPipe(t *testing.T) {
 	c := startTenNodes(t)
 	for _, command := range everyday {
 		c.fits(command)
@@ -122,7 +153,15 @@ func TestTheEverydayCommandsFit100ColumnsWithTenNodes(t *testing.T) {
 		c.fits(command)
 	}
 
-	if rows := strings.Count(c.run("node list --wide"), "\n") - 2; rows != 10 {
-		t.Errorf("--wide has %d lines for ten nodes", rows)
+	if rows := strings.Count(c.run("node list"), "\n") - 2; rows != 10 {
+		t.Errorf("a pipe gets %d lines for ten nodes", rows)
+	}
+	for _, command := range []string{"status", "freeze list", "event list", "node get @6", "node get @9"} {
+		if text := c.run(command); !strings.Contains(text, why) {
+			t.Errorf("in a pipe, roster %s has no line with the whole reason:\n%s", command, text)
+		}
+	}
+	if narrow, wide := c.onTerminal("node list"), c.onTerminal("node list --wide"); strings.Contains(narrow, "GENERATION") || !strings.Contains(strings.ToUpper(wide), "GENERATION") {
+		t.Errorf("only --wide may show every column on this terminal:\n%s\n%s", narrow, wide)
 	}
 }

@@ -52,7 +52,7 @@ func (sh *shell) print(message proto.Message, table func(view.Look) string) erro
 // fitted returns a view below the cluster's name, in the width of its stream.
 func (sh *shell) fitted(look view.Look, table func(view.Look) string) string {
 	look.Wide = sh.wide
-	return sh.clusterLine(look) + view.Fitted(look, table)
+	return sh.clusterLine(look) + look.Wrapped(table(look))
 }
 
 // clusterLine returns a line with the name of the cluster that answered, if any did.
@@ -102,11 +102,6 @@ func (sh *shell) printLine(format string, a ...any) {
 
 // printProse is printLine for a sentence that may be long. Its commands must be in backquotes.
 func (sh *shell) printProse(format string, a ...any) { say(sh.messageStream(), format, a...) }
-
-// printWrapped is like printProse, but also wraps the text in a pipe, as status does.
-func (sh *shell) printWrapped(format string, a ...any) {
-	fmt.Fprint(sh.messageStream(), view.Prose(lookOf(sh.messageStream()), fmt.Sprintf(format+"\n", a...)))
-}
 
 // say writes an error, a warning or a line of progress. It wraps the text only on a terminal,
 // because scripts search the lines of pipes and journals.

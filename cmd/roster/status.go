@@ -197,7 +197,7 @@ func (sh *shell) showPast(ctx context.Context, link *connect.Link, at string, st
 		return explainUnsupported(err)
 	}
 	if asked.AsTime().Before(past.GetOldestTime().AsTime()) {
-		sh.printWrapped("Nothing is known of the time before %s. This is the status of then.", word.Time(past.GetOldestTime()))
+		sh.printProse("Nothing is known of the time before %s. This is the status of then.", word.Time(past.GetOldestTime()))
 	}
 	return sh.print(past, func(look view.Look) string { return view.PastStatus(look, past) })
 }

@@ -23,7 +23,7 @@ In a script, add one of these flags:
 
 - --yes applies the topology without a question.
 - --plan ID applies it only if the plan is still the one that "roster topology plan"
-  showed. That output has the ID.
+  showed. The ID is in its line "Basis".
 
 The command fails if the cluster would not survive a failure that is listed under "survives"
 in the topology. Some dangerous changes need --allow-stop, --allow-shortage or

@@ -42,7 +42,7 @@ type topologyChange struct {
 
 func (c *topologyChange) addTo(cmd *cobra.Command) {
 	c.addYesTo(cmd)
-	cmd.Flags().StringVar(&c.basis, "plan", "", "do not ask you to confirm; apply the plan with this `id` (\"basis\" in JSON), and fail if the plan has changed")
+	cmd.Flags().StringVar(&c.basis, "plan", "", "do not ask you to confirm; apply the plan with this `id` (its line \"Basis\"), and fail if the plan has changed")
 	cmd.Flags().BoolVar(&c.allowStop, "allow-stop", false, "allow the change to remove a service, to stop more than 20 % of the assignments, or to leave mailboxes that users cannot read")
 	cmd.Flags().BoolVar(&c.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&c.allowBelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")

@@ -23,7 +23,7 @@ func Events(look Look, events []*v1.Event) string {
 	events = slices.Clone(events)
 	slices.Reverse(events)
 	draw := eventsByDay
-	if look.Wide {
+	if look.showsAll() {
 		draw = everyEvent
 	}
 	text := draw(look, events)

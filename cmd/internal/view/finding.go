@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/cmd/internal/table"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -27,7 +26,7 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
 			text, complete = longer, complete+1
 		} else if look.height(text)+2 <= lines {
-			text += "• " + table.Cut(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
+			text += "• " + look.cut(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
 		}
 	}
 	if complete < len(all) {
@@ -35,7 +34,7 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		if nodes := onlyIn(all, shown); len(nodes) > 0 {
 			more += ", also about " + strings.Join(nodes, " ")
 		}
-		text += table.Cut(more, look.forText().Width) + "\n"
+		text += look.cut(more, look.forText().Width) + "\n"
 	}
 	return text
 }

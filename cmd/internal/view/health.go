@@ -83,7 +83,7 @@ func signalText(s *v1.Signal, withTime bool) string {
 }
 
 // spares writes which spares are known to work. Those that one signal impairs share a line, with the
-// message of the first one. Unless whole is true, that message is shortened.
+// message of the first one. Unless whole is true, a terminal gets it shortened.
 func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 	var sound, impaired namesByText
 	messages := map[string]string{}
@@ -100,7 +100,7 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 	}
 	for _, signal := range impaired.texts {
 		message := messages[signal]
-		if !whole {
+		if !whole && !look.inPipe() {
 			message = errtext.Line(message, look.Width)
 		}
 		look.text(out, look.Paint.Warn("Spares that are impaired: "), ids(impaired.names[signal])+"; "+message)

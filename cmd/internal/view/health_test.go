@@ -20,14 +20,14 @@ func TestManySparesTakeAFewLines(t *testing.T) {
 		kinds := [][]*v1.ServiceHealth{{untried}, {works}, {works, untried}, {works, {Grade: health.Impaired, Signals: []*v1.Signal{fault}}}}
 		spares = append(spares, &v1.Spare{Node: fmt.Sprint("mail-", i), Services: kinds[i%len(kinds)]})
 	}
-	status := view.Status(view.Look{}, &v1.Status{Spares: spares}, false)
-	golden.Compare(t, "testdata/spares.txt", oneScreen(t, status+view.Survive(view.Look{}, &v1.SurviveResponse{Spares: spares})))
+	status := view.Status(terminal, &v1.Status{Spares: spares}, false)
+	golden.Compare(t, "testdata/spares.txt", oneScreen(t, status+view.Survive(terminal, &v1.SurviveResponse{Spares: spares})))
 }
 
 func TestANodeShowsItsGradesAndEachFaultOnce(t *testing.T) {
 	heard := &v1.Signal{Name: health.Heard, Value: health.True}
 	fault := &v1.Signal{Name: health.Works, Value: health.False, Detail: "check: no store", ChangeTime: &timestamppb.Timestamp{Seconds: 1e9}}
-	golden.Compare(t, "testdata/node-health.txt", view.Node(view.Look{}, &v1.GetNodeResponse{Node: &v1.Node{Id: "mail-1"}, Health: []*v1.ServiceHealth{
+	golden.Compare(t, "testdata/node-health.txt", view.Node(view.Look{Width: 100}, &v1.GetNodeResponse{Node: &v1.Node{Id: "mail-1"}, Health: []*v1.ServiceHealth{
 		{Service: "imap", Grade: health.Impaired, Signals: []*v1.Signal{heard, fault}},
 		{Service: "pop3", Grade: health.Impaired, Signals: []*v1.Signal{heard, fault}},
 		{Service: "submission", Grade: health.Good, Idle: true, Signals: []*v1.Signal{heard}},

@@ -32,11 +32,11 @@ func TestEachIncidentFitsOneScreen(t *testing.T) {
 			t.Fatal(err)
 		}
 		all = append(all, s.GetFindings()...)
-		golden.Compare(t, "testdata/incidents/"+strings.TrimSuffix(filepath.Base(file), "pb"), oneScreen(t, view.Status(view.Look{}, s, false)))
+		golden.Compare(t, "testdata/incidents/"+strings.TrimSuffix(filepath.Base(file), "pb"), oneScreen(t, view.Status(terminal, s, false)))
 	}
 	s.Findings = all
-	oneScreen(t, view.Status(view.Look{}, s, false))
-	if shown := strings.Count(view.Status(view.Look{}, s, true), "\nCause: "); shown != len(all) {
+	oneScreen(t, view.Status(terminal, s, false))
+	if shown := strings.Count(view.Status(terminal, s, true), "\nCause: "); shown != len(all) {
 		t.Errorf("--all shows %d of %d findings", shown, len(all))
 	}
 }
@@ -46,22 +46,25 @@ func TestTheNodesOfNotesThatAreLeftOutAreNamed(t *testing.T) {
 	for _, id := range []string{"mail-3", "mail-4", "mail-5"} {
 		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.New(reasons.NodeCordoned, "node", id)})
 	}
-	if got := view.Findings(view.Look{}, s, 24); strings.Count(got, "\n") != 2 || strings.Count(got, "mail-") != 3 {
+	if got := view.Findings(terminal, s, 24); strings.Count(got, "\n") != 2 || strings.Count(got, "mail-") != 3 {
 		t.Errorf("want two lines that name each node once:\n%s", got)
 	}
 }
 
-func TestLongSentencesAreWrappedAlsoInAPipe(t *testing.T) {
+func TestLongSentencesAreWrappedAlsoOnAWideTerminal(t *testing.T) {
 	long := reasons.Quote(strings.Repeat("a long cause ", 12))
 	members := &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Lost: []string{"m1"}, Quorum: true}
-	oneScreen(t, view.Survive(view.Look{}, &v1.SurviveResponse{Losses: []*v1.Loss{members}, LeftOut: []*v1.Reason{long}}))
-	oneScreen(t, view.Explain(view.Look{}, "imap", "mail-1", &v1.ExplainResponse{Reason: long}))
-	oneScreen(t, view.UserPlaces(view.Look{}, "ann", []*v1.UserPlace{{Offline: long}}))
-	oneScreen(t, view.Maintenance(view.Look{}, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}, nil))
+	oneScreen(t, view.Survive(terminal, &v1.SurviveResponse{Losses: []*v1.Loss{members}, LeftOut: []*v1.Reason{long}}))
+	oneScreen(t, view.Explain(terminal, "imap", "mail-1", &v1.ExplainResponse{Reason: long}))
+	oneScreen(t, view.UserPlaces(terminal, "ann", []*v1.UserPlace{{Offline: long}}))
+	oneScreen(t, view.Maintenance(terminal, &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Failure: long}}}, nil))
 	refusal := &v1.CheckStopResponse{Reasons: []*v1.Reason{long}, Warnings: []*v1.Reason{long}}
-	oneScreen(t, view.StopCheck(view.Look{}, slices.Repeat([]string{"mail-1.example.org"}, 6), false, refusal))
-	oneScreen(t, view.SafeMode(view.Look{}, &v1.GetSafeModeResponse{SafeMode: &v1.SafeMode{Reason: long}}))
+	oneScreen(t, view.StopCheck(terminal, slices.Repeat([]string{"mail-1.example.org"}, 6), false, refusal))
+	oneScreen(t, view.SafeMode(terminal, &v1.GetSafeModeResponse{SafeMode: &v1.SafeMode{Reason: long}}))
 }
+
+// terminal is wider than the longest line of a text.
+var terminal = view.Look{Width: 200, Lines: 25}
 
 func oneScreen(t *testing.T, screen string) string {
 	t.Helper()
@@ -76,7 +79,7 @@ func TestOneWarningHidesNoOtherKind(t *testing.T) {
 	for _, code := range []string{"FIRST", "SECOND"} {
 		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.OfNotice(&v1.Notice{Code: code, Text: code}, "mail-1", "")})
 	}
-	if got := view.Findings(view.Look{}, s, 24); !strings.Contains(got, "SECOND") {
+	if got := view.Findings(terminal, s, 24); !strings.Contains(got, "SECOND") {
 		t.Error(got)
 	}
 }

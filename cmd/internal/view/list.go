@@ -38,7 +38,7 @@ func Assignments(look Look, nodes []*v1.NodeAssignments) string {
 // alikeAssignments groups the assignments of a node whose rows would differ only in the service.
 func alikeAssignments(look Look, node *v1.NodeAssignments) [][]*v1.Assignment {
 	return GroupBy(node.GetAssignments(), func(a *v1.Assignment) string {
-		if look.Wide {
+		if look.showsAll() {
 			return a.GetService()
 		}
 		isReady := slices.Contains(node.GetReady(), a.GetService())

@@ -46,13 +46,26 @@ func Node(look Look, answer *v1.GetNodeResponse, s *v1.Status) string {
 	section(&out, daemonTable(look, node))
 	section(&out, certificateTable(look, node.GetDaemons()...))
 	section(&out, backoffTable(look, node))
+	if look.inPipe() {
+		section(&out, settingsTable(look, node, settings))
+	}
 	section(&out, nodeFacts(look, node, settings))
 	return look.Wrapped(out.String())
 }
 
-// nodeFacts returns the settings of a node and of its agent, without a header.
-func nodeFacts(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table {
-	t, claims := look.table("", ""), node.GetClaims()
+// settingsTable returns the settings of a node, with a column for each source.
+func settingsTable(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table {
+	t, claims := look.table("", "IN FORCE", "AGENT SAYS", "OPERATOR SET"), node.GetClaims()
+	t.Row("region", word.Or(node.GetRegion()), word.Or(claims.GetRegion()), optional(settings.Region))
+	t.Row("zone", word.Or(node.GetZone()), word.Or(claims.GetZone()), optional(settings.Zone))
+	t.Row("capacity", node.GetCapacity(), word.Or(reasons.NumberOrEmpty(claims.GetCapacity())), optional(settings.Capacity))
+	t.Row("labels", labels(node.GetLabels()), labels(claims.GetLabels()), labels(settings.GetLabels()))
+	return t
+}
+
+// addSettings adds the content of settingsTable to a table with two columns.
+func addSettings(t *table.Table, node *v1.Node, settings *v1.NodeSettings) {
+	claims := node.GetClaims()
 	t.Row("region", setting(node.GetRegion(), claims.GetRegion(), settings.Region != nil))
 	t.Row("zone", setting(node.GetZone(), claims.GetZone(), settings.Zone != nil))
 	t.Row("capacity", setting(reasons.Number(node.GetCapacity()), reasons.NumberOrEmpty(claims.GetCapacity()), settings.Capacity != nil))
@@ -60,6 +73,14 @@ func nodeFacts(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table
 	if len(settings.GetLabels()) > 0 {
 		t.Row("  by an operator", labels(settings.GetLabels()))
 		t.Row("  by its agent", labels(claims.GetLabels()))
+	}
+}
+
+// nodeFacts returns the facts about a node and its agent, without a header.
+func nodeFacts(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table {
+	t := look.table("", "")
+	if !look.inPipe() {
+		addSettings(t, node, settings)
 	}
 	for _, text := range drivers(node) {
 		t.Row("driver", text)

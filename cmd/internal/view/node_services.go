@@ -24,24 +24,27 @@ func serviceNames(node *v1.Node) []string {
 	return slices.Compact(names)
 }
 
-// serviceReports writes a row for each service in use, the agent's explanations, and one line for
-// the other services.
+// serviceReports writes the table of a node's services. On a terminal, the agent's explanations are
+// below it, and the services that are not in use share one line.
 func serviceReports(out *strings.Builder, look Look, node *v1.Node) {
-	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "ENDPOINTS")
+	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "DRIVER", "ENDPOINTS", "DETAIL")
 	var unused []string
 	var details namesByText
 	for _, name := range serviceNames(node) {
 		r, a := cmp.Or(record.Report(node, name), &v1.ServiceReport{}), record.Assignment(node, name)
-		if text := detail(r); text != "" {
+		if text := detail(r); text != "" && !look.inPipe() {
 			details.add(text, name)
 		}
-		if a == nil && isStoppedAndEmpty(r) && !look.Wide {
+		if a == nil && isStoppedAndEmpty(r) && !look.showsAll() {
 			unused = append(unused, name)
 			continue
 		}
-		endpoints := slice.Map(record.Claim(node, name).GetEndpoints(), Address)
+		claim := record.Claim(node, name)
 		t.Row(name, wantedState(a), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), reported(r)),
-			optional(r.Sessions), optional(r.QueuedMessages), word.List(endpoints))
+			optional(r.Sessions), optional(r.QueuedMessages), driverText(claim), word.List(slice.Map(claim.GetEndpoints(), Address)), detail(r))
+	}
+	if !look.inPipe() {
+		t.Drop("DRIVER", "DETAIL")
 	}
 	out.WriteString("\n" + orNone(t, "It runs no service."))
 	if len(unused) > 0 {

@@ -119,6 +119,7 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 		text += "\n" + takes(plan.GetExpectedDuration(), longest) + ", unless queued mail has to wait."
 	}
 	if plan.GetBasis() != "" {
+		text += "\nBasis: " + plan.GetBasis() // without colours, since scripts read it
 		text += "\n" + look.Paint.Dim("To apply exactly this plan or nothing, use `--plan "+plan.GetBasis()+"`. `--wide` shows every move.")
 	}
 	return text

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
@@ -55,7 +54,7 @@ func nodeChanges(out *strings.Builder, look Look, indent string, waves []*v1.Wav
 		if slices.Max(numbers) > slices.Min(numbers) {
 			span += fmt.Sprint("-", slices.Max(numbers))
 		}
-		t.Row(Fold(slice.Map(same, func(c nodeChange) string { return c.node })), span, table.Cut(same[0].pools(), poolsWidth), same[0].text(look))
+		t.Row(Fold(slice.Map(same, func(c nodeChange) string { return c.node })), span, look.cut(same[0].pools(), poolsWidth), same[0].text(look))
 	}
 	if len(rows) > 0 {
 		out.WriteString(t.String() + "\n")

@@ -29,7 +29,7 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 	} else {
 		fmt.Fprintf(&out, "%s %s must not be stopped now.\n", look.Paint.Bold(look.Paint.Bad("No:")), what)
 	}
-	others := slices.DeleteFunc(slices.Clone(response.GetReasons()), keepsFloor)
+	others := slices.DeleteFunc(slices.Clone(response.GetReasons()), func(r *v1.Reason) bool { return hasRow(look, r) })
 	look.sentences(&out, "", reasons.Texts(reasons.Folded(others)))
 	if members := response.GetMembers(); len(members) > 0 {
 		look.sentences(&out, "", []string{"Members that would stop too: " + word.List(members) + "."})
@@ -39,14 +39,41 @@ func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckSto
 	if breaksFloor && !afterDrain {
 		look.text(&out, look.Paint.Note("Next: "), "add `--drain` to see whether other nodes can take over first")
 	}
-	section(&out, readyLeft(look, response))
+	if look.inPipe() {
+		section(&out, allReadyLeft(look, response))
+	} else {
+		section(&out, readyLeft(look, response))
+	}
 	return look.Wrapped(out.String())
 }
 
 func keepsFloor(r *v1.Reason) bool { return r.GetCode() == reasons.StopKeepsFloor }
 
+// hasRow reports whether the table says all that a reason says. In a pipe, only whole services have rows.
+func hasRow(look Look, r *v1.Reason) bool {
+	return keepsFloor(r) && (!look.inPipe() || r.GetArgs()["part"] == "")
+}
+
 func missesFloor(r *v1.Reason) bool {
 	return subject.Is(r, reasons.StopBreaksFloor, reasons.StopUnderFloor)
+}
+
+// allReadyLeft returns one row for each service.
+func allReadyLeft(look Look, response *v1.CheckStopResponse) *table.Table {
+	floors := make(map[string]string)
+	for _, r := range response.GetReasons() {
+		if args := r.GetArgs(); (keepsFloor(r) || missesFloor(r)) && args["part"] == "" {
+			floors[args["service"]] = args["floor"]
+		}
+	}
+	t := look.table("SERVICE", ">READY NODES LEFT", ">FLOOR")
+	for _, service := range slices.Sorted(maps.Keys(response.GetReady())) {
+		t.Row(service, response.GetReady()[service], word.Or(floors[service]))
+	}
+	if len(floors) == 0 {
+		t.Drop("FLOOR")
+	}
+	return t
 }
 
 // readyLeft returns the counts that no sentence has: those of the floors that are kept, and of the other services.

@@ -8,9 +8,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestAStopCheckSaysEachFigureOnce(t *testing.T) {
+func TestAStopCheckSaysEachFigureOnceOnATerminal(t *testing.T) {
 	for _, code := range []string{reasons.StopKeepsFloor, reasons.StopBreaksFloor} {
-		got := StopCheck(Look{}, []string{"a"}, false, &v1.CheckStopResponse{
+		got := StopCheck(Look{Width: 100}, []string{"a"}, false, &v1.CheckStopResponse{
 			Reasons: []*v1.Reason{reasons.New(code, "service", "imap", "ready", "4", "floor", "5")},
 			Ready:   map[string]uint32{"imap": 4, "jmap": 6},
 		})

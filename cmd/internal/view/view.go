@@ -19,26 +19,32 @@ import (
 // Look says how to draw a table.
 type Look struct {
 	Paint paint.Paint
-	// Width is the width of the terminal in columns. 0 means no limit.
+	// Width is the width of the terminal in columns. It is 0 for a file or a pipe, which has no limit.
 	Width int
 	// Lines is the height of the terminal. 0 means no limit.
 	Lines int
-	// Wide means that no column or row is left out or folded.
+	// Wide means that no column or row is left out or folded, even on a terminal.
 	Wide bool
 }
 
-// Fitted draws a view so that no line is wider than the terminal. A file or a pipe gets 100 columns,
-// or any number if the look is wide.
-func Fitted(look Look, draw func(Look) string) string {
-	if look.Width == 0 {
-		look = look.forText()
+// inPipe reports whether the text goes to a file or a pipe. Scripts search its lines, so each
+// row and each sentence must be whole and on one line.
+func (l Look) inPipe() bool { return l.Width == 0 }
+
+// showsAll reports whether a table gets all its rows and columns.
+func (l Look) showsAll() bool { return l.Wide || l.inPipe() }
+
+// cut shortens a text to a width, but only on a terminal.
+func (l Look) cut(text string, width int) string {
+	if l.inPipe() {
+		return text
 	}
-	return look.Wrapped(draw(look))
+	return table.Cut(text, width)
 }
 
 // narrowed leaves out less important columns, in this order, until a table fits.
 func (l Look) narrowed(t *table.Table, columns ...string) *table.Table {
-	if l.Wide {
+	if l.showsAll() {
 		return t
 	}
 	return t.DropToFit(columns...)
@@ -77,12 +83,12 @@ func (l Look) sentences(out *strings.Builder, indent string, sentences []string)
 	}
 }
 
-// textWidth is the longest line of a view with sentences, also in a file or a pipe.
+// textWidth is the longest line of a view with sentences on a terminal.
 const textWidth = 100
 
 func (l Look) forText() Look {
 	if !l.Wide {
-		l.Width = min(cmp.Or(l.Width, textWidth), textWidth)
+		l.Width = min(l.Width, textWidth)
 	}
 	return l
 }
@@ -92,7 +98,7 @@ func (l Look) text(out *strings.Builder, lead, text string) {
 	l.flow(out, lead, table.Words(text), " ")
 }
 
-// Prose breaks the long lines of a text for people.
+// Prose breaks the long lines of a text on a terminal.
 func Prose(look Look, text string) string { return look.forText().Wrapped(text) }
 
 // Wrapped breaks the lines of a text that are wider than the terminal. A line continues below its
@@ -101,7 +107,7 @@ func (l Look) Wrapped(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		words := table.Words(line)
-		if l.Width == 0 || len(words) < 2 || table.Width(strings.TrimSuffix(line, "\n")) <= l.Width {
+		if l.inPipe() || len(words) < 2 || table.Width(strings.TrimSuffix(line, "\n")) <= l.Width {
 			out.WriteString(line)
 			continue
 		}

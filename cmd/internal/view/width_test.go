@@ -31,14 +31,14 @@ func TestLongTextsFitATerminalAndLoseNothing(t *testing.T) {
 		"node get":    func(l Look) string { return Node(l, &v1.GetNodeResponse{Node: node}, nil) },
 		"agent check": func(l Look) string { return AgentCheck(l, check, v1.AgentMode_AGENT_MODE_OBSERVE) },
 	} {
-		pipe, terminal := draw(Look{}), draw(Look{Width: 100})
+		whole, terminal := draw(Look{Width: 1000}), draw(Look{Width: 100})
 		for line := range strings.SplitSeq(terminal, "\n") {
 			if table.Width(line) > 100 || strings.Count(line, "`")%2 != 0 {
 				t.Errorf("%s: too wide, or a command is broken: %s", name, line)
 			}
 		}
-		for _, word := range strings.Fields(pipe) {
-			if strings.Count(terminal, word) < strings.Count(pipe, word) {
+		for _, word := range strings.Fields(whole) {
+			if strings.Count(terminal, word) < strings.Count(whole, word) {
 				t.Errorf("%s loses %q", name, word)
 			}
 		}
