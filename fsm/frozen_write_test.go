@@ -77,6 +77,7 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 	applyRareCasesOfSchema2(t)
 	applyUserTables(t)
 	applyRareCasesOfSchema3(t)
+	applyRareCasesOfSchema4(t)
 	recorded.Lock()
 	recorded.done, recorded.logs = true, nil
 	recorded.Unlock()

@@ -30,4 +30,6 @@ func TestTheFirstReleaseRemembersAPassedCheckForTheSameCommand(t *testing.T) {
 func TestTheFailuresOfEachReleaseAreReadWhole(t *testing.T) {
 	sinceSchema3 := frozen.Schemas(t, "../..")[2:]
 	frozen.ReadsWhole[failures](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/check-failed")
+	sinceSchema4 := frozen.Schemas(t, "../..")[3:]
+	frozen.ReadsWhole[failures](t, sinceSchema4, "/var/lib/roster/agent/daemons/*/check.*-failed")
 }

@@ -1,6 +1,7 @@
 package versions
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -22,8 +23,12 @@ func TestTheVersionsAndThePermitOfEachReleaseAreReadWhole(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, filepath.Base(path)), []byte(was), 0o600); err != nil {
 				t.Fatal(err)
 			}
+			var stored struct{ Store string }
+			if err := json.Unmarshal([]byte(was), &stored); err != nil {
+				t.Fatal(err)
+			}
 			var read *v1.StoreUse
-			NewPermit(dir, "db-1", func(use *v1.StoreUse) { read = use })
+			NewPermit(dir, stored.Store, func(use *v1.StoreUse) { read = use })
 			if lost := frozen.Keeps(was, protojson.Format(read)); lost != nil || !read.GetAdmitted() {
 				t.Error(path, read, lost)
 			}

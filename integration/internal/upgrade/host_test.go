@@ -23,6 +23,8 @@ import (
 // Its gate keeps pop3 closed, and managesieve drains. Since schema 2, the cluster has a scaled
 // pool, a DNS zone and a finished maintenance, and the agent has a permit for Stalwart's store.
 // Since schema 3, it has `users`, a sender, a mail certificate, a fixed DNS record and a renderer.
+// Since schema 4, it has a verifier, an incident that is over and one that goes on, a maintenance
+// that kept its queues, a test of its fence, closed peer ports, a second certificate and a Stalwart 0.16.
 
 const (
 	agentDir = "/var/lib/roster/agent"
@@ -37,6 +39,7 @@ var (
 	// queries are the commands whose answers a fixture has, by the names of their files.
 	queries = map[string]string{
 		"events.json": "event list", "topology.json": "topology get", "history.json": "topology history", "maintenance.json": "maintenance status",
+		"incident.json": "incident get 1", "verifiers.json": "verify list",
 	}
 )
 
@@ -72,7 +75,17 @@ func boot(t *testing.T, network *netns.Network, roster, source string, files map
 	h := systemd.Boot(t, network.Host(), all, "roster-gate.service")
 	h.Run("systemd-sysusers")
 	h.Run("sh", "-c", "umount /etc/resolv.conf; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf") // the sender's checks stay on the host
-	h.Run("mkdir", "-p", "/var/lib/roster")
+	h.Run("mkdir", "-p", "/var/lib/roster", "/srv/mail/ann/mail")
+	h.Run("chown", "-R", "65534:65534", "/srv/mail")
+	// Fixtures have no keys, so each host gets its own second certificate.
+	h.Run("sh", "-c", "cd /etc/dovecot && openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -keyout second.key -out second.crt "+
+		"-subj /CN=imap.example.org -addext subjectAltName=DNS:imap.example.org")
+	t.Cleanup(func() {
+		if t.Failed() {
+			out, _ := h.Command("sh", "-c", "roster status --all --stale; roster node get mail-1 --stale").CombinedOutput()
+			t.Logf("%s", out)
+		}
+	})
 	return h
 }
 
@@ -173,6 +186,11 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 				untilCommand(t, h, userIsServed)
 				untilCommand(t, h, "roster endpoint render --format zone | grep ip4:192.0.2.7")
 				untilCommand(t, h, "roster endpoint forget lb-1")
+			}
+			if schema := i + 1; schema >= 4 {
+				untilStatus(t, h, "the Stalwart 0.16 is ready", func(s *cluster.Status) bool { return s.Ready()["webdav"] == 1 })
+				untilCommand(t, h, "nft list tables | grep _peers")
+				untilCommand(t, h, "roster verify forget probe-1")
 			}
 		})
 	}

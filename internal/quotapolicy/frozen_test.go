@@ -1,0 +1,12 @@
+package quotapolicy
+
+import (
+	"testing"
+
+	"roster/internal/frozen"
+)
+
+func TestTheRoutesOfEachReleaseAreReadWhole(t *testing.T) {
+	sinceSchema4 := frozen.Schemas(t, "../..")[3:]
+	frozen.ReadsWhole[Routes](t, sinceSchema4, "/run/roster-users/*/quota-routes")
+}
