@@ -1,8 +1,16 @@
-// Package redact removes passwords and keys from the texts of other programs and of people. It knows only
-// their usual forms. It is pure, and keeps JSON valid.
+// Package redact removes private parts from the texts of other programs and of people:
+//
+//   - [Values] removes secrets that the caller knows, and [Addresses] removes mail addresses.
+//   - [ForOthers] removes the output of commands, which may have secrets that nobody knows.
+//   - [Secrets] removes some usual forms of passwords. No list of forms is complete, so do not add any.
+//
+// The package is pure. It must not know where a secret comes from.
 package redact
 
 import "regexp"
+
+// Removed takes the place of a secret or an address.
+const Removed = "REMOVED"
 
 const (
 	// word ends where a string of JSON could end.
@@ -26,10 +34,20 @@ var forms = []*regexp.Regexp{
 	regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w+/= \n]|\\+n)*()`),
 }
 
-// Secrets returns a text with the word REMOVED in the place of each secret.
+// Secrets returns a text with the word REMOVED in the place of each secret in a usual form. JSON stays valid.
 func Secrets(text []byte) []byte {
 	for _, form := range forms {
-		text = form.ReplaceAll(text, []byte("${1}REMOVED${2}"))
+		text = form.ReplaceAll(text, []byte("${1}"+Removed+"${2}"))
 	}
 	return text
+}
+
+// Found returns the secrets that Secrets would remove from a text.
+func Found(text string) (all []string) {
+	for _, form := range forms {
+		for _, match := range form.FindAllStringSubmatch(text, -1) {
+			all = append(all, match[0][len(match[1]):len(match[0])-len(match[2])])
+		}
+	}
+	return all
 }
