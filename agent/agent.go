@@ -17,6 +17,7 @@
 //   - probe*.go probe one service.
 //   - daemon*.go watch a daemon's versions, queue, certificates, sending and users.
 //   - figures*.go measure the load of each daemon, for the heartbeats.
+//   - secrets.go removes secrets from all that leaves the agent.
 package agent
 
 import (
@@ -36,6 +37,7 @@ import (
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/link"
 	"roster/agent/internal/monitor"
+	"roster/agent/internal/secrets"
 	"roster/agent/internal/tick"
 	"roster/internal/filelock"
 	filev1 "roster/proto/roster/file/v1"
@@ -77,6 +79,7 @@ type Agent struct {
 	link            *link.Link
 	held            *link.HeldSet
 	monitor         *monitor.Monitor
+	secrets         *secrets.Keeper
 	daemons         map[string]*daemonState // by name
 	meters          map[string]*meter       // by service
 	freezing        sync.Mutex
@@ -109,7 +112,7 @@ func New(cfg Config) (*Agent, error) {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
 	a.modes, a.claims = modes, config.Claims(cfg.settings(), modes)
-	a.monitor = monitor.New(a.claims.GetServices())
+	a.monitor, a.secrets = monitor.New(a.claims.GetServices()), config.Secrets(cfg.settings())
 	a.daemons = a.newDaemonStates(cfg.Daemons)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
@@ -123,7 +126,7 @@ func (a *Agent) linkConfig() link.Config {
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
 		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log,
 		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
-		Reports: a.monitor, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
+		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
 	}
 	if a.cfg.Host != nil {
 		c.HostMembers = a.cfg.Host.Members
@@ -177,6 +180,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range a.workers {
 		w.start(ctx, &wait)
 	}
+	wait.Go(func() { a.secrets.Run(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
 	wait.Go(func() { a.boundLogs(ctx) })
 	wait.Go(func() { a.link.Run(ctx, instance, a.awaitFirstProbes) })
@@ -184,10 +188,13 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	return nil
 }
 
+// awaitFirstProbes also waits for the first read of the secrets, which may need a daemon's tools.
 func (a *Agent) awaitFirstProbes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstProbeWait)
+	defer cancel()
+	a.secrets.Refresh(ctx)
 	select {
 	case <-a.monitor.Probed():
-	case <-time.After(firstProbeWait):
 	case <-ctx.Done():
 	}
 }

@@ -31,7 +31,7 @@ import (
 // Inspect returns what an agent would do with a config on this host, and the state of the
 // host's daemons. It probes and checks once, and changes no daemon. A check that passes ends
 // the agent's wait after a refused login. An error means that the agent would not start.
-// Problems with one daemon are listed in that daemon's Faults.
+// Problems with one daemon are listed in that daemon's Faults. The result has no secret that the agent knows.
 func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	a, err := New(cfg)
 	if err != nil {
@@ -68,7 +68,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		}
 		found.Daemons = append(found.Daemons, one)
 	}
-	return found, nil
+	return a.withoutSecrets(ctx, found), nil
 }
 
 // copyRecord copies the record of a daemon, if it can be read. Without it, the driver does not
@@ -101,6 +101,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	}
 	defer func() { _ = driver.Close() }()
 	server := a.cfg.server(d, spec, driver)
+	a.watchSecrets(server)
 	seen, err := driver.Observe(ctx)
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)

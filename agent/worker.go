@@ -124,6 +124,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	if watched {
 		w.watch.begin(d, w.software, w.server)
+		a.watchSecrets(w.server)
 	}
 	w.watch.beginQueue(d, w.software, w.server, watched)
 	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)

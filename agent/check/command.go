@@ -32,7 +32,9 @@ func (c *Check) command(ctx context.Context, env ...string) error {
 		return nil
 	}
 	output = redact.Secrets(bytes.TrimSpace(output)) // every viewer can read a report
-	output = output[max(0, len(output)-maxOutput):]
+	if len(output) > maxOutput {
+		output = append([]byte(redact.Gap), output[len(output)-maxOutput:]...)
+	}
 	if err = fmt.Errorf("%s: %w", argv[0], err); len(output) > 0 {
 		err = fmt.Errorf("%w: %q", err, output)
 	}

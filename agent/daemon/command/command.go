@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/redact"
 )
 
 // DefaultWithin is the default timeout of a command.
@@ -155,6 +156,11 @@ func ServicesVariable(open []string) string { return "ROSTER_SERVICES=" + string
 type limitedBuffer []byte
 
 func (h *limitedBuffer) Write(p []byte) (int, error) {
-	*h = append(*h, p[:min(len(p), longestOutput-len(*h))]...)
+	switch room := longestOutput - len(*h); {
+	case len(p) <= room:
+		*h = append(*h, p...)
+	case room >= 0:
+		*h = append(append(*h, p[:room]...), redact.Gap...)
+	}
 	return len(p), nil
 }

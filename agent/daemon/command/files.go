@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/internal/jsonfile"
 	"roster/internal/errtext"
+	"roster/internal/redact"
 	"roster/proto/readable"
 )
 
@@ -26,7 +27,7 @@ func (r Runner) OpenLog() (*os.File, error) {
 }
 
 // DescribeLog returns a sentence with the path of the log, and with its last line
-// if that line was written after the offset from.
+// if that line was written after the offset from. It leaves out mail addresses.
 func (r Runner) DescribeLog(from int64) string {
 	where := "its log is " + r.LogPath()
 	f, err := os.OpenFile(r.LogPath(), os.O_RDONLY|unix.O_NOFOLLOW, 0)
@@ -46,7 +47,10 @@ func (r Runner) DescribeLog(from int64) string {
 	if err != nil {
 		return where
 	}
-	if line := LastLine(text); line != "" {
+	if from < info.Size()-tail {
+		text = append([]byte(redact.Gap), text...)
+	}
+	if line := LastLine([]byte(redact.Addresses(string(text)))); line != "" {
 		return where + ", whose last line is: " + line
 	}
 	return fmt.Sprintf("it printed nothing to %s; look in the daemon's own log", r.LogPath())

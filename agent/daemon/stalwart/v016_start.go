@@ -17,6 +17,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/process"
 	"roster/internal/freeport"
+	"roster/internal/redact"
 	"roster/proto/loopback"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -203,7 +204,7 @@ func (v v016) withHelper(ctx context.Context, program string, port int, env []st
 	for tries := 0; v.check(ctx, a) != nil; tries++ {
 		select {
 		case err := <-ended:
-			return fmt.Errorf("Stalwart ended while its start was prepared (%w): %s", err, command.LastLine([]byte(output.String())))
+			return fmt.Errorf("Stalwart ended while its start was prepared (%w): %s", err, command.LastLine([]byte(redact.Addresses(output.String()))))
 		default:
 		}
 		if !pause.For(ctx, pause.Doubled(10*time.Millisecond, 200*time.Millisecond, tries)) {

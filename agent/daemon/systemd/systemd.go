@@ -29,6 +29,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
 	"roster/agent/internal/pidwatch"
+	"roster/internal/redact"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -214,7 +215,7 @@ func (r *runner) ExitReason(ctx context.Context, i supervisor.Instance) string {
 // error. It returns nil if there is none.
 func (r *runner) lastJournalLine(ctx context.Context, unit string) error {
 	output, err := r.commands.Output(ctx, []string{"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=1", "_SYSTEMD_UNIT=" + unit})
-	if line := command.LastLine([]byte(output)); err == nil && line != "" {
+	if line := command.LastLine([]byte(redact.Addresses(output))); err == nil && line != "" {
 		return errors.New("its last line in the journal is: " + line)
 	}
 	return nil

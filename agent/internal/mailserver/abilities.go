@@ -43,6 +43,12 @@ type Dependent interface {
 	Needs(_ context.Context, home string, other Server) bool
 }
 
+// SecretHolder has passwords in its settings, or in the files that they name.
+type SecretHolder interface {
+	// Secrets is called before each new text leaves the agent, so it must not start a process each time.
+	Secrets(context.Context) []string
+}
+
 // SocketOwner offers Unix sockets to other daemons.
 type SocketOwner interface {
 	ListensIn(_ context.Context, folder string) bool

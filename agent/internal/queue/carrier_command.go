@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/internal/diagnosis"
+	"roster/internal/redact"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -53,7 +54,7 @@ func (c *commandCarrier) push(ctx context.Context, m *move, t turn) error {
 		fmt.Sprint("ROSTER_TO_PORT=", order.GetPort()), "ROSTER_KEEP_HELD="+strconv.FormatBool(order.GetKeepHeld()))
 }
 
-var recipient = regexp.MustCompile(`<[^<>]*@[^<>]*>:? `)
+var recipient = regexp.MustCompile(`<([^<>]*@[^<>]*|` + redact.Removed + `)>:? `)
 
 // lastError returns the most frequent error of deferred messages that has a text in it. It leaves
 // out the recipient, so that the progress of a move does not change with each message.

@@ -17,6 +17,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/internal/mailflow"
 	"roster/internal/errtext"
+	"roster/internal/redact"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -110,7 +111,7 @@ func readListing(r io.Reader) (l listing, err error) {
 		}
 		for _, to := range m.Recipients {
 			domain := Domain(to.Address)
-			e.reasons[domain] = cmp.Or(errtext.Line(to.Reason, mostText), e.reasons[domain])
+			e.reasons[domain] = cmp.Or(errtext.Line(redact.Addresses(to.Reason), mostText), e.reasons[domain])
 		}
 		l.entries = append(l.entries, e)
 	}

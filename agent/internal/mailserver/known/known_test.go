@@ -22,11 +22,11 @@ func TestEachServerHasItsInterfaces(t *testing.T) {
 		"apache":   {has[mailserver.ReloadClock]},
 		"stalwart": {has[discover.ByNetwork]},
 		"dovecot": {
-			has[mailserver.Completer], has[mailserver.SocketOwner], has[mailserver.UserKeeper], has[mailserver.UserInspector],
+			has[mailserver.Completer], has[mailserver.SocketOwner], has[mailserver.UserKeeper], has[mailserver.UserInspector], has[mailserver.SecretHolder],
 			has[mailserver.CertificateSource], has[mailserver.Reloader], has[mailserver.ReloadGuard], has[mailserver.ReloadClock],
 		},
 		"postfix": {
-			has[mailserver.Completer], has[mailserver.Dependent], has[mailserver.QueueKeeper], has[mailserver.Sender],
+			has[mailserver.Completer], has[mailserver.Dependent], has[mailserver.QueueKeeper], has[mailserver.Sender], has[mailserver.SecretHolder],
 			has[mailserver.CertificateSource], has[mailserver.Reloader], has[mailserver.ReloadClock], has[discover.Instances],
 		},
 	}

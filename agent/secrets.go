@@ -1,0 +1,47 @@
+package agent
+
+import (
+	"context"
+	"sync"
+
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/monitor"
+	"roster/agent/internal/secrets"
+	"roster/internal/redact"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Texts leave an agent in two ways: in heartbeats, and in the result of Inspect.
+
+// cleanReports gives the link the monitor's heartbeats, without secrets and mail addresses.
+type cleanReports struct {
+	*monitor.Monitor
+	secrets *secrets.Keeper
+}
+
+// Heartbeat implements link.Reports.
+func (r cleanReports) Heartbeat() *v1.Heartbeat { return r.secrets.Clean(r.Monitor.Heartbeat()) }
+
+// watchSecrets adds the secrets in the settings of a mail server.
+func (a *Agent) watchSecrets(server mailserver.Server) {
+	if own, has := mailserver.As[mailserver.SecretHolder](server); has {
+		a.secrets.Watch(own.Secrets)
+	}
+}
+
+// withoutSecrets returns the result of Inspect without secrets, also in the configs that it repeats.
+func (a *Agent) withoutSecrets(ctx context.Context, found *filev1.AgentCheck) *filev1.AgentCheck {
+	var wait sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // an interrupt must not leave a source unread
+	wait.Go(func() { a.secrets.Run(ctx) })
+	a.secrets.Refresh(ctx)
+	cancel()
+	wait.Wait()
+	return redact.Strings(found, func(field, text string) string {
+		if secrets.IsNamed(field, text) {
+			return redact.Removed
+		}
+		return a.secrets.Remove(text)
+	})
+}
