@@ -19,12 +19,15 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
+	"roster/internal/redact"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 func newDebug(sh *shell) *cobra.Command {
+	d := &debugArchive{sh: sh}
 	cmd := &cobra.Command{
 		Use:   "debug [FILE]",
 		Short: "Write an archive for the report of a bug",
@@ -32,20 +35,21 @@ func newDebug(sh *shell) *cobra.Command {
 last 1000 events. For each member, it has status, goroutines and metrics. The command needs an
 admin. It works without a leader, and names the parts that it cannot get.
 
-The archive has no key, token or password of Roster. It has names and addresses, and quotes
-daemons and operators. Passwords in the usual forms are removed from those texts, but read the
-files before you publish them.
+The archive has no key, token or password of Roster, and no mail address of a user. It leaves
+out the output of your commands and the lines of logs, which can have passwords. It has names
+and addresses of hosts, and quotes servers and operators. Read the files before you publish them.
 
 FILE must not exist. Its default is roster-debug-TIME.tar.gz.`,
 		Args: arguments(0, 1),
 	}
+	cmd.Flags().BoolVar(&d.withOutput, "with-output", false, "keep the output of commands and the lines of logs")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		name := cmp.Or(cmp.Or(args...), "roster-debug-"+time.Now().UTC().Format("20060102-150405")+".tar.gz")
 		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {
 			return fmt.Errorf("%w\n  fix: name a new file, in a folder that you may write", err)
 		}
-		parts, err := sh.debugFiles(ctx, link)
+		parts, err := d.files(ctx, link)
 		if err == nil {
 			err = bundle.Write(file, parts, time.Now())
 		}
@@ -62,20 +66,27 @@ FILE must not exist. Its default is roster-debug-TIME.tar.gz.`,
 	})
 }
 
-// debugFiles asks the members for all parts of the archive.
-func (sh *shell) debugFiles(ctx context.Context, link *connect.Link) ([]bundle.File, error) {
+// debugArchive collects the files of an archive.
+type debugArchive struct {
+	sh         *shell
+	withOutput bool
+}
+
+// files asks the members for all parts of the archive.
+func (d *debugArchive) files(ctx context.Context, link *connect.Link) ([]bundle.File, error) {
+	sh := d.sh
 	members, err := list(ctx, sh, v1.NewClusterServiceClient(link).ListMembers, &v1.ListMembersRequest{Stale: true})
 	if err != nil {
 		return nil, err
 	}
-	files := []bundle.File{jsonFile("version")(build(), nil), jsonFile("members")(members, nil)}
+	files := []bundle.File{d.jsonFile("version")(build(), nil), d.jsonFile("members")(members, nil)}
 	asked := members.GetMembers()
 	if len(asked) == 0 { // a member that has found no leader since its start may know no others
 		asked = slice.Map(sh.connect.Members, func(address string) *v1.Member { return &v1.Member{Name: address, Address: address} })
 	}
 	for _, m := range asked {
 		sh.printLine("Asking member %s …", m.GetName())
-		own := sh.memberFiles(ctx, link, m)
+		own := d.memberFiles(ctx, link, m)
 		if status.Code(own[0].Err) == codes.PermissionDenied {
 			return nil, own[0].Err
 		}
@@ -83,22 +94,22 @@ func (sh *shell) debugFiles(ctx context.Context, link *connect.Link) ([]bundle.F
 	}
 	topology, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: true})
 	return append(files,
-		jsonFile("topology")(topology.GetRevision().GetTopology(), err), // the comments of its file may have secrets
-		jsonFile("nodes")(list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: true})),
-		jsonFile("events")(call(ctx, sh, v1.NewEventServiceClient(link).ListEvents, &v1.ListEventsRequest{Stale: true})),
-		jsonFile("incidents")(list(ctx, sh, v1.NewIncidentServiceClient(link).ListIncidents, &v1.ListIncidentsRequest{Stale: true})),
+		d.jsonFile("topology")(topology.GetRevision().GetTopology(), err), // the comments of its file may have secrets
+		d.jsonFile("nodes")(list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: true})),
+		d.jsonFile("events")(call(ctx, sh, v1.NewEventServiceClient(link).ListEvents, &v1.ListEventsRequest{Stale: true})),
+		d.jsonFile("incidents")(list(ctx, sh, v1.NewIncidentServiceClient(link).ListIncidents, &v1.ListIncidentsRequest{Stale: true})),
 	), nil
 }
 
 // memberFiles returns what one member says. It returns at least one file.
-func (sh *shell) memberFiles(ctx context.Context, link *connect.Link, m *v1.Member) []bundle.File {
+func (d *debugArchive) memberFiles(ctx context.Context, link *connect.Link, m *v1.Member) []bundle.File {
 	folder := "members/" + url.PathEscape(m.GetName()) + "/"
 	one, err := link.On(m.GetAddress())
 	if err != nil {
 		return []bundle.File{{Name: folder, Err: err}}
 	}
 	var files []bundle.File
-	switch process, err := call(ctx, sh, v1.NewDebugServiceClient(one).GetProcess, &v1.GetProcessRequest{}); status.Code(err) {
+	switch process, err := call(ctx, d.sh, v1.NewDebugServiceClient(one).GetProcess, &v1.GetProcessRequest{}); status.Code(err) {
 	case codes.OK:
 		files = append(files,
 			bundle.Unpacked(folder+"goroutines.txt", process.GetGoroutines()),
@@ -109,15 +120,19 @@ func (sh *shell) memberFiles(ctx context.Context, link *connect.Link, m *v1.Memb
 	default:
 		return []bundle.File{{Name: folder, Err: err}}
 	}
-	return append(files, jsonFile(folder+"status")(call(ctx, sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})))
+	return append(files, d.jsonFile(folder+"status")(call(ctx, d.sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})))
 }
 
 // jsonFile returns a function that makes a file of the results of a call.
-func jsonFile(name string) func(proto.Message, error) bundle.File {
+func (d *debugArchive) jsonFile(name string) func(proto.Message, error) bundle.File {
+	note := "see `roster status`, `node get` and `event list`, or add --with-output"
+	if d.withOutput {
+		note = ""
+	}
 	return func(answer proto.Message, err error) bundle.File {
 		var text bytes.Buffer
 		if err == nil {
-			err = output.Print(&text, output.JSON, answer, nil)
+			err = output.Print(&text, output.JSON, redact.ForOthers(reasons.Filled(answer), note), nil)
 		}
 		return bundle.File{Name: name + ".json", Text: text.Bytes(), Err: err}
 	}

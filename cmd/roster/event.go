@@ -14,6 +14,8 @@ import (
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
+	"roster/internal/redact"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -81,7 +83,10 @@ func newEventWatch(sh *shell) *cobra.Command {
 one line with one JSON object for each event.
 
 If the connection breaks, the command continues with another member. It does not miss or
-repeat an event.`,
+repeat an event.
+
+Scripts post incidents to chats, so the reason of an incident leaves out the output of commands.
+"roster incident get" shows it.`,
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")
@@ -103,7 +108,7 @@ repeat an event.`,
 			request.AfterIndex = now.GetIndex()
 		}
 		err := client.Watch(ctx, "events", v1.NewEventServiceClient(link).WatchEvents, request, func(response *v1.WatchEventsResponse) error {
-			return sh.printEvents(response.GetEvents())
+			return sh.printEvents(slice.Map(response.GetEvents(), redact.ForChat)) // members up to 0.4.0 do not do that
 		})
 		if ctx.Err() != nil {
 			return watchResult(ctx.Err())

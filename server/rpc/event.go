@@ -13,6 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/internal/redact"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"
 	"roster/server/problem"
@@ -91,7 +93,7 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 		}
 		kept := slices.DeleteFunc(slices.Clone(events), func(e *v1.Event) bool { return !matches(e, r.GetNode(), r.GetKind()) })
 		if first || len(kept) > 0 {
-			for _, part := range eventParts(kept, upTo) {
+			for _, part := range eventParts(slice.Map(kept, redact.ForChat), upTo) {
 				part.Epoch = epoch
 				if err := stream.Send(part); err != nil {
 					return err

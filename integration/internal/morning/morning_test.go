@@ -37,9 +37,12 @@ func start(t *testing.T) (*cluster.Cluster, []*cluster.Agent) {
 	return c, agents
 }
 
-// startRecipe runs the script of the manual as a viewer, and returns a function that ends it.
-func startRecipe(t *testing.T, c *cluster.Cluster, dir, webhook string) (stop func()) {
-	page, err := os.ReadFile("../../../docs/operate/incidents.md")
+// The pages with the script for a webhook: the manual's, and that of release 0.4.0.
+const recipe, releasedRecipe = "../../../docs/operate/incidents.md", "testdata/recipe-0.4.0.txt"
+
+// startRecipe runs the script of a page as a viewer, and returns a function that ends it.
+func startRecipe(t *testing.T, c *cluster.Cluster, path, dir, webhook string, env ...string) (stop func()) {
+	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,6 +56,7 @@ func startRecipe(t *testing.T, c *cluster.Cluster, dir, webhook string) (stop fu
 		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "PROGRAM=" + cluster.Binary(t), "WEBHOOK=" + webhook,
 		"ROSTER_MEMBERS=" + strings.Join(members, ","), "ROSTER_CA=" + files.CA, "ROSTER_CERT=" + files.Cert, "ROSTER_KEY=" + files.Key,
 	}
+	cmd.Env = append(cmd.Env, env...)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +95,7 @@ func TestTheWebhookGetsTheBeginningAndTheEndOfAnIncident(t *testing.T) {
 	}))
 	defer chat.Close()
 	dir := t.TempDir()
-	stop := startRecipe(t, c, dir, chat.URL)
+	stop := startRecipe(t, c, recipe, dir, chat.URL)
 	position := nextPosition(t, dir, "")
 	// awaitPost skips only posts about a worse effect, since their number depends on the timing.
 	awaitPost := func(want string) {
@@ -122,7 +126,7 @@ func TestTheWebhookGetsTheBeginningAndTheEndOfAnIncident(t *testing.T) {
 	leader.Start()
 	agents[0].Start()
 	agents[1].Start()
-	startRecipe(t, c, dir, chat.URL)
+	startRecipe(t, c, recipe, dir, chat.URL)
 	awaitPost("1 is over.*mail-2.*imap")
 
 	screens := c.CLI("incident", "list", "--since", "1h").OK(t).Stdout + c.CLI("incident", "get", "1").OK(t).Stdout
