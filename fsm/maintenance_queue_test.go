@@ -38,28 +38,34 @@ func TestANodeWithKeptMailIsReadyForWorkButNotDrained(t *testing.T) {
 	}
 }
 
-func TestAMaintenanceMovesMailOnlyToANodeThatComparesIt(t *testing.T) {
+// withQueueToMove returns a cluster in which node-1 is drained, and node-2 sends. capabilities are those of its agents.
+func withQueueToMove(t *testing.T, schema uint32, capabilities map[string]uint32) *testMachine {
 	const outbound = "smtp-outbound"
+	b := blank(t, standardLimits)
+	b.schema = schema
+	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema}})
+	b.topology(unified(outbound))
+	for id, capability := range capabilities {
+		claim := &v1.ServiceClaim{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: id, Port: 25}}}
+		b.register(id, &v1.NodeClaims{Services: []*v1.ServiceClaim{claim}})
+		n := b.m.State().Node(id)
+		b.mustDo(&storev1.RegisterNode{Id: id, Instance: n.GetInstance(), Claims: n.GetClaims(), Capability: capability})
+	}
+	b.serve("node-2", outbound)
+	for _, r := range []*storev1.ReportNode{b.reports("node-1", drained, outbound), b.reports("node-2", serving, outbound)} {
+		r.Daemons = []*v1.DaemonReport{{Name: "postfix", MovesQueue: true, Handover: &v1.QueueHandover{}}}
+		b.mustDo(r)
+	}
+	return b
+}
+
+func TestAMaintenanceMovesMailOnlyToANodeThatComparesIt(t *testing.T) {
 	for _, c := range []struct {
 		queue    v1.MaintenanceQueue
 		from, to uint32
 		moves    bool
 	}{{maintenance.MoveQueue, 4, 4, true}, {maintenance.MoveQueue, 4, 3, false}, {maintenance.MoveQueue, 3, 4, false}, {maintenance.KeepQueue, 4, 4, false}} {
-		b := blank(t, standardLimits)
-		b.schema = schema4
-		b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema4}})
-		b.topology(unified(outbound))
-		for id, capability := range map[string]uint32{"node-1": c.from, "node-2": c.to} {
-			claim := &v1.ServiceClaim{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: id, Port: 25}}}
-			b.register(id, &v1.NodeClaims{Services: []*v1.ServiceClaim{claim}})
-			n := b.m.State().Node(id)
-			b.mustDo(&storev1.RegisterNode{Id: id, Instance: n.GetInstance(), Claims: n.GetClaims(), Capability: capability})
-		}
-		b.serve("node-2", outbound)
-		for _, r := range []*storev1.ReportNode{b.reports("node-1", drained, outbound), b.reports("node-2", serving, outbound)} {
-			r.Daemons = []*v1.DaemonReport{{Name: "postfix", MovesQueue: true, Handover: &v1.QueueHandover{}}}
-			b.mustDo(r)
-		}
+		b := withQueueToMove(t, schema4, map[string]uint32{"node-1": c.from, "node-2": c.to})
 		b.mustDo(&storev1.StartMaintenance{Nodes: []string{"node-1"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Restart, Queue: c.queue}})
 		run := b.m.State().Maintenance().GetRun()
 		b.mustDo(&storev1.AdvanceMaintenance{Run: run, Node: "node-1", Phase: maintenance.Pending, NextPhase: maintenance.Draining})

@@ -54,6 +54,7 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	after.QueueMove = &v1.QueueMove{
 		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: way.host, Port: way.port, ToDaemon: way.daemon, KeepHeld: c.GetKeepHeld(),
 		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema3) && sameStore(before, target),
+		AllowOtherTls: c.GetAllowOtherTls(), AllowOtherTransport: c.GetAllowOtherTransport(),
 		FallbackHost: way.fallback.GetHost(), FallbackPort: way.fallback.GetPort(),
 		Actor: actor, CreateTime: d.env.GetTime(),
 		Progress: &v1.QueueMoveProgress{Id: d.index, State: v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING},
@@ -65,7 +66,8 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 // repeatsMove reports whether a command orders the move that the node has already.
 func repeatsMove(n *v1.Node, c *storev1.MoveQueue) bool {
 	m := n.GetQueueMove()
-	return m.GetTo() == c.GetTo() && (c.GetDaemon() == "" || c.GetDaemon() == m.GetDaemon()) &&
+	sameConsent := m.GetAllowOtherTls() == c.GetAllowOtherTls() && m.GetAllowOtherTransport() == c.GetAllowOtherTransport()
+	return sameConsent && m.GetTo() == c.GetTo() && (c.GetDaemon() == "" || c.GetDaemon() == m.GetDaemon()) &&
 		m.GetKeepHeld() == c.GetKeepHeld() && m.GetStillHeld() == stillHeld(n, m.GetDaemon(), c)
 }
 
@@ -140,6 +142,12 @@ func (d *draft) emitQueueMove(kind string, n *v1.Node) {
 	switch kind {
 	case EventQueueMove:
 		args = append(args, "keep_held", reasons.Flag(m.GetKeepHeld()))
+		if m.GetAllowOtherTls() {
+			args = append(args, "other_tls", reasons.Flag(true))
+		}
+		if m.GetAllowOtherTransport() {
+			args = append(args, "other_transport", reasons.Flag(true))
+		}
 	case EventQueueMoved:
 		args = append(args, "messages", reasons.Number(m.GetProgress().GetTotal()))
 	}

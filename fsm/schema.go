@@ -69,19 +69,26 @@ func (s *State) MembersBelow(n uint32) (names []string) {
 }
 
 // agentsBelow returns the nodes that a command concerns and whose agents lack a capability.
-// A command that names no node concerns all of them.
 func (s *State) agentsBelow(capability uint32, c *storev1.Command) (ids []string) {
 	if capability == 0 {
 		return nil
 	}
-	m := c.ProtoReflect()
-	one, named := m.Get(m.WhichOneof(m.Descriptor().Oneofs().ByName("command"))).Message().Interface().(nodeCommand)
 	for _, n := range s.Nodes() {
-		if n.GetAgentCapability() < capability && n.GetRenamedTo() == "" && (!named || one.GetId() == n.GetId()) {
+		if n.GetAgentCapability() < capability && n.GetRenamedTo() == "" && concerns(c, n.GetId()) {
 			ids = append(ids, n.GetId())
 		}
 	}
 	return ids
+}
+
+// concerns reports whether a command is about a node. One that names no node concerns all of them.
+func concerns(c *storev1.Command, node string) bool {
+	if move := c.GetMoveQueue(); move != nil {
+		return node == move.GetId() || node == move.GetTo()
+	}
+	m := c.ProtoReflect()
+	one, named := m.Get(m.WhichOneof(m.Descriptor().Oneofs().ByName("command"))).Message().Interface().(nodeCommand)
+	return !named || one.GetId() == node
 }
 
 func schemaRefusal(needs uint32, behind []string, keys ...string) *storev1.Result {

@@ -50,8 +50,8 @@ func newQueueMove(sh *shell) *cobra.Command {
 		Short: "Hand the queue of a drained node to another node",
 		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
 
-Each recipient gets the same copies, by the same transport and TLS policy. Messages that
-cannot move unchanged are named first, and stay. The command then exits with 1. Held
+Each recipient gets the same copies, by the same transport, and with the same or better
+TLS. Other messages are named first, and stay. The command then exits with 1. Held
 messages move too, and the target holds them. The target must be ready for smtp-outbound.
 
 The move continues if this command ends. The same command then shows its progress again.`,
@@ -63,6 +63,10 @@ The move continues if this command ends. The same command then shows its progres
 	cmd.Flags().StringVar(&request.Daemon, "daemon", "", "the `name` of the daemon, if several daemons of the node have messages")
 	cmd.Flags().BoolVar(&request.KeepHeld, "keep-held", false, "leave held messages on the node")
 	cmd.Flags().BoolVar(&request.ReleaseHeld, "release-held", false, "end the hold of the messages that move, so that the target delivers them")
+	cmd.Flags().BoolVar(&request.AllowOtherTls, "allow-other-tls", false,
+		"also move messages that the target may send with weaker TLS, or keep until they expire")
+	cmd.Flags().BoolVar(&request.AllowOtherTransport, "allow-other-transport", false,
+		"also move messages that the target sends to another next hop or with other settings; they may bounce")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the running move; the messages that are left stay on the node")
 	exclude(cmd, "cancel", "to")
 	exclude(cmd, "keep-held", "release-held")
@@ -94,8 +98,16 @@ The move continues if this command ends. The same command then shows its progres
 		if err != nil {
 			return err
 		}
-		return sh.printQueueMove(node)
+		if err = sh.printQueueMove(node); err != nil && lostConsent(request, node.GetQueueMove()) {
+			return fmt.Errorf("%w\n  The member that answered is too old for --allow-other-tls and --allow-other-transport; fix: upgrade the members", err)
+		}
+		return err
 	})
+}
+
+// lostConsent reports whether a member has dropped a flag that it does not know.
+func lostConsent(request *v1.MoveQueueRequest, move *v1.QueueMove) bool {
+	return request.GetAllowOtherTls() && !move.GetAllowOtherTls() || request.GetAllowOtherTransport() && !move.GetAllowOtherTransport()
 }
 
 // printQueueMove prints how a move has ended. It returns an error unless the move is done.

@@ -67,8 +67,12 @@ func GrowingQueues(n *v1.Node) (all []*v1.Reason) {
 // QueueStays says why messages cannot move from a node.
 func QueueStays(n *v1.Node, stays []*v1.QueueStay) (all []*v1.Reason) {
 	for _, s := range stays {
-		all = append(all, reasons.New(reasons.QueueStays, "node", n.GetId(), "why", s.GetCause(), "detail", s.GetDetail(),
-			"messages", reasons.Number(s.GetMessages()), "ids", reasons.List(s.GetIds())))
+		why := reasons.New(reasons.QueueStays, "node", n.GetId(), "why", s.GetCause(), "detail", s.GetDetail(),
+			"messages", reasons.Number(s.GetMessages()), "ids", reasons.List(s.GetIds()))
+		if s.GetAllowable() {
+			why.Args["allowable"] = reasons.Flag(true)
+		}
+		all = append(all, why)
 	}
 	return all
 }

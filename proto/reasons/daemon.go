@@ -64,8 +64,11 @@ const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filt
 	`{{else if eq .why "mailbox"}}the mail for {{.detail}} is delivered on this host, and the target does not have the same store; ` +
 	`fix: repair the delivery, or choose a target with the same storage` +
 	`{{else if eq .why "route"}}the target would deliver the mail for {{.detail}} to another place; fix: choose a target with the same domains and transports` +
+	allowTransport +
 	`{{else if eq .why "transport"}}the target's transport is not known to be the same for {{.detail}}; fix: make that equal on both nodes, or choose another target` +
-	`{{else if eq .why "tls"}}the target's TLS policy is not known to be the same for {{.detail}}; fix: make that equal on both nodes, or choose another target` +
+	allowTransport +
+	`{{else if eq .why "tls"}}the target's TLS policy may weaken or fail the delivery to {{.detail}}; fix: make that equal on both nodes, or choose another target` +
+	allowTLS +
 	`{{else if eq .why "requiretls"}}the sender asked for REQUIRETLS, which a move would drop; fix: let this node deliver the mail` +
 	`{{else if eq .why "option"}}the mail has a property that a move would drop ({{.detail}}); fix: let this node deliver the mail` +
 	`{{else if eq .why "pickup"}}Postfix has not taken the mail from sendmail yet; fix: repair the milter in non_smtpd_milters, or see the log of pickup` +
@@ -76,6 +79,12 @@ const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filt
 	"fix: run `roster queue move {{.node}} --to {{.detail}}` again. " +
 	"If the mail still stays, read the log there, and run `postsuper -d ID` if it arrived, or else `postsuper -H ID`" +
 	`{{else}}the target refuses the mail{{with .detail}} ({{.}}){{end}}; fix: correct the target, or choose another one{{end}}`
+
+// allowTLS and allowTransport name the command, since a maintenance has no such flags.
+const (
+	allowTLS       = "{{if .allowable}}. To accept weaker TLS, or mail that expires there, run `roster queue move` with --allow-other-tls{{end}}"
+	allowTransport = "{{if .allowable}}. To accept that the next hop may bounce it, run `roster queue move` with --allow-other-transport{{end}}"
+)
 
 // lateBecause is the part of NodeDraining that says why a drain has passed its deadline.
 const lateBecause = `{{with .why}}, but {{if eq . "floor"}}a floor would break{{else if eq . "queue"}}its queue is not empty` +

@@ -51,7 +51,7 @@ var kindTexts = map[string]string{
 	"node.observing":              `the agent of {{.node}} only observes from now on`,
 	"node.adopted":                `{{.node}} follows the cluster again{{if .joined}}; {{plural .joined "service"}} joined its set{{end}}`,
 	"node.retried":                `{{or .service "what failed"}} on {{.node}} is tried again`,
-	"queue.move":                  `the queue of {{.node}} moves to {{.to}}, {{if .keep_held}}without{{else}}with{{end}} its held messages`,
+	"queue.move":                  `the queue of {{.node}} moves to {{.to}}, {{if .keep_held}}without{{else}}with{{end}} its held messages{{if .other_tls}}; its TLS may differ{{end}}{{if .other_transport}}; its transport may differ{{end}}`,
 	"queue.moved":                 `{{plural .messages "message"}} moved from {{.node}} to {{.to}}`,
 	"queue.move_failed":           `the queue of {{.node}} could not move to {{.to}}`,
 	"queue.move_cancelled":        `the queue of {{.node}} no longer moves to {{.to}}`,

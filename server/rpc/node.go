@@ -270,6 +270,7 @@ func (s *Queues) MoveQueue(ctx context.Context, r *v1.MoveQueueRequest) (*v1.Mov
 	}
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.MoveQueue{
 		Id: r.GetId(), To: r.GetTo(), Daemon: r.GetDaemon(), KeepHeld: r.GetKeepHeld(), ReleaseHeld: r.GetReleaseHeld(),
+		AllowOtherTls: r.GetAllowOtherTls(), AllowOtherTransport: r.GetAllowOtherTransport(),
 	})
 	return &v1.MoveQueueResponse{Index: result.GetIndex()}, err
 }

@@ -188,8 +188,8 @@ func (e entry) stuck(now time.Time) *Stay {
 // mostSettings is how many differences between two hosts are named for one cause.
 const mostSettings = 4
 
-// countStays counts the messages that stay, by cause, and unconfirmed ones also by the node that may
-// have them. The result does not depend on their order.
+// countStays counts the messages that stay, by cause and by whether a flag would move them. It counts
+// unconfirmed ones by the node that may have them. The result does not depend on their order.
 func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
 	byCause, details := make(map[string]*v1.QueueStay), make(map[string][]string)
 	for _, e := range slices.SortedFunc(slices.Values(entries), func(a, b entry) int { return cmp.Compare(a.id, b.id) }) {
@@ -200,9 +200,11 @@ func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
 		key := s.Cause
 		if s.Cause == Unconfirmed {
 			key += " " + s.Detail
+		} else if s.Allowable {
+			key += " allowable"
 		}
 		if byCause[key] == nil {
-			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: errtext.Line(s.Detail, mostText)}
+			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: errtext.Line(s.Detail, mostText), Allowable: s.Allowable}
 		}
 		count := byCause[key]
 		namesASetting := s.Cause == TLS || s.Cause == Transport

@@ -60,6 +60,8 @@ const (
 type Stay struct {
 	Cause  string `json:"cause"`
 	Detail string `json:"detail"`
+	// Allowable means that the operator can accept the difference; see v1.QueueStay.
+	Allowable bool `json:"allowable,omitempty"`
 }
 
 func (s *Stay) Error() string { return s.Cause + ": " + s.Detail }

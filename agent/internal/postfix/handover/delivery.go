@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// deliveries says how a Postfix would deliver one message. A message moves only if its deliveries on
-// source and target are known to be equal.
+// deliveries says how a Postfix would deliver one message. A message moves only if the target is
+// known to deliver it as well as the source, or if the operator allows the difference.
 type deliveries struct {
 	// Recipients has the order of the envelope.
 	Recipients []delivery `json:"recipients"`
@@ -23,6 +23,8 @@ type delivery struct {
 	Usual bool `json:"usual"`
 	// Policy has the entries of the TLS policy tables for the next hop.
 	Policy string `json:"policy"`
+	// Security is nil if it is unknown, or differs between the hosts of the next hop.
+	Security *security `json:"security,omitempty"`
 	// HopLogin and SenderLogin mean that there is a password for the next hop, or for the sender.
 	HopLogin    bool `json:"hop_login"`
 	SenderLogin bool `json:"sender_login"`
@@ -54,37 +56,62 @@ var mayDiffer = regexp.MustCompile(strings.Join([]string{
 	`_sasl_`, `_sender_dependent_authentication$`, `_tls_policy_maps$`, `_tls_(d|ec)?(cert|key)_file$`, `_tls_chain_files$`,
 }, "|"))
 
-// sameAs returns nil if a target would deliver a message as its source does, and else a *Stay.
-func (source deliveries) sameAs(target deliveries, e envelope) error {
+// allowed has the differences that the operator accepts; see v1.MoveQueueRequest.
+type allowed struct {
+	TLS       bool `json:"tls,omitempty"`
+	Transport bool `json:"transport,omitempty"`
+}
+
+// leg is a delivery with its transport.
+type leg struct {
+	delivery
+	by transport
+}
+
+func (d deliveries) leg(i int) leg {
+	return leg{d.Recipients[i], d.Transports[d.Recipients[i].Transport]}
+}
+
+// bothUsual reports whether both hosts send the mail as they send all mail. Each of them then has the
+// credentials that its own relayhost needs.
+func bothUsual(from, to leg) bool { return from.Usual && to.Usual }
+
+func sameHop(from, to leg) bool { return bothUsual(from, to) || from.NextHop == to.NextHop }
+
+// allowMove returns nil if a message may move from a source with these deliveries to a target, and else a *Stay.
+func (source deliveries) allowMove(target deliveries, e envelope, allow allowed) error {
 	for i, r := range e.Recipients {
-		from, to := source.Recipients[i], target.Recipients[i]
-		fromBy, toBy := source.Transports[from.Transport], target.Transports[to.Transport]
-		bothUsual := from.Usual && to.Usual
-		sameHop := bothUsual || from.NextHop == to.NextHop
-		switch setting := fromBy.firstDifference(toBy); {
-		case fromBy.Program != toBy.Program || !sameHop:
-			return &Stay{Cause: Route, Detail: domainOf(r.Address)}
-		case from.Policy != to.Policy:
-			return staysFor(r, fromBy.Program+"_tls_policy_maps")
-		case setting != "":
-			return staysFor(r, setting)
-		case from.SenderLogin != to.SenderLogin:
-			return staysFor(r, fromBy.Program+"_sender_dependent_authentication")
-		case bothUsual:
-			continue // each host has the credentials that its own relayhost needs
-		case from.HopLogin != to.HopLogin:
-			return staysFor(r, fromBy.Program+"_sasl_password_maps")
-		case fromBy.Certificate != toBy.Certificate:
-			return staysFor(r, fromBy.Program+"_tls_cert_file")
+		from, to := source.leg(i), target.leg(i)
+		if !allow.Transport {
+			if from.by.Program != to.by.Program || !sameHop(from, to) {
+				return &Stay{Cause: Route, Detail: domainOf(r.Address), Allowable: true}
+			}
+			if setting := transportDifference(from, to); setting != "" {
+				return staysFor(Transport, r, setting)
+			}
+		}
+		if setting := tlsDifference(from, to); setting != "" && !allow.TLS {
+			return staysFor(TLS, r, setting)
 		}
 	}
 	return nil
 }
 
-// firstDifference returns the name of a setting in which two transports differ, or "".
-func (t transport) firstDifference(other transport) string {
+// transportDifference returns the name of a setting that differs and is not about TLS, or "".
+func transportDifference(from, to leg) string {
+	switch {
+	case from.SenderLogin != to.SenderLogin:
+		return from.by.Program + "_sender_dependent_authentication"
+	case from.HopLogin != to.HopLogin && !bothUsual(from, to):
+		return from.by.Program + "_sasl_password_maps"
+	}
+	return from.by.firstDifference(to.by, func(name string) bool { return !isAboutTLS(name) })
+}
+
+// firstDifference returns the name of a setting that counts and differs between two transports, or "".
+func (t transport) firstDifference(other transport, counts func(setting string) bool) string {
 	for _, name := range slices.Concat(t.Chosen, other.Chosen) {
-		if t.Values[name] != other.Values[name] {
+		if t.Values[name] != other.Values[name] && counts(name) {
 			return name
 		}
 	}
@@ -92,10 +119,6 @@ func (t transport) firstDifference(other transport) string {
 }
 
 // staysFor returns the error for a recipient whose delivery depends on a setting that differs, or is unknown.
-func staysFor(r recipient, setting string) *Stay {
-	cause := Transport
-	if strings.Contains(setting, "tls") {
-		cause = TLS
-	}
-	return &Stay{Cause: cause, Detail: domainOf(r.Address) + " (" + setting + ")"}
+func staysFor(cause string, r recipient, setting string) *Stay {
+	return &Stay{Cause: cause, Detail: domainOf(r.Address) + " (" + setting + ")", Allowable: true}
 }

@@ -25,16 +25,14 @@ func (c client) level() string {
 	case c.setting("tls_security_level") != "":
 		return strings.ToLower(c.setting("tls_security_level"))
 	case c.on("enforce_tls") && c.on("tls_enforce_peername"):
-		return "verify"
+		return levelVerify
 	case c.on("enforce_tls"):
-		return "encrypt"
+		return levelEncrypt
 	case c.on("use_tls"):
-		return "may"
+		return levelMay
 	}
-	return "none"
+	return levelNone
 }
-
-func (c client) demandsTLS() bool { return c.level() != "none" && c.level() != "may" }
 
 // transport returns what another host must have too. written are the settings of main.cf, and folder is
 // the config folder, whose name may differ.

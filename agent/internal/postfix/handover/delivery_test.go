@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -146,6 +147,45 @@ func TestReceiversGetTheSameWithAndWithoutAMove(t *testing.T) {
 	}
 }
 
+func TestOnlyConsentMovesMailThatTheTargetSendsInAWorseWay(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	r := &receivers{got: map[string]string{}}
+	corp, partner, relay := r.listen(t, "corp"), r.listen(t, "partner"), r.listen(t, "relayhost")
+	host := func(settings ...string) *server {
+		return startWith(t, func(s *server) { s.run("postconf", "-M", "tlsmgr/unix=tlsmgr unix - - n 1000? 1 tlsmgr") },
+			append(settings, "always_bcc=", "defer_transports=smtp", "relayhost="+relay)...)
+	}
+	from := host("transport_maps=inline:{partner.test=smtp:"+partner+", corp.test=smtp:"+corp+"}", policy+"inline:{"+partner+"=secure}")
+	to := host("transport_maps=inline:{partner.test=smtp:"+partner+", gone.test=error:gone}", level+"may", "myhostname=to.test")
+	for _, address := range []string{"a@far.test", "b@partner.test", "c@corp.test", "d@gone.test"} {
+		if err := smtp.SendMail(hostport.Join("127.0.0.1", from.port), nil, "ann@lab.test", []string{address}, []byte("\r\nhello\r\n")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ids := from.wait(slices.Repeat([]string{"deferred"}, 4)...)
+	_, sender := to.open(from, &v1.QueueMove{})
+	for _, step := range []struct {
+		allow allowed
+		moves string
+	}{{allowed{}, "a@far.test"}, {allowed{TLS: true}, "b@partner.test"}, {allowed{TLS: true, Transport: true}, "c@corp.test"}} {
+		sender.order.AllowOtherTls, sender.order.AllowOtherTransport = step.allow.TLS, step.allow.Transport
+		ids = slices.DeleteFunc(ids, func(id string) bool {
+			address := must[envelope](t)(from.envelope(t.Context(), id)).Recipients[0].Address
+			err := sender.Hand(t.Context(), id)
+			if stay := new(Stay); (err == nil) != (address == step.moves) || errors.As(err, &stay) && stay.Allowable == (address == "d@gone.test") {
+				t.Errorf("%s with %+v: %v", address, step.allow, err)
+			}
+			return err == nil
+		})
+	}
+	to.deliverAll()
+	want := map[string]string{"a@far.test": "relayhost with TLS", "b@partner.test": "partner with TLS", "c@corp.test": "relayhost with TLS"}
+	if got := r.takeAll(); !maps.Equal(got, want) {
+		t.Errorf("the receivers got\n%q, want\n%q", got, want)
+	}
+}
+
 func (s *server) deliverAll() {
 	await.Within(s.t, bound, time.Second/2, "the queue is delivered", func() error {
 		if left := s.run("postqueue", "-j"); left != "" {
@@ -187,7 +227,7 @@ type releasedWay struct{ way }
 func (releasedWay) compares() bool { return false }
 
 // deliveriesWith reads the deliveries with Postfix's tools, for a main.cf. The next hop is hop, or the usual one.
-func deliveriesWith(ctx context.Context, dir, main, hop string, e envelope) (deliveries, error) {
+func deliveriesWith(ctx context.Context, dir, main, hop string, e envelope, allow allowed) (deliveries, error) {
 	old := time.Now().Add(-time.Minute) // Postfix waits for a file that has just changed
 	for name, text := range map[string]string{"main.cf": "compatibility_level=3.6\n" + main, "master.cf": "smtp unix - - n - - smtp"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o644); err != nil {
@@ -202,45 +242,127 @@ func deliveriesWith(ctx context.Context, dir, main, hop string, e envelope) (del
 	if err != nil {
 		return deliveries{}, err
 	}
-	return newDeliveryReader(p).read(ctx, e, []resolved{{transport: "smtp", nexthop: cmp.Or(hop, values["relayhost"], "eu.far.test")}})
+	return newDeliveryReader(p).read(ctx, e, []resolved{{transport: "smtp", nexthop: cmp.Or(hop, values["relayhost"], "eu.far.test")}}, allow)
 }
+
+// difference has two files main.cf, a next hop, and the cause for which a message stays.
+type difference struct{ from, to, hop, want string }
+
+// compare returns why a message stays. change may edit the deliveries of the source.
+func (c difference) compare(t *testing.T, allow allowed, change func(*deliveries)) error {
+	e := envelope{Sender: "ann+x@lab.test", Recipients: []recipient{{Address: "bob@eu.far.test"}}}
+	from, fromErr := deliveriesWith(t.Context(), t.TempDir(), c.from, c.hop, e, allow)
+	to, toErr := deliveriesWith(t.Context(), t.TempDir(), c.to, c.hop, e, allow)
+	if err := cmp.Or(fromErr, toErr); err != nil {
+		return err
+	}
+	change(&from)
+	return from.allowMove(to, e, allow)
+}
+
+func unchanged(*deliveries) {}
+
+const (
+	policy = "smtp_tls_policy_maps="
+	login  = "smtp_sasl_auth_enable=yes\nsmtp_sasl_password_maps="
+	level  = "smtp_tls_security_level="
+	may    = level + "may\n"
+	debian = may + "smtp_tls_CApath=/etc/ssl/certs\nsmtp_tls_session_cache_database=btree:${data_directory}/smtp_scache"
+)
 
 func TestOnlyKnownDifferencesLetAMessageMove(t *testing.T) {
 	require.Real(t)
 	require.Daemons(t)
 	t.Parallel()
-	const policy, login = "smtp_tls_policy_maps=", "smtp_sasl_auth_enable=yes\nsmtp_sasl_password_maps="
-	e := envelope{Sender: "ann+x@lab.test", Recipients: []recipient{{Address: "bob@eu.far.test"}}}
-	for name, c := range map[string]struct{ from, to, hop, want string }{
+	const encrypt, secure, dane = level + "encrypt\n", level + "secure\n", level + "dane\n"
+	for name, c := range map[string]difference{
 		"identity and pace":           {from: "smtp_helo_name=a\nsmtp_bind_address=192.0.2.1\nsmtp_connect_timeout=5"},
 		"a written default":           {from: "smtp_tls_security_level=none\nsmtp_mx_session_limit=2"},
 		"a relayhost with a login":    {to: "relayhost=[r]\n" + login + "inline:{[r]=a:b}"},
 		"a policy for another domain": {from: policy + "inline:{other.test=secure}"},
 		"one policy in two tables":    {from: policy + "inline:{.far.test=secure}", to: policy + "inline:{x=may} inline:{eu.far.test=secure}"},
 		"a parent's policy":           {from: policy + "inline:{.far.test=secure}", want: TLS},
-		"the target's policy":         {to: policy + "inline:{eu.far.test=none}", want: TLS},
+		"the target's policy":         {from: may, to: may + policy + "inline:{eu.far.test=none}", want: TLS},
 		"tables that fail":            {from: policy + "fail:x", to: policy + "fail:x", want: TLS},
 		"tables that are missing":     {from: policy + "texthash:/missing", to: policy + "texthash:/missing", want: TLS},
 		"an older setting":            {from: "smtp_enforce_tls=yes", want: TLS},
-		"protocols":                   {to: "smtp_tls_protocols=>=TLSv1.3", want: TLS},
 		"TLS only up to a relayhost":  {from: policy + "static:secure", to: policy + "static:secure\nrelayhost=[r]", want: Route},
-		"DANE only up to a relayhost": {from: "smtp_tls_security_level=dane", to: "smtp_tls_security_level=dane\nrelayhost=[r]", want: Route},
+		"DANE only up to a relayhost": {from: dane, to: dane + "relayhost=[r]", want: Route},
 		"any other setting":           {to: "smtp_generic_maps=static:x", want: Transport},
 		"a fallback":                  {from: "fallback_relay=[r]", want: Transport},
 		"a login for a route":         {from: login + "inline:{gw=a:b}", hop: "[gw]:587", want: Transport},
-		"a certificate for a route":   {from: "smtp_tls_cert_file=/a.pem", hop: "[gw]", want: TLS},
+		"a certificate for a route":   {from: may + "smtp_tls_cert_file=/a.pem", to: may, hop: "[gw]", want: TLS},
 		"the sender's login": {
 			from: login + "inline:{ann@lab.test=a:b}\nsmtp_sender_dependent_authentication=yes\nrecipient_delimiter=+", want: Transport,
 		},
+
+		"the target tries TLS":          {to: debian + "\nsmtp_tls_protocols=>=TLSv1.3\nsmtp_tls_servername=hostname\nsmtp_tls_cert_file=/a.pem", hop: "[gw]"},
+		"it does so by an older key":    {to: "smtp_use_tls=yes"},
+		"it does so by a policy":        {to: policy + "static:{may ciphers=high} static:secure"},
+		"it does so to a relayhost":     {from: policy + "static:none", to: may + "relayhost=[r]"},
+		"it has a wrong attribute":      {to: policy + "static:{may cipher=high}", want: TLS},
+		"it has a wrong level":          {to: level + "maybe", want: TLS},
+		"it has a wrong name for SNI":   {to: may + "smtp_tls_servername=a..b", want: TLS},
+		"it expects TLS at once":        {to: may + "smtp_tls_wrappermode=yes", want: TLS},
+		"it uses no TLS":                {from: may, want: TLS},
+		"it demands TLS":                {from: may, to: encrypt, want: TLS},
+		"it demands TLS of a fallback":  {from: "fallback_relay=[f]", to: "fallback_relay=[f]\n" + policy + "inline:{[f]=encrypt}", want: TLS},
+		"it may demand TLS":             {to: dane, want: TLS},
+		"one level in two forms":        {from: "smtp_enforce_tls=yes\nsmtp_tls_enforce_peername=no", to: may + policy + "static:encrypt"},
+		"protocols without TLS":         {to: "smtp_tls_protocols=>=TLSv1.3"},
+		"protocols with TLS":            {from: may, to: may + "smtp_tls_protocols=>=TLSv1.3", want: TLS},
+		"protocols of a higher level":   {from: may, to: may + "smtp_tls_mandatory_protocols=>=TLSv1.3"},
+		"protocols of a lower level":    {from: encrypt, to: encrypt + "smtp_tls_protocols=>=TLSv1.3"},
+		"protocols of this level":       {from: encrypt, to: encrypt + "smtp_tls_mandatory_protocols=>=TLSv1.3", want: TLS},
+		"protocols that a policy gives": {from: policy + "static:{may protocols=TLSv1.2}", to: policy + "static:{may protocols=TLSv1.2}\nsmtp_tls_protocols=TLSv1.3"},
+		"other attributes":              {from: policy + "static:{secure match=a}", to: policy + "static:{secure match=b}", want: TLS},
+		"unused authorities":            {from: debian, to: may},
+		"authorities":                   {from: secure + "smtp_tls_CAfile=/a.pem", to: secure, want: TLS},
 	} {
-		from, fromErr := deliveriesWith(t.Context(), t.TempDir(), c.from, c.hop, e)
-		to, toErr := deliveriesWith(t.Context(), t.TempDir(), c.to, c.hop, e)
-		err := cmp.Or(fromErr, toErr)
-		if err == nil {
-			err = from.sameAs(to, e)
-		}
-		if cause(err) != c.want {
+		if err := c.compare(t, allowed{}, unchanged); cause(err) != c.want {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
+		}
+	}
+}
+
+func TestEachFlagAllowsOnlyItsOwnDifferences(t *testing.T) {
+	require.Real(t)
+	require.Daemons(t)
+	t.Parallel()
+	const dane = level + "dane\n"
+	for name, c := range map[string]struct {
+		difference
+		withTLS, withTransport string
+	}{
+		"a lower level":              {difference{from: may}, "", TLS},
+		"an unknown policy":          {difference{to: "smtp_tls_per_site=static:MUST\n" + policy + "fail:x"}, "", TLS},
+		"a missing login":            {difference{from: login + "inline:{gw=a:b}", hop: "[gw]"}, Transport, ""},
+		"an unknown login":           {difference{to: login + "fail:x"}, Transport, ""},
+		"both":                       {difference{from: may + "smtp_generic_maps=static:x"}, Transport, TLS},
+		"TLS only up to a relayhost": {difference{from: dane, to: dane + "relayhost=[r]"}, "", TLS},
+		"DANE without DNSSEC":        {difference{from: dane + "smtp_dns_support_level=dnssec", to: dane}, Transport, TLS},
+	} {
+		for allow, want := range map[allowed]string{{TLS: true}: c.withTLS, {Transport: true}: c.withTransport, {TLS: true, Transport: true}: ""} {
+			err := c.compare(t, allow, unchanged)
+			if stay := new(Stay); cause(err) != want || errors.As(err, &stay) && !stay.Allowable {
+				t.Errorf("%s with %+v: %v, want %q", name, allow, err, want)
+			}
+		}
+	}
+}
+
+func TestASourceThatSendsNoLevelNeedsEqualSettings(t *testing.T) {
+	require.Real(t)
+	require.Daemons(t)
+	t.Parallel()
+	for _, c := range []difference{
+		{from: debian, to: debian},
+		{from: policy + "static:secure", to: policy + "static:secure"},
+		{from: policy + "static:secure", want: TLS},
+		{from: may, want: TLS},
+	} {
+		if err := c.compare(t, allowed{}, func(d *deliveries) { d.Recipients[0].Security = nil }); cause(err) != c.want {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }

@@ -87,11 +87,11 @@ func (in *intake) fits(ctx context.Context, o offer) error {
 	if err := in.settings.fitsTarget(o.envelope, routes); err != nil || o.Deliveries == nil {
 		return err
 	}
-	own, err := in.deliveries.read(ctx, o.envelope, hops)
+	own, err := in.deliveries.read(ctx, o.envelope, hops, o.Allowed)
 	if err != nil {
 		return err
 	}
-	return o.Deliveries.sameAs(own, o.envelope)
+	return o.Deliveries.allowMove(own, o.envelope, o.Allowed)
 }
 
 // try gives Postfix commands for a message without its content.

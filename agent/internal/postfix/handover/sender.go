@@ -101,7 +101,8 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 	if err := leavesSource(e, s.order.GetSameStore()); err != nil || !s.Compares() {
 		return o, err
 	}
-	own, err := s.deliveries.read(ctx, e, hops)
+	o.Allowed = allowed{TLS: s.order.GetAllowOtherTls(), Transport: s.order.GetAllowOtherTransport()}
+	own, err := s.deliveries.read(ctx, e, hops, o.Allowed)
 	o.Deliveries = &own
 	return o, err
 }
