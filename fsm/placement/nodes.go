@@ -105,7 +105,7 @@ func (c *cluster) readHealth(n *nodeFacts, domains []string) {
 	for s, service := range c.services {
 		grade := health.Gone
 		if !n.down {
-			grade = health.Of(n.Node, service.GetName()).Outlook
+			grade = health.Of(n.Node, service.GetName()).Preference()
 		}
 		if record.SenderUnknown(n.Node, domains) && record.BeginsToSend(n.Node, service.GetName()) {
 			grade = max(grade, health.Unknown) // a node should begin to send only after its checks

@@ -142,8 +142,8 @@ func (r *rules) key(n *v1.Node) string {
 // identity writes to b the health of a node, and whether it may send and have users.
 func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	for _, claim := range n.GetClaims().GetServices() {
-		if is := health.Of(n, claim.GetName()); is.Outlook != health.Good {
-			fmt.Fprint(b, "\x02", claim.GetName(), is.Outlook, is.Cause)
+		if is := health.Of(n, claim.GetName()); is.Preference() != health.Good {
+			fmt.Fprint(b, "\x02", claim.GetName(), is.Outlook, is.Doubtful, is.Cause)
 		}
 	}
 	if u := record.Users(n); u != nil {

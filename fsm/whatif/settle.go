@@ -89,7 +89,7 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 			}
 		}
 		for _, r := range old.GetReports() {
-			if service := r.GetService(); want[service] == "" && health.Of(old, service).Outlook != health.Good {
+			if service := r.GetService(); want[service] == "" && health.Of(old, service).Preference() != health.Good {
 				n.Reports = append(n.Reports, health.Forecast(r, service, v1.ServiceState_SERVICE_STATE_STOPPED, long))
 			}
 		}

@@ -5,7 +5,7 @@
 // one counts. The nodes that are assigned one service on one store are peers. The rules compare peers,
 // so a fault that all of them share closes and moves nothing.
 //
-//	who is preferred?      Health.Outlook
+//	who is preferred?      Health.Preference
 //	who gets clients?      Peers.Refuses
 //	may it leave?          Departure.Holds
 //	replace it?            Health.Sick
@@ -48,6 +48,8 @@ type Health struct {
 	// Outlook is the grade that the service will probably have while it serves and its node is heard.
 	// Starts, drains and restarts of the agent do not change it, so it compares nodes for a choice.
 	Outlook Grade
+	// Doubtful means that a check fails that passes on another node, and does not count against this one.
+	Doubtful bool
 	// Cause names the first signal that has Grade. It is empty if that is good.
 	Cause string
 	// Sick means that a signal is false which may end sessions and cause a replacement.
@@ -56,6 +58,14 @@ type Health struct {
 	MayLoseClients bool
 	// KnownToWork means that the grade is good, and that the last check has passed.
 	KnownToWork bool
+}
+
+// Preference is the grade by which nodes are chosen for a start. A doubt only puts a node after the good ones.
+func (h Health) Preference() Grade {
+	if h.Doubtful {
+		return max(h.Outlook, Unknown)
+	}
+	return h.Outlook
 }
 
 // Of returns the health of a service on a node. The service need not be assigned there.
@@ -94,6 +104,7 @@ func (s subject) health() Health {
 			h.Sick = h.Sick || kind.effect == replaces
 			h.MayLoseClients = h.MayLoseClients || kind.effect >= takesClients
 		}
+		h.Doubtful = h.Doubtful || r.doubtful
 		if r.value == True && kind.isCheck() {
 			checked = true
 		}

@@ -12,7 +12,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// This file derives signals from the fields that released agents send too.
+// This file derives signals from several fields of a report, such as those that released agents send.
 
 func readHeard(s subject) reading {
 	r := reading{value: True, since: s.node.GetStateChangeTime(), temporary: true}
@@ -76,6 +76,16 @@ func readWorks(s subject) reading {
 		return reading{value: NoResult, detail: notice.GetText(), parts: notice.GetDiagnosis()}
 	case s.report.GetUnchecked():
 		return reading{value: NoResult, detail: "no check has ended since its agent started", temporary: true}
+	}
+	return r
+}
+
+// readIdleCheck lets a failure count only on a node where the check has passed, with or without its daemon.
+// A check may need what a start leaves behind, so its pass on another stopped daemon proves nothing here.
+func readIdleCheck(s subject) reading {
+	r := readingOf(Reported(s.report, IdleCheck))
+	if r.counts() && !passedHere(s.report, IdleCheck) && !passedHere(s.report, Works) {
+		r.neverPassed, r.doubtful = true, true
 	}
 	return r
 }

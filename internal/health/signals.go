@@ -37,7 +37,7 @@ var signals = []signal{
 	{name: Listens, ifFalse: Gone, read: readListens},
 	{name: Answers, ifFalse: Impaired, effect: replaces, read: readAnswers},
 	{name: Works, ifFalse: Impaired, ifNeverPassed: Unknown, effect: replaces, read: readWorks},
-	{name: IdleCheck, ifFalse: Impaired, ifNeverPassed: Good},
+	{name: IdleCheck, ifFalse: Impaired, ifNeverPassed: Good, read: readIdleCheck},
 	{name: Space, ifFalse: Impaired},
 	{name: Certificate, ifFalse: Impaired, effect: takesClients, read: readCertificate},
 	{name: Sender, ifFalse: Impaired, read: readSender},
@@ -52,8 +52,8 @@ type signal struct {
 	// group, since the check itself may be wrong.
 	ifNeverPassed Grade
 	effect        effect
-	// read derives the signal from fields that released agents send. If it is nil, the signal is the
-	// entry with this name in ServiceReport.signals.
+	// read derives the signal from the report. If it is nil, the signal is the entry with this name in
+	// ServiceReport.signals.
 	read func(subject) reading
 }
 
@@ -75,6 +75,8 @@ type reading struct {
 	parts *v1.Diagnosis
 	// neverPassed means that the check has passed neither on this node nor on another of its group.
 	neverPassed bool
+	// doubtful means that a failure does not count, although the check passes on another node.
+	doubtful bool
 	// temporary means that the value says nothing about Health.Outlook.
 	temporary bool
 }

@@ -140,7 +140,7 @@ func ofGrades(before, after *v1.Node) impact {
 	most := noImpact
 	for _, c := range after.GetClaims().GetServices() {
 		was, is := health.Of(before, c.GetName()), health.Of(after, c.GetName())
-		if was.Outlook != is.Outlook || was.Sick != is.Sick {
+		if was.Outlook != is.Outlook || was.Doubtful != is.Doubtful || was.Sick != is.Sick {
 			return newTarget
 		}
 		if was != is {
