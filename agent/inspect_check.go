@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"roster/agent/internal/report"
 	"roster/agent/internal/users"
 	"roster/internal/checkpart"
+	"roster/internal/diagnosis"
 	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -31,7 +33,9 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 		if err != nil {
 			return fmt.Errorf("daemon %s: %w", spec.Name, err)
 		}
-		if runs {
+		// Another program may answer at the ports of a stopped daemon.
+		mayStart := a.inspectIdleRuns(c, cfg) && !c.GetRunning() && c.GetConfig().GetDriver() != DriverBuiltin
+		if runs && !mayStart {
 			results = append(results, a.inspectOwnCheck(ctx, c, own))
 		}
 	}
@@ -51,6 +55,23 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 	}
 	addCheckResults(c, results)
 	return nil
+}
+
+// inspectIdleRuns adds the warning that a command has started its daemon. It reports whether the
+// command must not run while the daemon is stopped.
+func (a *Agent) inspectIdleRuns(c *filev1.DaemonCheck, cfg check.Config) (forbidden bool) {
+	if len(cfg.Command) == 0 {
+		return false
+	}
+	if !config.ChecksWhenStopped(c.GetConfig()) {
+		return true
+	}
+	fingerprint := checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile)
+	err := readIdleRuns(filepath.Join(a.cfg.Dir, "daemons", c.GetName()), fingerprint, slog.New(slog.DiscardHandler)).warning(c.GetName())
+	if err != nil {
+		c.Notices = append(c.Notices, diagnosis.Of(err).Advice(warnCheckStarts))
+	}
+	return err != nil
 }
 
 func answers(s *filev1.ServiceCheck) bool {

@@ -68,6 +68,8 @@ type worker struct {
 	// keptMail and deliversSince are as in decide.Daemon.
 	keptMail      mark
 	deliversSince time.Time
+	// idle is nil unless the operator's check may run on the stopped daemon.
+	idle *idleRuns
 	// formerUnit ran the daemon before the agent did, or is nil. withoutHeader is takeover.WithoutHeader.
 	formerUnit    *formerunit.Unit
 	withoutHeader procfs.ID
@@ -189,6 +191,9 @@ func (w *worker) run(ctx context.Context) {
 		if w.watch.packages.Began() && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
+		if w.idle != nil && w.idle.get().AwaitsStart(time.Now()) {
+			pause = min(pause, lookAtStoppedEvery)
+		}
 		// The driver may say that the daemon runs although its process has ended: systemd needs
 		// a moment to stop or restart the unit.
 		if since := time.Since(w.endTime); w.process.runs && since < followEndFor {
@@ -203,9 +208,12 @@ func (w *worker) step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
-	unitFault := w.followOwner(ctx, goal)
+	unitFault := w.followOwner(ctx, goal.TakesOver(), goal.LetsGo())
 	w.claimHeader()
 	facts := w.observe(ctx, goal)
+	if facts.StopsStray() { // its former unit would start it again
+		unitFault = w.followOwner(ctx, true, false)
+	}
 	facts.Seen.AddWarning(warnFormerUnit, unitFault)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))

@@ -56,7 +56,7 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 // nothing else would show it.
 func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 	// An external daemon is kept only because the agent cannot stop it.
-	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.state.dependents) == 0
+	unneeded := d.Need.CannotStop && len(w.state.dependents) == 0
 	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
 		return nil
 	}
@@ -95,6 +95,9 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	w.gate.Update(ctx) // a service that starts gets no clients yet
 	if !w.process.runs && want.Runs() && w.state.awaitNeeds(ctx) && !w.stillHolds(goal) {
 		return
+	}
+	if w.idle != nil && !w.process.runs && want.Runs() {
+		w.idle.update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
 	}
 	w.retry.tried(want)
 	if goal.KeepsQueue {

@@ -10,6 +10,7 @@ import (
 	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/monitor"
 	"roster/internal/checkpart"
 	"roster/internal/slice"
@@ -27,14 +28,28 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	if err != nil {
 		return err
 	}
-	if idle, has := config.IdleCheck(d, w.server); has {
-		separate, err := check.New(idle, spec.Services)
-		if err != nil {
-			return err
-		}
-		c.Idle, c.IsCommand = separate.Once, true
+	if err := w.openIdle(&c, d, spec); err != nil {
+		return err
 	}
 	w.health.AddCheck(c)
+	return nil
+}
+
+// openIdle lets a check run on the stopped daemon, if it can do that and has not started the daemon.
+func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec daemon.Spec) error {
+	cfg, has := config.IdleCheck(d, w.server)
+	if !has {
+		_ = jsonfile.Remove(idleRunsPath(spec.Dir)) // a file that stays only keeps its command from a new try
+		return nil
+	}
+	idle, err := check.New(cfg, spec.Services)
+	if err != nil {
+		return err
+	}
+	w.idle, c.IsCommand = readIdleRuns(spec.Dir, c.Fingerprint, w.a.log), true
+	if !w.idle.get().StartsDaemon {
+		c.Idle, c.Observe = func(ctx context.Context) error { return w.runIdle(ctx, idle.Once) }, w.awaitIdle
+	}
 	return nil
 }
 
@@ -83,7 +98,7 @@ func (w *worker) attempt() checkpart.Attempt {
 func (w *worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {
 	c = monitor.CheckConfig{
 		Interval: cfg.Interval, Fingerprint: checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
-		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE, Observe: w.awaitStep,
+		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE,
 	}
 	if c.Check, err = check.New(cfg, spec.Services); err != nil {
 		return c, err
@@ -107,7 +122,7 @@ func (w *worker) awaitStep(ctx context.Context) {
 func activityOf(d decide.Daemon, plan decide.Plan) monitor.Activity {
 	is := monitor.Activity{Runs: d.Seen.Running || d.Seen.Adoptable}
 	settled := !d.Unseen && !d.Seen.Unfinished && is.Runs == plan.Choices.Set().Runs()
-	is.Spare = settled && d.Goal.IsSpare()
+	is.Spare = settled && d.Goal.IsSpare() && !d.Stray
 	is.Lingers = slices.ContainsFunc(d.Services, func(s decide.Service) bool {
 		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open
 	})

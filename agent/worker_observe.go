@@ -60,7 +60,8 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 			Name: s.name, Claim: s.claim, Asked: goal.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
 		})
 	}
-	return w.withKeptQueue(ctx, d)
+	d.Need.CannotStop = w.services[0].claim.GetDriver() == DriverExternal
+	return w.withKeptQueue(ctx, w.withStray(d))
 }
 
 // look asks the driver. After an error, the observation assumes that nothing has changed. A queue

@@ -5,7 +5,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
-	"roster/agent/internal/decide"
 	"roster/agent/internal/formerunit"
 	"roster/agent/internal/takeover"
 	"roster/internal/diagnosis"
@@ -25,12 +24,12 @@ func (w *worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 }
 
 // followOwner lets either the daemon's former unit or the agent restart it, never both and never none.
-func (w *worker) followOwner(ctx context.Context, goal decide.Goal) (err error) {
+func (w *worker) followOwner(ctx context.Context, takesOver, letsGo bool) (err error) {
 	switch {
 	case w.formerUnit == nil:
-	case goal.TakesOver():
+	case takesOver:
 		err = w.formerUnit.Block(ctx)
-	case goal.LetsGo():
+	case letsGo:
 		err = w.formerUnit.Unblock(ctx)
 	}
 	if err != nil && ctx.Err() == nil {

@@ -32,8 +32,9 @@ type mailDaemon struct {
 	// mute is true if this process never answers. closed is true while it drains.
 	mute, closed bool
 	// reopens is true for a moment after a drain was cancelled.
-	reopens bool
-	crashed bool
+	reopens  bool
+	crashed  bool
+	watchdog watchdog
 	// standby is true while push is assigned and switched off.
 	standby bool
 	// number changes whenever the process starts or ends. Older timers then do nothing.
@@ -248,7 +249,7 @@ func (d *mailDaemon) end(how judge.Kind) {
 	d.number++
 	d.running, d.up, d.closed, d.crashed, d.sessions = false, false, false, how == judge.Fails, nil
 	d.refresh(how)
-	d.failed, d.idle = false, false
+	d.failed, d.idle, d.watchdog.stray = false, false, false
 	d.interruptDeliveries(how)
 }
 

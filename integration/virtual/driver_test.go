@@ -52,6 +52,9 @@ func (h *host) result(command string, err error) error {
 }
 
 func (d *mailDaemon) set(want daemon.Set) error {
+	if d.takeStray(want) {
+		return nil
+	}
 	if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
 		return d.run()
 	}
@@ -186,7 +189,11 @@ func (r driver) Refuse(_ context.Context, want daemon.Set, lasts time.Duration) 
 func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
 	err := r.do(func(d *mailDaemon) error {
 		one := daemon.Service{Sessions: new(uint32(len(d.sessions)))}
-		o = daemon.Observation{Running: d.running && !d.h.observes, Adoptable: d.running && d.h.observes, Crashed: d.crashed}
+		foreign := d.h.observes || d.watchdog.stray
+		o = daemon.Observation{Running: d.running && !foreign, Adoptable: d.running && foreign, Crashed: d.crashed}
+		if d.watchdog.stray {
+			o.Started = d.started
+		}
 		if story.Queues(d.service) {
 			o.Queued = new(uint32(len(d.queue)))
 		}

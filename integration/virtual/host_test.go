@@ -233,6 +233,9 @@ func (d *mailDaemon) addChecks(cfg *agent.Config, name string) {
 	if d.h.w.story.Cluster.IdleCheck {
 		cfg.Host.Checks[name+"/idle"] = d.checkIdle
 	}
+	if d.h.w.story.Cluster.Watchdog != "" && !story.IsTask(d.service) {
+		cfg.Host.Checks[name+"/idle"] = d.checkAndStart
+	}
 }
 
 // checkIdle looks at the store while the daemon is stopped.

@@ -40,13 +40,22 @@ func adjustsDefault(d *filev1.DaemonConfig, server mailserver.Server) bool {
 }
 
 // IdleCheck returns the check for a daemon that is stopped. It reports false if there is none:
-// a login needs the daemon.
+// a login needs the daemon, and the operator may forbid it.
 func IdleCheck(d *filev1.DaemonConfig, server mailserver.Server) (check.Config, bool) {
+	if !ChecksWhenStopped(d) {
+		return check.Config{}, false
+	}
 	command := d.GetCheck().GetCommand()
 	if own, has := mailserver.As[mailserver.IdleChecker](server); has && len(command) == 0 {
 		return check.Config{Func: own.IdleCheck()}, own.IdleCheck() != nil
 	}
 	return check.Config{Command: command}, len(command) > 0
+}
+
+// ChecksWhenStopped returns the key `when_stopped` of a daemon's check, or its default.
+func ChecksWhenStopped(d *filev1.DaemonConfig) bool {
+	c := d.GetCheck()
+	return c == nil || c.WhenStopped == nil || c.GetWhenStopped()
 }
 
 // CheckRecord returns the path of the check's record in a daemon's folder.

@@ -64,6 +64,9 @@ func (d Daemon) choose() Choices {
 	d.keepUsers(all)
 	d.keepProcess(all)
 	d.keepRunning(all)
+	if d.Seen.Adoptable && d.StopsStray() && !all.Set().Runs() {
+		all[daemon.Idle] = Choice{Mode: daemon.Closed} // a driver takes over only for a set that runs
+	}
 	return all
 }
 
@@ -87,7 +90,7 @@ func (d Daemon) chooseOne(s Service) Choice {
 	switch is := s.Is.Mode; {
 	case !d.Goal.Known || s.Asked.Blocked.Forbids(s.Asked.Wanted):
 		return Choice{Mode: is, Kept: true, Why: frozenReason(s.Asked, is), Standby: s.Asked.Standby}
-	case d.Seen.Adoptable && !d.Goal.TakesOver():
+	case d.Seen.Adoptable && !d.takesOver():
 		return Choice{Mode: is, Kept: true, Why: detailUnmanaged}
 	case d.Seen.Adoptable && is != daemon.Absent:
 		return Choice{Mode: is} // the daemon is taken over without a change

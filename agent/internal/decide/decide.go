@@ -37,6 +37,8 @@ type Daemon struct {
 	// Observes is true if the config sets observe mode. Unmanaged is true if the daemon last ran
 	// without Roster.
 	Observes, Unmanaged bool
+	// Stray is true if the operator's check has started the process, and the set does not want it.
+	Stray bool
 	// Emptied is true if the daemon had no queued message and could accept none when it last ran.
 	Emptied bool
 	// KeptMail is true if a maintenance has kept the queue, and it has not been empty since.
@@ -114,7 +116,7 @@ func Step(d Daemon) Plan {
 // means that the gate's rules were deleted.
 func (d Daemon) settled(want daemon.Set) bool {
 	if d.Seen.Adoptable {
-		return !d.Goal.TakesOver()
+		return !d.takesOver()
 	}
 	done := d.Seen.Running && d.Last.Why == "" && maps.Equal(want, d.Last.Want)
 	return !slices.ContainsFunc(d.Services, func(s Service) bool {

@@ -19,6 +19,8 @@ type Need struct {
 	InUse bool
 	// HasUsers is true if other hosts pass sessions to it, which a new process would end.
 	HasUsers bool
+	// CannotStop is true if its driver cannot stop it.
+	CannotStop bool
 }
 
 // keepUsers lets the last services of a daemon drain until its users have moved, if their stop
@@ -37,7 +39,8 @@ func (d Daemon) keepUsers(all Choices) {
 
 // keepRunning adds daemon.Idle to choices that would stop a daemon that must run.
 func (d Daemon) keepRunning(all Choices) {
-	if d.Need.Why == "" || d.Goal.StopsDaemon || all.Set().Runs() || !d.Seen.Running && !d.mayStartIdle() {
+	wasStopped := !d.Seen.Running || d.StopsStray() && !d.Need.CannotStop
+	if d.Need.Why == "" || d.Goal.StopsDaemon || all.Set().Runs() || wasStopped && !d.mayStartIdle() {
 		return
 	}
 	why := "its daemon runs with its ports closed, because " + d.Need.Why

@@ -26,7 +26,7 @@ type CheckConfig struct {
 	IsCommand, Gated bool
 	// Idle checks the stopped daemon once, and changes nothing. It is nil if that is not possible.
 	Idle func(context.Context) error
-	// Observe returns when the worker has looked at the daemon again, or when its context has ended.
+	// Observe goes with Idle. It returns when the worker has looked at the daemon again, or when its context has ended.
 	Observe func(context.Context)
 }
 
@@ -50,6 +50,8 @@ type daemonCheck struct {
 	knownFailure time.Time
 	// passesAsSpare is true if its command has passed while the daemon ran without a service.
 	passesAsSpare bool
+	// checksStopped is true while the idle check may run.
+	checksStopped bool
 	idleResult    report.Result
 	// idleDue has one element if the pause before the next idle check must end.
 	idleDue chan struct{}
@@ -82,7 +84,7 @@ func (d *Daemon) AddCheck(cfg CheckConfig) {
 		d.untried = append(d.untried, cfg.Part)
 		return
 	}
-	c := &daemonCheck{m: d.m, daemon: d, cfg: cfg, state: cfg.Check.State(), idleDue: make(chan struct{}, 1)}
+	c := &daemonCheck{m: d.m, daemon: d, cfg: cfg, state: cfg.Check.State(), checksStopped: cfg.Idle != nil, idleDue: make(chan struct{}, 1)}
 	d.checks, d.m.checks = append(d.checks, c), append(d.m.checks, c)
 }
 

@@ -92,7 +92,9 @@ func (c *daemonCheck) recall(was Saved) {
 	c.result.Edited = !c.result.Passed && c.cfg.LastPassed != ""
 
 	c.idleResult = was.IdleCheck
-	if was.IdleCheck.Config != config {
+	if !c.checksStopped {
+		c.idleResult = report.Result{Config: config}
+	} else if was.IdleCheck.Config != config {
 		c.idleResult = report.Result{Config: config, Edited: was.IdleCheck.Passed || was.IdleCheck.Edited}
 	}
 }

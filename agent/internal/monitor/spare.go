@@ -25,7 +25,7 @@ func (c *daemonCheck) spareMode() mode {
 	switch {
 	case c.cfg.Part.NeedsNoDaemon:
 		return asSpare
-	case !c.daemon.activity.Runs && c.cfg.Idle != nil:
+	case !c.daemon.activity.Runs && c.checksStopped:
 		return whileStopped
 	case !c.daemon.activity.Runs:
 		return notChecked
@@ -54,14 +54,9 @@ func (c *daemonCheck) checkOnTrial(ctx context.Context, round int) {
 // checkWhileStopped repeats the idle check until ctx ends.
 func (c *daemonCheck) checkWhileStopped(ctx context.Context, round int) {
 	for passed := false; ctx.Err() == nil; c.pauseIdle(ctx) {
-		err := c.cfg.Idle(ctx)
+		err := c.checkStoppedOnce(ctx, round)
 		if err != nil && passed && pause.For(ctx, repeatAfter) {
-			err = c.cfg.Idle(ctx)
-		}
-		if err == nil && !passed {
-			// Somebody may have started the daemon. If the check passed only for that reason, its
-			// failures would count against every spare from now on.
-			c.cfg.Observe(ctx)
+			err = c.checkStoppedOnce(ctx, round)
 		}
 		passed = err == nil
 		c.putInRound(ctx, round, func() {
@@ -71,6 +66,31 @@ func (c *daemonCheck) checkWhileStopped(ctx context.Context, round int) {
 			}
 		})
 	}
+}
+
+// checkStoppedOnce runs the idle check if the daemon is still stopped. The worker also looks afterwards,
+// since the check or somebody else may have started the daemon. If the check passed only for that reason,
+// its failures would count from now on.
+func (c *daemonCheck) checkStoppedOnce(ctx context.Context, round int) error {
+	c.cfg.Observe(ctx)
+	c.m.mu.Lock()
+	over := c.round != round
+	c.m.mu.Unlock()
+	if over || ctx.Err() != nil {
+		return context.Canceled
+	}
+	defer c.cfg.Observe(ctx)
+	return c.cfg.Idle(ctx)
+}
+
+// EndIdleCheck ends the checks of the stopped daemon, and discards their results.
+func (d *Daemon) EndIdleCheck() {
+	d.m.mu.Lock()
+	defer d.m.mu.Unlock()
+	for _, c := range d.checks {
+		c.checksStopped, c.idleResult = false, report.Result{Config: c.cfg.Fingerprint}
+	}
+	d.m.updateAll()
 }
 
 // putInRound stores a result, unless the mode has changed since its check began.

@@ -46,6 +46,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Users != "" && s.Cluster.Combined {
 		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
 	}
+	if s.Cluster.Watchdog != "" && (s.Cluster.Combined || s.Cluster.IdleCheck || s.Cluster.Users != "") {
+		return errors.New("only a plain daemon has a watchdog; fix: remove `combined`, `idle-check` and `users`")
+	}
 	if s.Has(EditConfig) && s.Cluster.Users == "" {
 		return errors.New("only Dovecot has a config; fix: add `users=manual` to the line `cluster`")
 	}
@@ -148,7 +151,7 @@ func (s *Story) expected(key, value string) string {
 	choices := map[string][]string{
 		"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"},
 		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"},
-		"idle-check": {"yes"}, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
+		"idle-check": {"yes"}, "watchdog": watchdogs, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
 	}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":

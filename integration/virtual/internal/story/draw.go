@@ -46,6 +46,9 @@ func Draw(seed uint64) Story {
 		d.add(EditConfig, d.seconds(1, 75))
 	}
 	d.drawQueues()
+	if !d.Cluster.Combined && d.Cluster.Users == "" && d.oneIn(4) {
+		d.Cluster.Watchdog = pick(d, watchdogs)
+	}
 	if d.task {
 		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}
@@ -63,6 +66,8 @@ func (d *drawing) drawOutside() {
 		d.add(pick(d, outsideVerbs), d.seconds(1, 75))
 	}
 }
+
+var watchdogs = []string{"now", "later"}
 
 var queueChoices = []string{"wait", "keep", "move"}
 

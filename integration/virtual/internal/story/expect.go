@@ -100,6 +100,7 @@ func (s *Story) subjects() map[string][][]string {
 		"failures": {offered, paths},
 		"cut":      {nodes, offered},
 		"ended":    {nodes, offered},
+		"stray":    {nodes, offered},
 		"replaced": {nodes},
 		"emptied":  {nodes},
 		"users":    {nodes},

@@ -29,7 +29,7 @@ func (s Story) Format() []byte {
 	fmt.Fprintln(&text, join("cluster", c.Services, Options{
 		"seed": number(c.Seed), "schema": number(c.Schema), "round-trip": number(c.RoundTrip), "writes": yes(c.Writes), "patient": yes(c.Patient),
 		"local": yes(c.Local), "users": c.Users, "latency": duration(c.Latency), "combined": yes(c.Combined), "idle-check": yes(c.IdleCheck),
-		"outside": yes(c.Outside),
+		"outside": yes(c.Outside), "watchdog": c.Watchdog,
 	}))
 	for _, h := range s.Hosts {
 		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{"region": h.Region, "zone": h.Zone, "store": h.Store, "member": h.Member, "late": yes(h.Late)}))
@@ -126,8 +126,9 @@ func (s *Story) parseLine(line string) error {
 			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
 			Writes: o["writes"] != "", Patient: o["patient"] != "", Local: o["local"] != "", Users: o["users"],
 			Latency: o.Duration("latency"), Combined: o["combined"] != "", IdleCheck: o["idle-check"] != "", Outside: o["outside"] != "",
+			Watchdog: o["watchdog"],
 		}
-		keys := []string{"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside"}
+		keys := []string{"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog"}
 		return errors.Join(checkServices(words[1:]), s.check(o, keys...))
 	case words[0] == "host" && slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.ID == words[1] }):
 		return fmt.Errorf("there is a host %s already; fix: give each host its own id", words[1])

@@ -49,6 +49,8 @@ type Cluster struct {
 	Local bool
 	// IdleCheck means that the check of a store also works while its daemon is stopped.
 	IdleCheck bool
+	// Watchdog is "now" or "later" if the check of a stopped daemon starts that daemon.
+	Watchdog string
 	// Users makes imap a Dovecot on shared files. It is "fence" if the agents have that command, else "manual".
 	Users string
 }
