@@ -13,11 +13,8 @@ may_export() { # may_export FOLDER
 }
 
 added='^- (\./|package roster/)([^.:]+).*: added$'
-# record.Notice embeds a message of the API, so apidiff also lists that message's new field here.
-promoted='- ./fsm/record.Notice.Diagnosis: added'
 code=0
 while read -r line; do
-  if [ "$line" = "$promoted" ]; then continue; fi
   if [[ $line =~ $added ]] && ! may_export "${BASH_REMATCH[2]}"; then
     echo "${line#- }; fix: do not export it, or move it below a folder internal" >&2
     code=1

@@ -94,12 +94,21 @@ func addReader(now program.Settings) error {
 }
 
 // The agents of 0.3.0 wrote nothing to a Stalwart of another driver, so its login may lack the permissions.
-// ROSTER_CALM says for how much longer status is watched.
 func TestAClusterOf030StaysOKThroughAnUpgrade(t *testing.T) {
 	require.Long(t)
+	staysOKThroughAnUpgrade(t, "0.3.0")
+}
+
+func TestAClusterOf040StaysOKThroughAnUpgrade(t *testing.T) {
+	require.Long(t)
+	staysOKThroughAnUpgrade(t, "0.4.0")
+}
+
+// ROSTER_CALM says for how much longer status is watched.
+func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	const onlyReads = "node-4"
 	s, _ := scenario{
-		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", release: "0.3.0", users: users(4), noRetries: true,
+		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", release: release, users: users(4), noRetries: true,
 		drivers: []string{"stalwart", "stalwart", "exec", "external"}, memoryInRedis: true, settings: addReader,
 		node: func(n *cluster.Node) {
 			if n.ID == onlyReads {

@@ -30,8 +30,17 @@ const addOwnCheck = `sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  check: {comman
 
 func TestAPlatformWithUnusualSettingsStaysOKWhileItsAgentsAreUpgraded(t *testing.T) {
 	require.Slow(t)
+	upgradeUnusualPlatform(t, "0.3.0")
+}
+
+func TestAPlatformOf040WithUnusualSettingsStaysOKWhileItsAgentsAreUpgraded(t *testing.T) {
+	require.Slow(t)
+	upgradeUnusualPlatform(t, "0.4.0")
+}
+
+func upgradeUnusualPlatform(t *testing.T, release string) {
 	if os.Getenv("ROSTER_TEST_RELEASED") == "" {
-		released, _ := cluster.Release(t, "../../..", "0.3.0")
+		released, _ := cluster.Release(t, "../../..", release)
 		t.Setenv("ROSTER_TEST_RELEASED", released)
 	}
 	p := New(t, Options{})

@@ -94,6 +94,9 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	if oldSchema >= 3 {
 		u.useSchema3()
 	}
+	if oldSchema >= 4 {
+		u.useSchema4()
+	}
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
 		u.replaceAll(c.Members, old)
@@ -175,6 +178,33 @@ func (u *upgrade) useSchema3() {
 	u.c.CLI("node", "drain", "spare-1", "--deadline", "1h").OK(u.t)
 	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--reboot", "--no-reboot-code", "1", "--", "false").OK(u.t)
 	u.c.CLI("node", "undrain", "spare-1").OK(u.t)
+}
+
+// useSchema4 is like useSchema2. The verifier and the commands are those of the release.
+func (u *upgrade) useSchema4() {
+	u.t.Helper()
+	u.c.CLI("node", "drain", "spare-1", "--deadline", "1h").OK(u.t)
+	u.c.CLI("node", "drain", "spare-1", "--reason", "a second order").OK(u.t)
+	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--queue", "keep", "--", "true").OK(u.t)
+	u.c.CLI("node", "undrain", "spare-1").OK(u.t)
+	cluster.Until(u.t, bound, "the planned work is an incident", func() error {
+		var list struct{ Incidents []struct{ ID int } }
+		if err := u.c.JSON(&list, "incident", "list"); err != nil || len(list.Incidents) == 0 {
+			return fmt.Errorf("the incidents are %v: %w", list.Incidents, err)
+		}
+		return nil
+	})
+	// The verifier ends after one round. With its long interval, status does not miss it.
+	verifier := u.c.Background("verifier", "verify", "--watch", "--name", "probe-1", "--interval", "1h", "--allow-unverified", "--patience", "2s",
+		"--user", "ann@example.org", "--login", "ann", "--password-file", u.c.File("probe.password", daemons.Password))
+	defer verifier.Stop()
+	cluster.Until(u.t, bound, "the verifier has reported a round", func() error {
+		var list struct{ Verifiers []struct{ Paths []any } }
+		if err := u.c.JSON(&list, "verify", "list"); err != nil || len(list.Verifiers) == 0 || len(list.Verifiers[0].Paths) == 0 {
+			return fmt.Errorf("the verifiers are %v: %w\n%s", list.Verifiers, err, verifier.Output())
+		}
+		return nil
+	})
 }
 
 func (u *upgrade) whileWriting(do func()) {
