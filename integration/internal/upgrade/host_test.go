@@ -127,8 +127,8 @@ func untilStatus(t *testing.T, h *systemd.Host, what string, ok func(*cluster.St
 	})
 }
 
-// lasting returns what later writes must not change in an answer. It drops the index of the
-// state, and reverses the events, so that new ones are at the end.
+// lasting returns what later writes must not change in an answer. It drops the index of the state
+// and the time of the answer. It reverses the events, so that new ones are at the end.
 func lasting(t *testing.T, answer string) string {
 	t.Helper()
 	// A maintenance compares the stored boot id with that of the host, which has booted again.
@@ -138,6 +138,7 @@ func lasting(t *testing.T, answer string) string {
 		t.Fatal(err)
 	}
 	delete(keys, "index")
+	delete(keys, "time")
 	if events, ok := keys["events"].([]any); ok {
 		slices.Reverse(events)
 		keys = map[string]any{"events": events}
