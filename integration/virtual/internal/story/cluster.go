@@ -48,7 +48,7 @@ func (d *drawing) drawCluster(seed uint64) {
 		if d.shape != scaled && d.oneIn(2) {
 			d.Cluster.Schema = 1
 		} else if d.oneIn(2) {
-			d.Cluster.Schema = 3
+			d.Cluster.Schema = 3 + uint32(seed%2)
 		}
 	}
 	d.policy = policy{drainDelay: pick(d, []time.Duration{0, 5, 5, 5, 6, 8}) * time.Second}
