@@ -131,7 +131,7 @@ func (m *Member) newAPIServer(config *tls.Config, inner bool) *grpc.Server {
 	server := rpc.NewServer(rpc.ServerConfig{
 		TLS: config, Secure: m.cfg.secure(), Inner: inner, ClusterName: m.identity.ClusterName,
 		Machine: m.machine, Leaderless: m.raft.Leaderless, Refused: m.refusals.note, Logger: m.log,
-		CheckMemberCall: m.services.CheckMemberCall, LocalUsers: m.cfg.Network.Users,
+		Member: &m.services, CheckMemberCall: m.services.CheckMemberCall, LocalUsers: m.cfg.Network.Users,
 	})
 	rpc.Register(server, m.services)
 	v1.RegisterDebugServiceServer(server, debugServer{m: m})

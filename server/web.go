@@ -98,6 +98,9 @@ func (m *Member) notReady() string {
 	if !m.leader.HasLeader() {
 		return "this member knows no leader: it answers with what it knew last"
 	}
+	if m.raft.CatchingUp() {
+		return "this member is catching up with the leader"
+	}
 	return ""
 }
 

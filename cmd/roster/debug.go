@@ -12,9 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"roster/client"
 	"roster/cmd/internal/bundle"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
@@ -120,7 +122,8 @@ func (d *debugArchive) memberFiles(ctx context.Context, link *connect.Link, m *v
 	default:
 		return []bundle.File{{Name: folder, Err: err}}
 	}
-	return append(files, d.jsonFile(folder+"status")(call(ctx, d.sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})))
+	own := metadata.AppendToOutgoingContext(ctx, client.OwnStateKey, "true")
+	return append(files, d.jsonFile(folder+"status")(call(own, d.sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})))
 }
 
 // jsonFile returns a function that makes a file of the results of a call.

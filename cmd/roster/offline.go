@@ -149,6 +149,7 @@ func queryOrSimulate[Response any](sh *shell, cmd *cobra.Command, input *offline
 		return response, err
 	}
 	defer link.Close()
+	defer sh.sayIfStale(cmd, link)
 	name, source, err := sh.readSourceFor(cmd.Context(), link, input.file)
 	if err != nil {
 		return response, err

@@ -128,7 +128,16 @@ func (sh *shell) withLink(do action) func(*cobra.Command, []string) error {
 			return err
 		}
 		defer link.Close()
+		defer sh.sayIfStale(cmd, link)
 		return do(cmd.Context(), link, args)
+	}
+}
+
+// sayIfStale says how old the answers are that a command has shown, unless a leader has confirmed them.
+func (sh *shell) sayIfStale(cmd *cobra.Command, link *connect.Link) {
+	withFlag, _ := cmd.Flags().GetBool("stale") // many commands lack this flag
+	if note := link.StaleNote(withFlag); note != "" {
+		say(sh.err, "%s", note)
 	}
 }
 

@@ -169,7 +169,7 @@ func printChanged(sh *shell, s, printed *v1.Status) (*v1.Status, error) {
 		return printed, nil
 	}
 	same := proto.CloneOf(s)
-	same.Time, same.Index = nil, 0
+	same.Time, same.Age, same.Index = nil, nil, 0
 	if proto.Equal(same, printed) {
 		return printed, nil
 	}

@@ -13,36 +13,49 @@ import (
 // change the message, because it may be part of the state. It copies only the
 // parts that have reasons and shares the others.
 func Filled[M proto.Message](message M) M {
-	if filled, changed := (filler{}).fill(message.ProtoReflect()); changed {
+	return fillWith(message, filler{cache: map[string]*v1.Reason{}})
+}
+
+func fillWith[M proto.Message](message M, f filler) M {
+	if filled, changed := f.fill(message.ProtoReflect()); changed {
 		return filled.Interface().(M)
 	}
 	return message
 }
 
-// filler caches the reasons of one message that have their text, by key.
-// Thousands of nodes may have the same few reasons.
-type filler map[string]*v1.Reason
+// filler fills in the texts of one message.
+type filler struct {
+	// cache has the reasons that have their text, by key. Thousands of nodes may have the same few reasons.
+	cache map[string]*v1.Reason
+	// stale leaves out destructive advice.
+	stale bool
+	// inFix is true below a field with the name `fix`.
+	inFix bool
+}
 
 func (f filler) reason(r *v1.Reason) *v1.Reason {
 	if r.GetText() != "" || r.GetCode() == "" {
 		return r
 	}
 	key := Key(r)
-	if f[key] == nil {
+	if f.cache[key] == nil {
 		filled := &v1.Reason{Code: r.GetCode(), Args: r.GetArgs()}
 		for _, detail := range r.GetDetails() {
 			filled.Details = append(filled.Details, f.reason(detail))
 		}
 		filled.Text = Text(filled)
-		f[key] = filled
+		f.cache[key] = filled
 	}
-	return f[key]
+	return f.cache[key]
 }
 
 // fill returns false if there was nothing to fill in.
 func (f filler) fill(m protoreflect.Message) (protoreflect.Message, bool) {
 	if r, ok := m.Interface().(*v1.Reason); ok {
 		filled := f.reason(r)
+		if f.stale {
+			filled = withoutDestructiveAdvice(filled, f.inFix)
+		}
 		return filled.ProtoReflect(), filled != r
 	}
 	if e, ok := m.Interface().(*v1.Event); ok && e.GetMessage().GetText() == "" {
@@ -59,6 +72,7 @@ func (f filler) fill(m protoreflect.Message) (protoreflect.Message, bool) {
 		result.Set(field, value)
 	}
 	for _, field := range fieldsWithReasons(m.Descriptor()) {
+		f.inFix = field.Name() == "fix"
 		switch {
 		case !m.Has(field):
 		case field.IsList():

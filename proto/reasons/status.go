@@ -59,6 +59,7 @@ const (
 const (
 	FixStartAgents    = "FIX_START_AGENTS"
 	FixRemoveNode     = "FIX_REMOVE_NODE"
+	FixAskAgain       = "FIX_ASK_AGAIN"
 	FixCheckNetwork   = "FIX_CHECK_NETWORK"
 	FixTwoAgents      = "FIX_TWO_AGENTS"
 	FixSameEndpoint   = "FIX_SAME_ENDPOINT"
@@ -148,6 +149,7 @@ var statusTexts = map[string]string{
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
 	FixCheckNetwork:   "run `nc -vz {{.address}}` on a silent node; if it cannot reach that member, repair the network",
+	FixAskAgain:       "change nothing because of this answer, which may be old; run `roster status` again when the members have a leader",
 	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
 	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give that one a `node` of its own and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
 	FixSameEndpoint:   "correct `endpoints` in the agent's config on the node that does not have this address",

@@ -30,7 +30,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 	mux := runtime.NewServeMux(
 		runtime.WithMarshalerOption(runtime.MIMEWildcard, marshaler{}),
 		runtime.WithIncomingHeaderMatcher(forwardedHeader),
-		runtime.WithOutgoingHeaderMatcher(func(string) (string, bool) { return "", false }),
+		runtime.WithOutgoingHeaderMatcher(returnedHeader),
 		runtime.WithMetadata(callerOf),
 		runtime.WithErrorHandler(writeError),
 		runtime.WithRoutingErrorHandler(writeRoutingError),
@@ -62,6 +62,9 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterWhatIfServiceHandlerClient(ctx, mux, v1.NewWhatIfServiceClient(api)),
 	)
 }
+
+// returnedHeader passes only the age of a stale answer to the client.
+func returnedHeader(header string) (string, bool) { return header, header == client.AgeHeader }
 
 // forwardedHeader passes only the cluster id header to the gRPC server. With other
 // headers, a client could forge gRPC metadata such as the caller's identity.

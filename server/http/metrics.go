@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"google.golang.org/grpc/metadata"
 
+	"roster/client"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/series"
 )
@@ -31,12 +32,13 @@ type MemberMetrics struct {
 }
 
 // metrics serves the series of the cluster, the process and Raft. The values of the cluster
-// are those of GetStatus, so metrics and `roster status` always say the same.
+// are those of GetStatus, so metrics and `roster status` always say the same. They are this member's
+// own, also while it catches up: the series `roster_current` says so.
 func (c Config) metrics() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), answerWithin)
 		defer cancel()
-		ctx = metadata.NewOutgoingContext(ctx, callerOf(ctx, r))
+		ctx = metadata.NewOutgoingContext(ctx, metadata.Join(callerOf(ctx, r), metadata.Pairs(client.OwnStateKey, "true")))
 		answer, err := v1.NewClusterServiceClient(c.API).GetStatus(ctx, &v1.GetStatusRequest{})
 		if err != nil {
 			writeError(ctx, nil, nil, w, r, err)

@@ -1,6 +1,8 @@
 package raftnode
 
 import (
+	"time"
+
 	"github.com/hashicorp/raft"
 
 	"roster/server/internal/channel"
@@ -33,6 +35,9 @@ func (p *networkPort) SetHeartbeatHandler(func(raft.RPC)) {
 // forward gives all other calls to raft's loop, until the port closes.
 func (p *networkPort) forward() {
 	for call := range channel.Values(p.node.stream.closing, p.NetworkTransport.Consumer()) {
+		if entries, ok := call.Command.(*raft.AppendEntriesRequest); ok {
+			p.node.age.hear(entries.LeaderCommitIndex, time.Now())
+		}
 		p.toLoop(call)
 	}
 }

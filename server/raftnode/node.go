@@ -35,6 +35,7 @@ type Node struct {
 	transport  *ackTrackingTransport
 	cache      *logCache
 
+	age stateAge
 	// heardTerm is the newest term of a heartbeat that raft's loop had to handle.
 	heardTerm atomic.Uint64
 	// leaderNews gets a value when the result of Leader may have changed.

@@ -27,6 +27,7 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 			return n.markRemoved()
 		}
 		n.leaderSince()
+		n.checkState()
 		_, in := n.server(n.cfg.Identity.ID)
 		if in {
 			n.store.wasMember.Store(true)

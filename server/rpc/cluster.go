@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	grpcstatus "google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
@@ -28,7 +29,7 @@ type Cluster struct {
 }
 
 // GetStatus implements ClusterService. If there is no leader, or if this member lags,
-// it returns what this member knows, and marks the answer as stale.
+// it returns what this member knows, and marks the answer as stale. See also stale.go.
 func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
 	stale := r.GetStale()
 	askLeader := true
@@ -61,14 +62,18 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	}
 	state := c.Machine.State()
 	faults, warnings := c.Peer.Secondaries.Problems(state, stale, time.Now())
-	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: c.status.Compute(status.Input{
+	s := c.status.Compute(status.Input{
 		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		MissingMetrics:  c.Hub.MissingMetrics(),
 		Capped:          c.Hub.CappedFigures(),
 		SecondaryFaults: faults, SecondaryWarnings: warnings,
-	})}, nil
+	})
+	if age, known := c.stateAge(); stale && known {
+		s.Age = durationpb.New(age)
+	}
+	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: s}, nil
 }
 
 // GetPastStatus implements ClusterService.

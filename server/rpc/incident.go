@@ -69,6 +69,9 @@ func (s *incidentServer) incidents(ctx context.Context, stale bool) (*fsm.State,
 	if err != nil && !lacksLeader {
 		return nil, nil, err
 	}
+	if lacksLeader {
+		s.sendAge(ctx)
+	}
 	state := s.Machine.State()
 	if old := state.MembersBelow(incidentSchema); len(old) > 0 {
 		return nil, nil, problem.New(codes.FailedPrecondition, problem.OldLeader,

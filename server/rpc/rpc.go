@@ -46,6 +46,8 @@ type ServerConfig struct {
 	// Inner means that only this member's HTTP port calls the server, in memory.
 	Inner   bool
 	Machine *fsm.Machine
+	// Member lets the server follow the rules for a state that may be old. It may be nil.
+	Member *Member
 	// CheckMemberCall is Member.CheckMemberCall. It may be nil.
 	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
 	// LocalUsers is auth.Config.LocalUsers.
@@ -87,6 +89,9 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		grpc.ChainUnaryInterceptor(guard.Unary, calls.unary),
 		grpc.ChainStreamInterceptor(guard.Stream, calls.stream),
 	}
+	if cfg.Member != nil {
+		options = append(options, grpc.ChainUnaryInterceptor(cfg.Member.answerRead), grpc.ChainStreamInterceptor(cfg.Member.beginWatch))
+	}
 	if cfg.TLS != nil {
 		options = append(options, grpc.Creds(auth.Credentials(cfg.TLS, cfg.Logger, cfg.Refused)))
 	}
@@ -127,7 +132,8 @@ func Register(s *grpc.Server, m Member) {
 
 // healthServer answers NOT_SERVING while the member's disk hangs. Calls to such a member
 // would wait for the disk, so clients repeat them on another member. For
-// client.LeaderHealthService, it also answers NOT_SERVING while the member has no contact with a leader.
+// client.LeaderHealthService, it also answers NOT_SERVING while the member has no contact with a leader,
+// or is catching up.
 type healthServer struct {
 	*health.Server
 	member Member
@@ -137,7 +143,7 @@ type healthServer struct {
 func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
 	switch {
 	case h.member.Raft == nil:
-	case h.member.Raft.DiskSlow(), r.GetService() == client.LeaderHealthService && !h.inContactWithLeader():
+	case h.member.Raft.DiskSlow(), r.GetService() == client.LeaderHealthService && !h.member.isCurrent():
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_NOT_SERVING}, nil
 	case r.GetService() == client.LeaderHealthService:
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_SERVING}, nil
@@ -161,8 +167,11 @@ func (knownFields) Unmarshal(data mem.BufferSlice, v any) error {
 	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(whole.ReadOnlyData(), m)
 }
 
-func (h healthServer) inContactWithLeader() bool {
-	m := h.member
+// isCurrent reports whether this member has the newest state, and learns of changes.
+func (m *Member) isCurrent() bool {
+	if m.Raft.CatchingUp() {
+		return false
+	}
 	if m.Peer == nil || m.Peer.Table == nil {
 		return m.Raft.HearsLeader()
 	}

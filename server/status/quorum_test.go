@@ -101,6 +101,9 @@ func TestWithoutALeaderStatusDoesNotAdviseAFenceByHand(t *testing.T) {
 func (s *site) allReasons() []*v1.Reason {
 	s.in.State, s.in.Now = s.Machine.State(), time.Now()
 	status := new(Cache).Compute(s.in)
+	if s.in.Stale {
+		status = reasons.FilledForStale(status) // as the API does
+	}
 	all := status.GetSentences()
 	for _, p := range status.GetProblems() {
 		all = append(all, p.GetCause(), p.GetFix())

@@ -86,7 +86,7 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		outside:        fromOutside(in.State, in.Now),
 		traffic:        c.backends.Rule(in.State),
 		zone:           c.checkZone(in.State),
-		users:          usersIn(in),
+		users:          in.cluster().Users().Findings(),
 		paused:         in.State.RolloutOrder().GetPause() != nil,
 		workInProgress: workInProgress(s.GetMaintenance(), nodes),
 		away:           map[string]bool{},

@@ -3,10 +3,7 @@ package status
 import (
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm/record"
-	"roster/fsm/whatif"
 	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/internal/usergroup"
@@ -17,29 +14,6 @@ import (
 
 // causeOfOutage returns why some users of Dovecot are offline.
 func causeOfOutage(outage *v1.Reason) *v1.Reason { return outage.GetDetails()[0] }
-
-// usersIn returns what status says about Dovecot's users. Without a leader, it never advises to power a host
-// off: the host may work, and no other node could get its users.
-func usersIn(in Input) whatif.UserFindings {
-	f := in.cluster().Users().Findings()
-	if in.Leader == "" {
-		f.Outages = slice.Map(f.Outages, withoutPowerOff)
-		f.Faults = slice.Map(f.Faults, withoutPowerOff)
-		f.Moves = slice.Map(f.Moves, withoutPowerOff)
-	}
-	return f
-}
-
-// withoutPowerOff returns a reason without the advice to fence a host by hand, also in its details.
-func withoutPowerOff(r *v1.Reason) *v1.Reason {
-	if subject.Is(r, reasons.UsersStillOpen, reasons.UserHostLost, reasons.UserHostSilent, reasons.OldUserHost, reasons.OwnersUnknown) {
-		cause, _ := reasons.CutFix(r)
-		return cause
-	}
-	r = proto.CloneOf(r)
-	r.Details = slice.Map(r.GetDetails(), withoutPowerOff)
-	return r
-}
 
 // offlineUsers returns the users of Dovecot who cannot log in.
 func (t *sources) offlineUsers() []*problem {

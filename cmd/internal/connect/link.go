@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
@@ -31,6 +32,7 @@ type Link struct {
 	renewal *client.Renewal
 	// replacing means that the authority of a user's certificate may have been replaced.
 	replacing atomic.Bool
+	ages      ages
 }
 
 // Close closes the connection. Before that, it renews a user's certificate if the cluster
@@ -127,7 +129,9 @@ func (f *Flags) ClusterName() string {
 
 // Invoke makes a call and cleans the text in its reply.
 func (l *Link) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	err := l.Client.Invoke(ctx, method, args, reply, opts...)
+	var header metadata.MD
+	err := l.Client.Invoke(ctx, method, args, reply, append(slices.Clip(opts), grpc.Header(&header))...)
+	l.ages.notice(args, header)
 	clean(reply)
 	l.noticeMembers(reply)
 	return err

@@ -100,7 +100,7 @@ func head(frame Frame, look view.Look) []string {
 		title += "  " + p.Dim("no topology yet")
 	}
 	if s.GetStale() {
-		title += "  " + p.Warn("stale")
+		title += "  " + p.Warn(view.Staleness(s))
 	}
 	right := s.GetCluster() + " " + word.Clock(s.GetTime()) + " UTC"
 	lines := []string{" " + justify(title, p.Dim(right), look.Width-2)}

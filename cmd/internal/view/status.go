@@ -12,6 +12,7 @@ import (
 	"roster/fsm/placement"
 	"roster/internal/harm"
 	"roster/internal/slice"
+	"roster/proto/duration"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -80,9 +81,18 @@ func headline(look Look, s *v1.Status, remarks []string) []string {
 		parts = append(parts, "cluster "+s.GetCluster())
 	}
 	if s.GetStale() {
-		parts = append(parts, look.Paint.Warn("stale: what "+word.Or(memberName(s.GetMembers(), s.GetAnsweredBy()))+" knew last"))
+		parts = append(parts, look.Paint.Warn(Staleness(s)))
 	}
 	return parts
+}
+
+// Staleness says whose state a stale status shows, and how old that is.
+func Staleness(s *v1.Status) string {
+	when := "last"
+	if s.GetAge() != nil {
+		when = duration.Seconds(s.GetAge().AsDuration()) + " ago"
+	}
+	return "stale: what " + word.Or(memberName(s.GetMembers(), cmp.Or(s.GetPassedOnTo(), s.GetAnsweredBy()))) + " knew " + when
 }
 
 // topologyTitle returns the name of a topology and its revision, and its model

@@ -1244,8 +1244,14 @@ type Status struct {
 	Term      uint64        `protobuf:"varint,14,opt,name=term,proto3" json:"term,omitempty"`
 	Profile   TimingProfile `protobuf:"varint,15,opt,name=profile,proto3,enum=roster.v1.TimingProfile" json:"profile,omitempty"`
 	// The member that answered, and whether it read only its own state.
-	AnsweredBy string                 `protobuf:"bytes,16,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
-	Stale      bool                   `protobuf:"varint,17,opt,name=stale,proto3" json:"stale,omitempty"`
+	AnsweredBy string `protobuf:"bytes,16,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
+	Stale      bool   `protobuf:"varint,17,opt,name=stale,proto3" json:"stale,omitempty"`
+	// How long ago the state of a stale answer was last known to be current. Null
+	// in other answers, and if the member does not know the cluster yet.
+	Age *durationpb.Duration `protobuf:"bytes,91,opt,name=age,proto3" json:"age,omitempty"`
+	// The member whose status this is, if answered_by was catching up and passed
+	// the call on. Empty otherwise.
+	PassedOnTo string                 `protobuf:"bytes,92,opt,name=passed_on_to,json=passedOnTo,proto3" json:"passed_on_to,omitempty"`
 	Time       *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=time,proto3" json:"time,omitempty"`
 	// Null if Roster is not in safe mode.
 	SafeMode *SafeMode `protobuf:"bytes,19,opt,name=safe_mode,json=safeMode,proto3" json:"safe_mode,omitempty"`
@@ -1435,6 +1441,20 @@ func (x *Status) GetStale() bool {
 		return x.Stale
 	}
 	return false
+}
+
+func (x *Status) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *Status) GetPassedOnTo() string {
+	if x != nil {
+		return x.PassedOnTo
+	}
+	return ""
 }
 
 func (x *Status) GetTime() *timestamppb.Timestamp {
@@ -2634,7 +2654,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xfd\f\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xcc\r\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2655,7 +2675,10 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\aprofile\x18\x0f \x01(\x0e2\x18.roster.v1.TimingProfileR\aprofile\x12\x1f\n" +
 	"\vanswered_by\x18\x10 \x01(\tR\n" +
 	"answeredBy\x12\x14\n" +
-	"\x05stale\x18\x11 \x01(\bR\x05stale\x12.\n" +
+	"\x05stale\x18\x11 \x01(\bR\x05stale\x12+\n" +
+	"\x03age\x18[ \x01(\v2\x19.google.protobuf.DurationR\x03age\x12 \n" +
+	"\fpassed_on_to\x18\\ \x01(\tR\n" +
+	"passedOnTo\x12.\n" +
 	"\x04time\x18\x12 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x120\n" +
 	"\tsafe_mode\x18\x13 \x01(\v2\x13.roster.v1.SafeModeR\bsafeMode\x12+\n" +
 	"\afreezes\x18\x14 \x03(\v2\x11.roster.v1.FreezeR\afreezes\x12-\n" +
@@ -2863,60 +2886,61 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	33, // 21: roster.v1.Status.sentences:type_name -> roster.v1.Reason
 	37, // 22: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
 	0,  // 23: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
-	31, // 24: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
-	38, // 25: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
-	39, // 26: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
-	40, // 27: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
-	41, // 28: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
-	7,  // 29: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	42, // 30: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
-	43, // 31: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	44, // 32: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
-	13, // 33: roster.v1.Status.findings:type_name -> roster.v1.Finding
-	45, // 34: roster.v1.Status.spares:type_name -> roster.v1.Spare
-	46, // 35: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
-	47, // 36: roster.v1.Status.problems:type_name -> roster.v1.Problem
-	33, // 37: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 38: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 39: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 40: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	48, // 41: roster.v1.Finding.severity:type_name -> roster.v1.Severity
-	49, // 42: roster.v1.Finding.subject:type_name -> roster.v1.Subject
-	12, // 43: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 44: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 45: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 46: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 47: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 48: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 49: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 50: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	50, // 51: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 52: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 53: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 54: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 55: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 56: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 57: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 58: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 59: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 60: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 61: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 62: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 63: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 64: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 65: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 66: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 67: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 68: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 69: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 70: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 71: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 72: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	65, // [65:73] is the sub-list for method output_type
-	57, // [57:65] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	32, // 24: roster.v1.Status.age:type_name -> google.protobuf.Duration
+	31, // 25: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
+	38, // 26: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
+	39, // 27: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
+	40, // 28: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
+	41, // 29: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
+	7,  // 30: roster.v1.Status.survival:type_name -> roster.v1.Survival
+	42, // 31: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	43, // 32: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	44, // 33: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	13, // 34: roster.v1.Status.findings:type_name -> roster.v1.Finding
+	45, // 35: roster.v1.Status.spares:type_name -> roster.v1.Spare
+	46, // 36: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
+	47, // 37: roster.v1.Status.problems:type_name -> roster.v1.Problem
+	33, // 38: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 39: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 40: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 41: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	48, // 42: roster.v1.Finding.severity:type_name -> roster.v1.Severity
+	49, // 43: roster.v1.Finding.subject:type_name -> roster.v1.Subject
+	12, // 44: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 45: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 46: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 47: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 48: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 49: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 50: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 51: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	50, // 52: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 53: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 54: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 55: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 56: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 57: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 58: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 59: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 60: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 61: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 62: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 63: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 64: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 65: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 66: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 67: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 68: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 69: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 70: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 71: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 72: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 73: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	66, // [66:74] is the sub-list for method output_type
+	58, // [58:66] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }

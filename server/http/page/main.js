@@ -27,6 +27,11 @@ const views = {
 
 let state = { headline: "", status: null, events: [], may: new Set(), problem: "" };
 
+function staleNote(status) {
+  const member = status.members.find((m) => m.id === (status.passed_on_to || status.answered_by))?.name ?? "a member";
+  return `No leader has confirmed this page. It shows what ${member} knew ${status.age ? `${status.age} ago` : "last"}.`;
+}
+
 function draw() {
   const [, asked, rest = ""] = location.hash.split("/");
   const name = Object.hasOwn(views, asked) ? asked : "overview";
@@ -42,6 +47,7 @@ function draw() {
   if (!status && !problem) return;
   show(document.getElementById("view"),
     problem && h("p", { class: "problem", role: "alert" }, problem, status && ` This page shows the state at ${clock(status.time)} UTC.`),
+    !problem && status?.stale && h("p", { class: "problem", role: "status" }, staleNote(status)),
     status && h("div", { "data-key": `${name}/${rest}`, class: problem && "old" }, views[name].content(state, draw, rest)));
 }
 
