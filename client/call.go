@@ -106,6 +106,7 @@ func (c *Client) invoke(ctx context.Context, m *member, method string, args, rep
 	err = conn.Invoke(attempt, method, args, reply, own...)
 	c.storeClusterTime(header)
 	c.storeClusterName(header)
+	c.storeMembers(header)
 	if err != nil && !sent() {
 		err = DiagnoseDial(ctx, m.address, c.config.TLS != nil, err, nil)
 	}

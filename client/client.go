@@ -31,6 +31,11 @@ type Client struct {
 	preferred int
 	// byAddress has these members, and those that only On uses.
 	byAddress map[string]*member
+	// learned has the members that the cluster has named, and lastHeader the header that did so.
+	// follows means that calls try them too. See members.go.
+	learned    []string
+	lastHeader string
+	follows    bool
 	// clusterName is the name of the cluster that answered last.
 	clusterName string
 }
@@ -43,15 +48,13 @@ func New(config Config) (*Client, error) {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	c := &Client{config: config, log: cmp.Or(config.Logger, slog.New(slog.DiscardHandler)), byAddress: map[string]*member{}}
-	for _, address := range config.Members {
-		if c.byAddress[address] == nil {
-			c.byAddress[address] = &member{address: address, client: c}
-			c.members = append(c.members, c.byAddress[address])
-		}
-	}
+	c.addMembers(config.Members)
 	// Many clients start together with a cluster. They begin with random members, so that
 	// no member gets all of them.
 	c.preferred = rand.IntN(len(c.members))
+	if c.learned = config.usable(config.Learned); len(c.learned) > 0 {
+		c.useLearned()
+	}
 	return c, nil
 }
 

@@ -17,6 +17,9 @@ type Config struct {
 	// Members are API addresses, host:port, at least one. One member that can be reached
 	// is enough. More addresses help when members fail.
 	Members []string
+	// Learned are the members that an earlier client has learned, see Client.FollowMembers.
+	// They are tried too. Addresses that the client must not use are ignored.
+	Learned []string
 	// TLS has the client's certificate and checks the members' certificates, see
 	// identity.ClientTLS. If it is nil, the client uses no TLS, and may call only
 	// loopback addresses.

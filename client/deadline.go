@@ -6,7 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
 	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
 )
 
 // shortDeadline is the deadline below which connectWithin and EndSilentCall may use up
@@ -65,6 +67,8 @@ func (m *member) health(ctx context.Context, service string) healthv1.HealthChec
 	if err != nil {
 		return healthv1.HealthCheckResponse_UNKNOWN
 	}
-	answer, _ := healthv1.NewHealthClient(conn).Check(ctx, &healthv1.HealthCheckRequest{Service: service}) // after an error, answer is nil
+	var header metadata.MD
+	answer, _ := healthv1.NewHealthClient(conn).Check(ctx, &healthv1.HealthCheckRequest{Service: service}, grpc.Header(&header)) // after an error, answer is nil
+	m.client.storeMembers(header)
 	return answer.GetStatus()
 }

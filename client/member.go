@@ -112,10 +112,7 @@ func (c *Client) On(address string) (grpc.ClientConnInterface, error) {
 	if c.closed {
 		return nil, ErrClosed
 	}
-	if c.byAddress[address] == nil {
-		c.byAddress[address] = &member{address: address, client: c}
-	}
-	return c.byAddress[address], nil
+	return c.memberAt(address), nil
 }
 
 // Invoke calls this member once.
@@ -162,6 +159,7 @@ func (s *stream) RecvMsg(m any) error {
 		// A message has arrived, so the header has arrived too, and Header does not block.
 		if header, err := s.Header(); err == nil {
 			s.client.storeClusterTime(header)
+			s.client.storeMembers(header)
 		}
 	}
 	return err

@@ -35,7 +35,9 @@ type message[T any] interface {
 // of the request say where to begin. Watch does not change the request.
 //
 // On a Client, Watch also leaves a member that has heard no leader for 2 to 3 s, if
-// another member hears one. On a connection from Client.On, it stays with that member.
+// another member hears one. From the first watch on, the Client also uses the members
+// that the cluster names, so a watch outlives those of the Config. On a connection
+// from Client.On, it stays with that member.
 //
 // An error of handle is returned unchanged. Other errors contain what, which names the
 // things that are watched.
@@ -82,6 +84,7 @@ func watchOnce[Request proto.Message, T any, M message[T]](
 		return false, err
 	}
 	if m := openedOn.Load(); m != nil {
+		m.client.useLearned()
 		checking.Go(func() { m.client.leaveWhenCutOff(ctx, m, cancel) })
 	}
 	for {

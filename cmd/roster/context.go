@@ -42,9 +42,9 @@ such as --member replace single values of the context.
 If one of the variables ROSTER_MEMBERS, ROSTER_CA, ROSTER_CERT and ROSTER_KEY is set,
 commands use these variables instead of a context. Flags still have priority over them.
 
-The file that "roster init" writes has only the first member. The first command that lists
-the members, such as "roster status", adds the others. It does not change a file that you
-edited yourself.`,
+Each command keeps the addresses of the present members, so a context works after its members
+were replaced. It writes them into the context. If you have edited that file, or the context
+names no member's own address, they go into ~/.config/roster/members.json.`,
 		newContextList(sh), newContextUse(sh))
 	cmd.Annotations = map[string]string{clidoc.Topic: "Contexts"}
 	return cmd

@@ -28,6 +28,7 @@ func (r *renderer) keepCurrent(ctx context.Context) error {
 	defer running.Wait()
 	defer cancel()
 	running.Go(func() { r.watchServers(ctx, log.Logger) })
+	r.sh.connect.RunAsService(log.Logger)
 	for ctx.Err() == nil {
 		link, err := r.sh.connect.Open()
 		if err != nil {

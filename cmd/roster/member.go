@@ -144,11 +144,15 @@ other members would not have a quorum.`,
 		case len(sh.connect.Members) > 1:
 			return errors.New("which member leaves is missing: --member names more than one\n  fix: name it, or give --member once")
 		default:
-			answer, err := sh.status(ctx, link, true)
+			one, err := link.On(sh.connect.Members[0]) // the link may know further members
 			if err != nil {
 				return err
 			}
-			named = answer.GetAnsweredBy()
+			answer, err := call(ctx, sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})
+			if err != nil {
+				return fmt.Errorf("ask the member at %s: %w", sh.connect.Members[0], err)
+			}
+			named = answer.GetStatus().GetAnsweredBy()
 		}
 		member, err := sh.member(ctx, link, named)
 		if err != nil {

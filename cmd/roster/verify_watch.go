@@ -13,6 +13,7 @@ func (v *verifier) keepVerifying(ctx context.Context) error {
 		Name: v.name, Interval: v.interval, Round: verify.New(v.config).Round,
 		Log: slog.New(slog.NewTextHandler(v.sh.err, nil)),
 	}
+	v.sh.connect.RunAsService(watch.Log)
 	for ctx.Err() == nil {
 		link, err := v.sh.connect.Open()
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"roster/integration/await"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -128,7 +129,7 @@ func (c *Cluster) Background(name string, args ...string) *Process {
 // BackgroundOf is like Background with another build of roster.
 func (c *Cluster) BackgroundOf(program, name string, args ...string) *Process {
 	c.t.Helper()
-	p := newProcess(c.t, name, c.Dir, slices.Concat([]string{"env"}, c.environment(), []string{program}, args)...)
+	p := newProcess(c.t, name, c.Dir, slices.Concat([]string{"env", "XDG_CONFIG_HOME=" + filepath.Join(c.Dir, name+"-config")}, c.environment(), []string{program}, args)...)
 	p.Start()
 	return p
 }

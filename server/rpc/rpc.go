@@ -46,7 +46,8 @@ type ServerConfig struct {
 	// Inner means that only this member's HTTP port calls the server, in memory.
 	Inner   bool
 	Machine *fsm.Machine
-	// Member lets the server follow the rules for a state that may be old. It may be nil.
+	// Member lets the server name the members, and follow the rules for a state that may be old.
+	// It may be nil.
 	Member *Member
 	// CheckMemberCall is Member.CheckMemberCall. It may be nil.
 	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
@@ -90,7 +91,9 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		grpc.ChainStreamInterceptor(guard.Stream, calls.stream),
 	}
 	if cfg.Member != nil {
-		options = append(options, grpc.ChainUnaryInterceptor(cfg.Member.answerRead), grpc.ChainStreamInterceptor(cfg.Member.beginWatch))
+		options = append(options,
+			grpc.ChainUnaryInterceptor(cfg.Member.nameMembers, cfg.Member.answerRead),
+			grpc.ChainStreamInterceptor(cfg.Member.beginWatch))
 	}
 	if cfg.TLS != nil {
 		options = append(options, grpc.Creds(auth.Credentials(cfg.TLS, cfg.Logger, cfg.Refused)))

@@ -67,6 +67,7 @@ func (m *Member) beginWatch(server any, stream grpc.ServerStream, info *grpc.Str
 			return toStatus(ctx.Err())
 		}
 	}
+	_ = stream.SetHeader(m.membersHeader(ctx)) // it fails only if a message was sent
 	return handler(server, stream)
 }
 

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"time"
@@ -42,8 +43,12 @@ type Flags struct {
 
 	// noContext means that the environment describes the cluster.
 	noContext bool
-	learn     func(members []string)
-	link      *Link
+	// only means that the command calls no other member than that of Only.
+	only bool
+	// serviceLog is set by RunAsService.
+	serviceLog *slog.Logger
+	known      *knownMembers
+	link       *Link
 	// guessed means that no flag, variable or context has named a member.
 	guessed bool
 }
@@ -94,7 +99,7 @@ func (f *Flags) FromEnvironment(flags *pflag.FlagSet) error {
 
 // Only selects one member and a certificate, whatever the flags and contexts say.
 func (f *Flags) Only(member string, files identity.Files) {
-	*f = Flags{Members: []string{member}, Files: files, Timeout: f.Timeout, noContext: true}
+	*f = Flags{Members: []string{member}, Files: files, Timeout: f.Timeout, noContext: true, only: true}
 }
 
 // Validate returns all mistakes at once. The client checks the addresses.

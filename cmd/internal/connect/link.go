@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,18 +15,15 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
-	"roster/internal/slice"
 	"roster/proto/readable"
-	v1 "roster/proto/roster/v1"
 )
 
 // Link is a connection to the cluster.
 type Link struct {
 	*client.Client
-	// learn keeps the addresses of the members in the context that the command uses. It is
-	// nil if the command uses none.
-	learn func(members []string)
-	once  sync.Once
+	known *knownMembers
+	// stopFollowing is nil if the link uses only one member.
+	stopFollowing func()
 	// renewal is nil if the certificate is not from the cluster's own authority.
 	renewal *client.Renewal
 	// replacing means that the authority of a user's certificate may have been replaced.
@@ -39,23 +35,10 @@ type Link struct {
 // has a new authority. An error at that point can be ignored.
 func (l *Link) Close() {
 	l.endRenewal()
+	if l.stopFollowing != nil {
+		l.stopFollowing()
+	}
 	_ = l.Client.Close()
-}
-
-// noticeMembers looks for the addresses of all members in the first answer that has them.
-func (l *Link) noticeMembers(reply any) {
-	var members []string
-	switch reply := reply.(type) {
-	case *v1.GetStatusResponse:
-		members = slice.Map(reply.GetStatus().GetMembers(), (*v1.StatusMember).GetAddress)
-	case *v1.ListMembersResponse:
-		members = slice.Map(reply.GetMembers(), (*v1.Member).GetAddress)
-	case *v1.CreateTokenResponse:
-		members = reply.GetMembers()
-	}
-	if len(members) > 0 && l.learn != nil {
-		l.once.Do(func() { l.learn(slices.Sorted(slices.Values(members))) })
-	}
 }
 
 // giveUp is how long a call tries to reach any member, unless --timeout is
@@ -70,8 +53,12 @@ func (f *Flags) Open() (*Link, error) {
 	if len(f.Members) == 0 {
 		f.Members, f.guessed = []string{DefaultMember}, true
 	}
-	link := &Link{learn: f.learn}
+	link := &Link{known: f.knownMembers()}
+	link.known.log = f.serviceLog
 	config := client.Config{Members: f.Members, ClusterID: f.ClusterID}
+	if !f.only {
+		config.Learned = link.known.get()
+	}
 	if f.Timeout == 0 {
 		config.GiveUp = giveUp
 	}
@@ -88,6 +75,9 @@ func (f *Flags) Open() (*Link, error) {
 		return nil, err
 	}
 	link.Client, f.link = c, link
+	if !f.only {
+		link.stopFollowing = link.followMembers()
+	}
 	link.startRenewal(f.Files)
 	return link, nil
 }
@@ -107,8 +97,7 @@ func (f *Flags) useContext() error {
 		return err
 	}
 	if len(f.Members) == 0 && c != nil {
-		f.Members = c.GetMembers()
-		f.learn = func(members []string) { _ = known.Learn(c.GetName(), members) } // the next command tries again
+		f.Members, f.known = c.GetMembers(), keptUnder(c)
 	}
 	if f.Files.IsZero() {
 		f.Files = identity.Files{CA: c.GetCa(), Cert: c.GetCert(), Key: c.GetKey()}
@@ -133,7 +122,9 @@ func (l *Link) Invoke(ctx context.Context, method string, args, reply any, opts 
 	err := l.Client.Invoke(ctx, method, args, reply, append(slices.Clip(opts), grpc.Header(&header))...)
 	l.ages.notice(args, header)
 	clean(reply)
-	l.noticeMembers(reply)
+	if isStale := len(header.Get(client.AgeHeader)) > 0; !isStale {
+		l.noticeMembers(reply)
+	}
 	return err
 }
 

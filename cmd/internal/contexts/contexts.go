@@ -5,7 +5,6 @@
 package contexts
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -108,33 +107,6 @@ func Save(path string, c *filev1.Context) error {
 			config.Contexts = append(config.Contexts, proto.CloneOf(c))
 		}
 		config.Current = cmp.Or(config.GetCurrent(), c.GetName())
-	})
-}
-
-// Learn keeps the addresses of a cluster's members in its context, so that commands find
-// another member when those that the context names are gone. It changes no context that
-// reaches the members by other addresses, and no file that people write: their comments
-// would be lost.
-func (k Set) Learn(name string, members []string) error {
-	c, err := k.Find(name)
-	known := func(member string) bool { return slices.Contains(c.GetMembers(), member) }
-	if err != nil || slices.Equal(c.GetMembers(), members) || !slices.ContainsFunc(members, known) {
-		return err
-	}
-	path := k.Files[c.GetName()]
-	config, err := Read(path)
-	if err != nil {
-		return err
-	}
-	if text, err := readFile(path); err != nil || !bytes.Equal(text, format(config)) {
-		return err
-	}
-	return change(path, func(config *filev1.ClientConfig) {
-		for _, own := range config.GetContexts() {
-			if own.GetName() == c.GetName() {
-				own.Members = members
-			}
-		}
 	})
 }
 

@@ -87,17 +87,11 @@ func format(config *filev1.ClientConfig) []byte {
 // change reads a file, edits it and writes it. Comments in the file are lost. Commands that
 // run at the same time wait for each other.
 func change(path string, edit func(*filev1.ClientConfig)) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("write contexts: %w", err)
-	}
-	dir, err := os.Open(filepath.Dir(path))
+	unlock, err := lockFolder(filepath.Dir(path))
 	if err != nil {
 		return fmt.Errorf("write contexts: %w", err)
 	}
-	defer func() { _ = dir.Close() }()
-	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", dir.Name(), err)
-	}
+	defer unlock()
 	config, err := Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		config, err = &filev1.ClientConfig{}, nil
@@ -113,4 +107,21 @@ func change(path string, edit func(*filev1.ClientConfig)) error {
 		return fmt.Errorf("write contexts: %w", err)
 	}
 	return nil
+}
+
+// lockFolder creates a folder if necessary, and waits until no other command has locked it.
+func lockFolder(path string) (unlock func(), err error) {
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		return nil, err
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	unlock = func() { _ = dir.Close() }
+	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX); err != nil {
+		unlock()
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	return unlock, nil
 }
