@@ -11,6 +11,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -47,8 +48,8 @@ func (d *draft) createFreeze(c *storev1.CreateFreeze) *storev1.Result {
 	if d.freezes.get(f.GetId()) != nil {
 		return refused(codeAlreadyExists, reasons.FreezeExists, "id", f.GetId())
 	}
-	if n := len(d.freezes.list()); n >= d.limits.freezes {
-		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(n), "kind", "freezes")
+	if r := d.refuseWithoutRoom("freezes", slice.Map(d.freezes.list(), (*v1.Freeze).GetActor), d.limits.freezes); r != nil {
+		return r
 	}
 	freeze := &v1.Freeze{
 		Id: f.GetId(), Scope: scope, CreateTime: d.env.GetTime(), ExpireTime: expires, Actor: d.env.GetCaller(), Reason: f.GetReason(),

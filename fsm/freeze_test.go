@@ -117,15 +117,6 @@ func TestAFreezeOfAZoneIsOfOneRegion(t *testing.T) {
 	b.refuse(reasons.Invalid, &storev1.DeleteFreezes{Scope: "zone:1"})
 }
 
-func TestThereIsABoundOnFreezes(t *testing.T) {
-	l := standardLimits
-	l.freezes = 2
-	b := initialisedWith(t, l)
-	b.mustDo(freezeOf("f1", "all", time.Hour))
-	b.mustDo(freezeOf("f2", "all", time.Hour))
-	b.refuse(reasons.Full, freezeOf("f3", "all", time.Hour))
-}
-
 func TestFreezesEndByIdByScopeAndByTime(t *testing.T) {
 	b := regions(t)
 	for i, scope := range []string{"all", "node:node-1", "node:node-1", "pool:all"} {

@@ -17,7 +17,7 @@ import (
 
 // limits are the maximum numbers of stored records. They are part of the
 // schema: they must be the same on every member, or the members' states would
-// differ. Only tests use other values.
+// differ. Only tests use other values. Some are for each caller, see shares.go.
 type limits struct {
 	events, eventBytes  int
 	audit               int

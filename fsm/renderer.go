@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -25,10 +26,12 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	if err != nil {
 		return invalid(err)
 	}
-	switch before, count := d.renderers.get(c.GetName()), len(d.renderers.list()); {
-	case before == nil && count >= d.limits.renderers:
-		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(count), "kind", "renderers")
-	case before != nil && before.GetActor() != d.env.GetCaller():
+	switch before := d.renderers.get(c.GetName()); {
+	case before == nil:
+		if r := d.refuseWithoutRoom("renderers", slice.Map(d.renderers.list(), (*v1.Renderer).GetActor), d.limits.renderers); r != nil {
+			return r
+		}
+	case before.GetActor() != d.env.GetCaller():
 		return refused(codeAlreadyExists, reasons.RendererExists, "name", c.GetName(), "identity", before.GetActor())
 	}
 	d.renderers.put(&v1.Renderer{

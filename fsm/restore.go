@@ -185,9 +185,9 @@ func (l *loader) takeAccess(record *storev1.SnapshotRecord, kind protoreflect.Na
 	case *storev1.SnapshotRecord_ExpiringCertificate:
 		return appendSorted(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
 	case *storev1.SnapshotRecord_Renderer:
-		return appendSorted(&l.renderers, r.Renderer, tableRenderers.key, l.limits.renderers)
+		return appendSorted(&l.renderers, r.Renderer, tableRenderers.key, sharesInTable*l.limits.renderers)
 	case *storev1.SnapshotRecord_Verifier:
-		return appendSorted(&l.verifiers, r.Verifier, tableVerifiers.key, l.limits.verifiers)
+		return appendSorted(&l.verifiers, r.Verifier, tableVerifiers.key, sharesInTable*l.limits.verifiers)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

@@ -199,7 +199,7 @@ func (l *loader) takeFreeze(f *v1.Freeze) error {
 	if f.GetScope() == "" || f.GetExpireTime().CheckValid() != nil {
 		return errors.New("the freeze has no scope or no end")
 	}
-	return appendSorted(&l.freezes, f, tableFreezes.key, l.limits.freezes)
+	return appendSorted(&l.freezes, f, tableFreezes.key, sharesInTable*l.limits.freezes)
 }
 
 func (l *loader) takeSafeMode(h *v1.SafeMode) error {
@@ -275,7 +275,7 @@ func (l *loader) takeToken(t *storev1.Token) error {
 	if tokenKey(t) != TokenID(t.GetSecretHash()) || t.GetToken().GetUsed() > t.GetToken().GetUses() {
 		return errors.New("the join token has another id, or was used too often")
 	}
-	return appendSorted(&l.tokens, t, tableTokens.key, l.limits.tokens)
+	return appendSorted(&l.tokens, t, tableTokens.key, sharesInTable*l.limits.tokens)
 }
 
 func (l *loader) takeRevocation(r *v1.Revocation) error {

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -74,11 +75,12 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	if err != nil {
 		return invalid(err)
 	}
-	kept := d.tokens.dropFunc(func(t *storev1.Token) bool {
+	d.tokens.dropFunc(func(t *storev1.Token) bool {
 		return d.now().Sub(t.GetToken().GetExpireTime().AsTime()) > keepToken
 	})
-	if kept >= d.limits.tokens {
-		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(kept), "kind", "join tokens")
+	actors := slice.Map(d.tokens.list(), func(t *storev1.Token) string { return t.GetToken().GetActor() })
+	if r := d.refuseWithoutRoom("join tokens", actors, d.limits.tokens); r != nil {
+		return r
 	}
 	id := TokenID(hash)
 	if d.tokens.get(id) != nil {

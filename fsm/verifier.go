@@ -13,6 +13,7 @@ import (
 	"roster/fsm/record"
 	"roster/internal/evidence"
 	"roster/internal/fsmread"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -45,11 +46,13 @@ func (d *draft) reportVerifier(c *storev1.ReportVerifier) *storev1.Result {
 	if err := checkVerifierReport(c); err != nil {
 		return invalid(err)
 	}
-	before, count := d.verifiers.get(c.GetName()), len(d.verifiers.list())
+	before := d.verifiers.get(c.GetName())
 	switch {
-	case before == nil && count >= d.limits.verifiers:
-		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(count), "kind", "verifiers")
-	case before != nil && before.GetActor() != d.env.GetCaller():
+	case before == nil:
+		if r := d.refuseWithoutRoom("verifiers", slice.Map(d.verifiers.list(), (*v1.Verifier).GetActor), d.limits.verifiers); r != nil {
+			return r
+		}
+	case before.GetActor() != d.env.GetCaller():
 		return refused(codeAlreadyExists, reasons.VerifierExists, "verifier", c.GetName(), "identity", before.GetActor())
 	}
 	d.verifiers.put(d.afterRound(before, c))

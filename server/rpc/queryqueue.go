@@ -2,34 +2,100 @@ package rpc
 
 import (
 	"context"
+	"sync"
 
 	"google.golang.org/grpc/codes"
 
+	"roster/server/auth"
 	"roster/server/problem"
 )
 
 const (
-	// maxQueries is how many what-if queries may wait or run.
+	// maxQueries is how many what-if queries of one caller may wait or run.
 	maxQueries = 8
-	// maxPlans is how many plans may wait or run. It is high because plans are fast, and
-	// operators' writes need them. It only protects against a flood of requests.
+	// maxPlans is how many plans of one caller may wait or run. It is high because plans are fast,
+	// and operators' writes need them. It only protects against a flood of requests.
 	maxPlans = 64
 )
 
 // QueryQueue runs expensive queries one at a time, so that the member can serve other calls
-// meanwhile. Callers wait for their turn. If too many wait, the next caller gets an
-// error.
+// meanwhile. Callers take turns, so one with many queries delays the others by only one.
+// A caller with too many queries gets an error.
 type QueryQueue struct {
-	running  chan struct{} // has one element while a query runs
-	admitted chan struct{} // has one element for each query that waits or runs
+	running chan struct{} // has one element while a query runs
+	// most is how many queries of one caller may wait or run.
+	most int
+
+	mu      sync.Mutex
+	callers map[string]*callerQueries
+}
+
+// callerQueries has the queries of one caller that wait or run.
+type callerQueries struct {
+	count int
+	turn  chan struct{} // has one element while one of them runs, or waits for other callers
 }
 
 // NewQueryQueue returns the queue for what-if queries.
 func NewQueryQueue() *QueryQueue { return queryQueue(maxQueries) }
 
-// queryQueue returns an empty queue with the given capacity.
+// queryQueue returns an empty queue with the given capacity for each caller.
 func queryQueue(most int) *QueryQueue {
-	return &QueryQueue{running: make(chan struct{}, 1), admitted: make(chan struct{}, most)}
+	return &QueryQueue{running: make(chan struct{}, 1), most: most, callers: map[string]*callerQueries{}}
+}
+
+// admit counts a query of a caller. It returns nil if the caller has too many.
+func (q *QueryQueue) admit(caller string) *callerQueries {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	own := q.callers[caller]
+	if own == nil {
+		own = &callerQueries{turn: make(chan struct{}, 1)}
+		q.callers[caller] = own
+	}
+	if own.count >= q.most {
+		return nil
+	}
+	own.count++
+	return own
+}
+
+func (q *QueryQueue) dismiss(caller string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.callers[caller].count--; q.callers[caller].count == 0 {
+		delete(q.callers, caller)
+	}
+}
+
+// begin waits until a query may run. Call end after it.
+func (q *QueryQueue) begin(ctx context.Context) (end func(), err error) {
+	caller := auth.Caller(ctx).URI()
+	own := q.admit(caller)
+	if own == nil {
+		return nil, problem.New(codes.ResourceExhausted, problem.Busy,
+			"this member already has %d such queries of yours, and runs them one at a time: ask again in a while, or ask another one", q.most)
+	}
+	select {
+	case own.turn <- struct{}{}:
+	case <-ctx.Done():
+		q.dismiss(caller)
+		return nil, toStatus(ctx.Err())
+	}
+	leave := func() {
+		<-own.turn
+		q.dismiss(caller)
+	}
+	select {
+	case q.running <- struct{}{}:
+	case <-ctx.Done():
+		leave()
+		return nil, toStatus(ctx.Err())
+	}
+	return func() {
+		<-q.running
+		leave()
+	}, nil
 }
 
 // runQueued waits for its turn and then runs work. If ctx ends, runQueued returns at
@@ -41,24 +107,16 @@ func runQueued[T any](ctx context.Context, d *QueryQueue, work func() (T, error)
 		panicked any
 	}
 	var none T
-	select {
-	case d.admitted <- struct{}{}:
-	default:
-		return none, problem.New(codes.ResourceExhausted, problem.Busy, "this member works out %d such questions already, one after the other: ask again in a while, or ask another one", cap(d.admitted))
-	}
-	select {
-	case d.running <- struct{}{}:
-	case <-ctx.Done():
-		<-d.admitted
-		return none, toStatus(ctx.Err())
+	end, err := d.begin(ctx)
+	if err != nil {
+		return none, err
 	}
 	done := make(chan outcome, 1)
 	go func() {
 		var o outcome
 		defer func() {
 			o.panicked = recover() // re-raised below; in this goroutine it would crash the member
-			<-d.running
-			<-d.admitted
+			end()
 			done <- o
 		}()
 		o.answer, o.err = work()

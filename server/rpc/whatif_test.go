@@ -14,6 +14,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/client"
+	"roster/server/auth"
 	"roster/server/internal/fixture"
 )
 
@@ -157,7 +158,7 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 	for n := range maxQueries - 2 {
 		go ask(t.Context(), n+2)
 	}
-	until(t, func() bool { return len(queries.admitted) == maxQueries })
+	until(t, func() bool { return queries.admitted() == maxQueries })
 	turned, end := context.WithTimeout(t.Context(), 10*time.Second)
 	defer end()
 	_, err := runQueued(turned, queries, func() (int, error) { return 0, errors.New("it was worked on") })
@@ -171,7 +172,7 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 	case n := <-working:
 		t.Fatalf("%d is worked on beside another", n)
 	}
-	until(t, func() bool { return len(queries.admitted) == maxQueries-1 })
+	until(t, func() bool { return queries.admitted() == maxQueries-1 })
 	for range maxQueries - 1 {
 		select {
 		case n := <-working:
@@ -182,11 +183,11 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 		if err := <-answers; err != nil {
 			t.Errorf("%v", err)
 		}
-		if len(queries.admitted) > 0 {
+		if queries.admitted() > 0 {
 			<-working
 		}
 	}
-	if n := len(queries.admitted) + len(queries.running); n != 0 {
+	if n := queries.admitted() + len(queries.running); n != 0 {
 		t.Errorf("%d are left", n)
 	}
 }
@@ -194,7 +195,7 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 // It reads all stored events.
 func TestAPastStatusIsRefusedWhileTooManyCallersWait(t *testing.T) {
 	plans := queryQueue(1)
-	plans.admitted <- struct{}{}
+	plans.admit(auth.Caller(t.Context()).URI())
 	c := Cluster{Member: Member{Leader: &LeaderClient{plans: plans}, Machine: fixture.New(t).Machine}}
 	_, err := c.GetPastStatus(t.Context(), &v1.GetPastStatusRequest{Stale: true})
 	checkRefusal(t, err, want{codes.ResourceExhausted, "BUSY", "ask another one"})
