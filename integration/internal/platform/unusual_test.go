@@ -62,7 +62,9 @@ func upgradeUnusualPlatform(t *testing.T, release string) {
 		h.Agent.Program = cluster.Binary(t)
 		h.Agent.Start()
 		cluster.Until(t, Bound, "the new agent reports", func() error {
-			return unless(strings.Contains(p.CLI("node", "get", h.Name, "-o", "json").String(), checkpart.StoreRead), "it names no part")
+			node := p.CLI("node", "get", h.Name, "-o", "json").String()
+			isOld := strings.Contains(node, `"agent_version": "`+release+`"`)
+			return unless(!isOld && strings.Contains(node, checkpart.StoreRead), "it has the old version, or names no part")
 		})
 		cluster.Until(t, Bound, "status is OK", p.StatusOK)
 		p.staysOKWithKeptMail()
