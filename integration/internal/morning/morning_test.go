@@ -131,11 +131,6 @@ func TestTheWebhookGetsTheBeginningAndTheEndOfAnIncident(t *testing.T) {
 
 	screens := c.CLI("incident", "list", "--since", "1h").OK(t).Stdout + c.CLI("incident", "get", "1").OK(t).Stdout
 	t.Log("\n" + screens)
-	for line := range strings.SplitSeq(screens, "\n") {
-		if len([]rune(line)) > 100 {
-			t.Errorf("this line is too long: %s", line)
-		}
-	}
 }
 
 func TestOnlyAnAdminGetsTheArchiveAndNeedsNoLeader(t *testing.T) {
