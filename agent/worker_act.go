@@ -57,7 +57,7 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 	// An external daemon is kept only because the agent cannot stop it.
 	unneeded := d.Need.CannotStop && len(w.state.dependents) == 0
-	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
+	if all[daemon.Idle].Mode != daemon.Closed || d.Seen.Running || unneeded {
 		return nil
 	}
 	return diagnosis.Errorf("daemon %s does not run, although %s; fix: read its log and repair it; the agent keeps trying to start it",

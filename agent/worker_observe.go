@@ -175,7 +175,7 @@ func (w *worker) trackIdle(seen daemon.Observation) {
 			w.a.log.Warn("cannot save whether Roster manages the daemon", "daemon", w.name, "error", err)
 		}
 	}
-	if !seen.Running || w.retry.Want[daemon.Idle] == daemon.Absent || w.retry.Why != "" {
+	if !seen.Running || w.retry.Want[daemon.Idle] != daemon.Closed || w.retry.Why != "" {
 		return
 	}
 	for _, s := range w.services {

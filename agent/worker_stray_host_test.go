@@ -13,6 +13,7 @@ import (
 
 	"roster/integration/await"
 	"roster/integration/require"
+	"roster/integration/systemd"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -33,11 +34,12 @@ esac
 // scriptedHost is a spare with a real driver, whose check is a line of shell.
 type scriptedHost struct {
 	*fixture
-	init string
+	member *member
+	init   string
 }
 
 func newScriptedHost(t *testing.T, driver, check string) scriptedHost {
-	h := scriptedHost{newFixture(t), filepath.Join(t.TempDir(), "init")}
+	h := scriptedHost{fixture: newFixture(t), init: filepath.Join(t.TempDir(), "init")}
 	if err := os.WriteFile(h.init, []byte(initScript), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -45,13 +47,15 @@ func newScriptedHost(t *testing.T, driver, check string) scriptedHost {
 		Name: "imap", Driver: driver, ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Services: []*filev1.ServiceConfig{{Name: "imap"}},
 		Check: &filev1.CheckConfig{Command: []string{h.init, "check", check}},
 	}
-	if driver == DriverExec {
+	switch driver {
+	case DriverExec:
 		d.Exec = &filev1.ExecConfig{Start: []string{h.init, "start"}, Stop: []string{h.init, "stop"}, Status: []string{h.init, "status"}}
-	} else {
+	case DriverProcess:
 		d.Process = &filev1.ProcessConfig{Argv: []string{"/bin/sleep", "600"}, Adopt: &filev1.AdoptConfig{PidFile: filepath.Join(filepath.Dir(h.init), "pid")}}
 	}
 	h.cfg.Daemons = []*filev1.DaemonConfig{d}
-	h.net.member(t, "127.0.0.1:1").sendSet(set(1))
+	h.member = h.net.member(t, "127.0.0.1:1")
+	h.member.sendSet(set(1))
 	t.Cleanup(func() { h.byHand("stop") })
 	return h
 }
@@ -114,6 +118,36 @@ func TestARealDaemonThatItsCheckStartsIsStoppedAgain(t *testing.T) {
 				return health.Reported(h.report("imap"), health.IdleCheck).GetPassed() && !h.warnsOfCheck()
 			})
 		})
+	}
+}
+
+func TestAUnitThatItsCheckStartsIsStoppedAgain(t *testing.T) {
+	require.Long(t)
+	if !systemd.Enter(t) {
+		return
+	}
+	for i, check := range []string{`systemctl start UNIT`, `(sleep 3; systemctl start UNIT) >/dev/null 2>&1 &`} {
+		for _, hasServed := range []bool{false, true} {
+			unit := fmt.Sprintf("mail-%d-%t.service", i, hasServed)
+			t.Run(unit, func(t *testing.T) {
+				if err := os.WriteFile("/run/systemd/system/"+unit, []byte("[Service]\nExecStart=/bin/sleep 600\n"), 0o644); err != nil {
+					t.Fatal(err)
+				}
+				h := newScriptedHost(t, DriverSystemd, `[ -z "$ROSTER_READ_ONLY" ] && exit; `+strings.ReplaceAll(check, "UNIT", unit))
+				h.cfg.Daemons[0].Systemd = &filev1.SystemdConfig{Unit: unit}
+				if hasServed {
+					h.member.sendSet(set(1, "imap", serving))
+				}
+				h.start()
+				if hasServed {
+					h.await("it serves", h.hasState("imap", isServing))
+					h.member.sendSet(set(2))
+				}
+				h.await("the unit is stopped again", func() bool {
+					return h.isStoppedAgain() && exec.Command("systemctl", "is-active", "--quiet", unit).Run() != nil
+				})
+			})
+		}
 	}
 }
 

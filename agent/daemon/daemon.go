@@ -67,6 +67,9 @@ type Set map[string]Mode
 // Idle is a key of a Set that is not a service. With the mode Closed, it makes the daemon
 // run although every service is Absent. The agent uses it only for a daemon that has
 // `keep_running`, or that another daemon needs.
+//
+// With the mode Open, the driver takes over a daemon that runs, and neither starts nor
+// replaces a process. The agent uses that for a daemon that it stops next.
 const Idle = ""
 
 // Runs reports whether the daemon must run for this set.

@@ -7,7 +7,6 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/integration/virtual/judge"
 )
 
 // watchdog is the state of an operator's check that starts its stopped daemon.
@@ -55,10 +54,10 @@ func (d *mailDaemon) startAsStray() {
 // takeStray is the first step of a driver's Set. It reports whether nothing else is left to do.
 func (d *mailDaemon) takeStray(want daemon.Set) (done bool) {
 	if !d.watchdog.stray {
-		return false
+		return want[daemon.Idle] == daemon.Open // the process has ended meanwhile
 	}
 	if want.Runs() {
-		d.watchdog = watchdog{caught: d.wants == judge.Nothing}
+		d.watchdog = watchdog{caught: want[daemon.Idle] == daemon.Open}
 	}
-	return d.wants == judge.Nothing || !want.Runs()
+	return want[daemon.Idle] == daemon.Open || !want.Runs()
 }

@@ -63,6 +63,7 @@ var (
 		{"an agent that is killed leaves one daemon and the right set", agentKilled},
 		{"what runs already is seen and left alone", foreignIsLeftAlone},
 		{"set takes over what runs already and starts nothing", takesOver},
+		{"a daemon is taken over as it is, and stopped then", takesOverAsItIs},
 	}
 	forSeveral = []testCase{
 		{"one service changes and the others serve on", oneChanges},

@@ -84,6 +84,19 @@ func takesOver(t *fixture) {
 	}
 }
 
+func takesOverAsItIs(t *fixture) {
+	before, _ := t.byHand()
+	t.set(daemon.Set{daemon.Idle: daemon.Open})
+	if o := t.observe(); !o.Running || o.PID != before.PID {
+		t.Fatalf("observed %+v of a daemon that was taken over, before it was %+v", o, before)
+	}
+	t.set(t.all(daemon.Absent))
+	t.set(daemon.Set{daemon.Idle: daemon.Open})
+	if o := t.observe(); o.Running || o.Adoptable {
+		t.Fatalf("observed %+v of a daemon that was stopped", o)
+	}
+}
+
 // byHand starts the daemon without the driver and opens a session.
 func (t *fixture) byHand() (daemon.Observation, *session) {
 	t.Helper()

@@ -187,6 +187,9 @@ func (d *Driver) findUser() error {
 
 // Set changes the services of Stalwart.
 func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
+	if want[daemon.Idle] == daemon.Open {
+		return d.process.Set(ctx, want)
+	}
 	d.reload.interrupt()
 	manages := serves(d.spec.Services, outbound)
 	d.sends.Store(!manages || d.facts.AlwaysSends || want[outbound] == daemon.Open)

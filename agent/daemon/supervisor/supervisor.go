@@ -159,15 +159,18 @@ func (d *Driver) set(ctx context.Context, want daemon.Set) error {
 	if err == nil && !runs {
 		i, runs, err = d.takeOver(ctx)
 	}
+	onlyTakesOver := want[daemon.Idle] == daemon.Open
 	switch {
 	case err != nil:
 		return err
+	case onlyTakesOver && !runs:
+		return nil
 	case !runs:
 		err = d.startAgain(ctx, open)
-	case !d.fits(i, want):
+	case !onlyTakesOver && !d.fits(i, want):
 		err = d.replaceInstance(ctx, i, open)
 	}
-	if err == nil {
+	if err == nil && !onlyTakesOver {
 		err = d.apply(ctx, open)
 	}
 	if r := d.current(); err == nil && !maps.Equal(r.Want, want) {

@@ -53,6 +53,10 @@ func (d Daemon) choose() Choices {
 	if d.servesUnmanaged() {
 		return d.asIs(detailNotAdoptable)
 	}
+	if d.Seen.Adoptable && d.StopsStray() {
+		// The driver only takes it over. The next step lets it deliver its queue, and stops it.
+		return Choices{daemon.Idle: {Mode: daemon.Open}}
+	}
 	all := make(Choices)
 	if d.stopsAsUnsafe() {
 		return all
@@ -64,9 +68,6 @@ func (d Daemon) choose() Choices {
 	d.keepUsers(all)
 	d.keepProcess(all)
 	d.keepRunning(all)
-	if d.Seen.Adoptable && d.StopsStray() && !all.Set().Runs() {
-		all[daemon.Idle] = Choice{Mode: daemon.Closed} // a driver takes over only for a set that runs
-	}
 	return all
 }
 
@@ -90,7 +91,7 @@ func (d Daemon) chooseOne(s Service) Choice {
 	switch is := s.Is.Mode; {
 	case !d.Goal.Known || s.Asked.Blocked.Forbids(s.Asked.Wanted):
 		return Choice{Mode: is, Kept: true, Why: frozenReason(s.Asked, is), Standby: s.Asked.Standby}
-	case d.Seen.Adoptable && !d.takesOver():
+	case d.Seen.Adoptable && !d.Goal.TakesOver():
 		return Choice{Mode: is, Kept: true, Why: detailUnmanaged}
 	case d.Seen.Adoptable && is != daemon.Absent:
 		return Choice{Mode: is} // the daemon is taken over without a change

@@ -116,7 +116,7 @@ func Step(d Daemon) Plan {
 // means that the gate's rules were deleted.
 func (d Daemon) settled(want daemon.Set) bool {
 	if d.Seen.Adoptable {
-		return !d.takesOver()
+		return !d.Goal.TakesOver() && !d.StopsStray()
 	}
 	done := d.Seen.Running && d.Last.Why == "" && maps.Equal(want, d.Last.Want)
 	return !slices.ContainsFunc(d.Services, func(s Service) bool {

@@ -19,7 +19,7 @@ type Need struct {
 	InUse bool
 	// HasUsers is true if other hosts pass sessions to it, which a new process would end.
 	HasUsers bool
-	// CannotStop is true if its driver cannot stop it.
+	// CannotStop is true if its driver can neither stop nor start it.
 	CannotStop bool
 }
 

@@ -117,9 +117,10 @@ func (r IdleRuns) After(d Daemon, start func() Start) IdleRuns {
 		return r.afterStopped(d)
 	}
 	samePID := r.StrayPID == d.Seen.PID || r.StrayPID == 0 || d.Seen.PID == 0
+	startedByAgent := d.Seen.Running && d.Last.Want.Runs() && !d.Need.CannotStop
 	switch {
 	case r.Stray && samePID:
-	case d.Seen.Running && d.Last.Want.Runs(), r.ran && !r.Stray: // Roster has started it, or it is not new
+	case startedByAgent, r.ran && !r.Stray:
 		r = r.WithoutRuns()
 	default:
 		r = r.afterStart(d, start())
@@ -215,6 +216,3 @@ func (d Daemon) StopsStray() bool {
 		return s.Asked.Blocked.Forbids(s.Asked.Wanted) || s.Claim.GetNeverStop()
 	})
 }
-
-// takesOver reports whether the agent takes over a daemon that it has not started. It needs that to stop a stray.
-func (d Daemon) takesOver() bool { return d.Goal.TakesOver() || d.StopsStray() }

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"maps"
 	"testing"
 	"time"
 
@@ -59,8 +60,11 @@ func TestOnlyAStartByTheCommandIsBlamedOnIt(t *testing.T) {
 		"at some time after a later run":       {IdleRuns{First: later.First, Later: later.Later, stoppedAt: after}, adoptable, Start{}, innocent},
 		"at some time without an agent":        {IdleRuns{First: later.First}, adoptable, Start{}, innocent},
 		"by Roster":                            {first, own.and(func(d *Daemon) { d.Last.Want = daemon.Set{daemon.Idle: closed} }), Start{Time: early}, innocent},
-		"while the set wants it":               {first, found(has("imap", serve, open)), Start{early, FromCheck}, verdict{blamed: true}},
-		"unobserved":                           {first, own.and(func(d *Daemon) { d.Unseen = true }), Start{Time: early}, innocent},
+		"in a container that Roster would like to run": {first, own.and(func(d *Daemon) {
+			d.Last.Want, d.Need.CannotStop = daemon.Set{daemon.Idle: closed}, true
+		}), Start{Time: early}, blamed},
+		"while the set wants it": {first, found(has("imap", serve, open)), Start{early, FromCheck}, verdict{blamed: true}},
+		"unobserved":             {first, own.and(func(d *Daemon) { d.Unseen = true }), Start{Time: early}, innocent},
 	} {
 		is := c.was.After(c.is, func() Start { return c.start })
 		if got := (verdict{is.StartsDaemon, is.Stray, is.Suspected}); got != c.want {
@@ -79,8 +83,7 @@ func TestAStrayIsStoppedOnlyIfTheAgentMayStopIt(t *testing.T) {
 	leftAlone := Choice{Mode: open, Kept: true}
 	checkSteps(t, map[string]stepCase{
 		"the operator's process":    {found(has("imap", Request{}, open)), Keep, leftAlone},
-		"it is taken over first":    {found(has("imap", Request{}, open)).and(stray), Change, Choice{Mode: open}},
-		"then it is stopped":        {with(has("imap", Request{}, open)).and(stray), Change, Choice{}},
+		"it is stopped":             {with(has("imap", Request{}, open)).and(stray), Change, Choice{}},
 		"an observer":               {found(has("imap", observed, open)).and(stray), Keep, leftAlone},
 		"a freeze":                  {found(has("imap", frozen, open)).and(stray), Keep, leftAlone},
 		"never_stop":                {found(has("imap", Request{}, open), has("pop3", Request{}, open, neverStop)).and(stray), Keep, leftAlone},
@@ -88,7 +91,10 @@ func TestAStrayIsStoppedOnlyIfTheAgentMayStopIt(t *testing.T) {
 		"the operator has it off":   {with(has("imap", Request{}, absent)).and(kept), Change, Choice{}},
 		"its driver cannot stop it": {with(has("imap", Request{}, absent)).and(kept).and(func(d *Daemon) { d.Need.CannotStop = true }), Keep, Choice{}},
 	})
-	if plan := Step(found(has("imap", Request{}, absent)).and(stray)); plan.Action != Change || !plan.Choices.Set().Runs() {
-		t.Errorf("one that does not listen yet is not taken over: %+v", plan)
+	for _, mode := range []daemon.Mode{open, absent} {
+		plan := Step(found(has("imap", Request{}, mode)).and(stray))
+		if plan.Action != Change || !maps.Equal(plan.Choices.Set(), daemon.Set{daemon.Idle: open}) {
+			t.Errorf("it is not taken over first: %+v", plan)
+		}
 	}
 }
