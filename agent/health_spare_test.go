@@ -81,12 +81,14 @@ func TestAFailureOutlastsTheStopOfItsDaemon(t *testing.T) {
 func TestAnIdleCheckDoesNotPassBecauseSomebodyStartedTheDaemon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newSpare(t)
-		h.checks("imap/idle", errHangs)
+		h.checks("imap/idle", check.ErrUnhealthy)
 		h.start()
-		advance(time.Second)
+		advance(time.Minute)
+		h.checks("imap/idle", errHangs)
+		advance(21 * time.Second) // so late in a run that the check is not blamed
 		h.driver.change("imap", func(s *fakeService) { s.foreign = true })
 		h.checks("imap/idle", nil)
-		if advance(time.Minute); h.signal(health.IdleCheck).GetPassed() {
+		if advance(time.Minute); h.signal(health.IdleCheck).GetPassed() || h.warnsOfCheck() {
 			t.Error(h.report("imap"))
 		}
 	})
