@@ -79,9 +79,9 @@ func bothUsual(from, to leg) bool { return from.Usual && to.Usual }
 func sameHop(from, to leg) bool { return bothUsual(from, to) || from.NextHop == to.NextHop }
 
 // allowMove returns nil if a message may move from a source with these deliveries to a target, and else a *Stay.
-func (source deliveries) allowMove(target deliveries, e envelope, allow allowed) error {
+func (d deliveries) allowMove(target deliveries, e envelope, allow allowed) error {
 	for i, r := range e.Recipients {
-		from, to := source.leg(i), target.leg(i)
+		from, to := d.leg(i), target.leg(i)
 		if !allow.Transport {
 			if from.by.Program != to.by.Program || !sameHop(from, to) {
 				return &Stay{Cause: Route, Detail: domainOf(r.Address), Allowable: true}
