@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -31,6 +32,32 @@ func (w *world) checkFindings(s *v1.Status) {
 	}
 }
 
+// confirmedStatus is a status that a leader has confirmed, and when it arrived.
+type confirmedStatus struct {
+	epoch, index uint64
+	at           time.Time
+}
+
+// checkStaleness notes a stale status that advises to power a host off, or that is older than it says.
+func (w *world) checkStaleness(s *v1.Status, asked time.Time) {
+	if !s.GetStale() {
+		w.confirmed = confirmedStatus{s.GetEpoch(), s.GetIndex(), time.Now()}
+		return
+	}
+	if strings.Contains(s.String(), "roster node fenced") {
+		w.log.breaks("text/stale-advice", "%v", reasons.Keys(s.GetSentences()))
+	}
+	// A follower learns of a commit a moment after the leader.
+	const lag = 2 * time.Second
+	isPast := s.GetEpoch() == w.confirmed.epoch && s.GetIndex() < w.confirmed.index && !w.story.Has(story.JumpClock)
+	switch age := s.GetAge().AsDuration(); {
+	case s.GetCluster() != "" && s.GetAge() == nil:
+		w.log.breaks("text/no-age", "the status of entry %d", s.GetIndex())
+	case isPast && age+lag < asked.Sub(w.confirmed.at):
+		w.log.breaks("text/wrong-age", "the status of entry %d says %s, but entry %d was seen %s ago", s.GetIndex(), age, w.confirmed.index, time.Since(w.confirmed.at))
+	}
+}
+
 // askStatus asks for the status, as monitoring does.
 func (w *world) askStatus() {
 	asked := time.Now()
@@ -51,6 +78,7 @@ func (w *world) askStatus() {
 		if s.GetState() != w.said.GetState() || s.GetPlannedWork() != w.said.GetPlannedWork() {
 			w.log.say("status", "%s%s", enum.Word(s.GetState()), map[bool]string{true: ", planned work"}[s.GetPlannedWork()])
 		}
+		w.checkStaleness(s, asked)
 		w.said, w.learnt.said = s, said
 		w.checkSecondary(s)
 	})

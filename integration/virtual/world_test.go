@@ -55,11 +55,12 @@ type world struct {
 	load     int
 	messages int
 	// queueIDs counts the messages that any queue has had.
-	queueIDs int
-	said     *v1.Status
-	paths    paths
-	learnt   learnt
-	crew     crew
+	queueIDs  int
+	said      *v1.Status
+	confirmed confirmedStatus
+	paths     paths
+	learnt    learnt
+	crew      crew
 	// memberStarted is when any member last started.
 	memberStarted time.Time
 	// markers has what the part hearing keeps in each store.
