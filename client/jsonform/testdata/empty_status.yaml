@@ -15,6 +15,8 @@ term: 0
 profile: unspecified
 answered_by: ""
 stale: false
+age: null
+passed_on_to: ""
 time: null
 safe_mode: null
 freezes: []

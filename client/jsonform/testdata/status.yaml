@@ -102,6 +102,8 @@ term: 7
 profile: lan
 answered_by: ""
 stale: false
+age: null
+passed_on_to: ""
 time: "2030-01-02T03:04:05.06Z"
 safe_mode: null
 freezes: []

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"sync"
 
+	"google.golang.org/grpc/metadata"
+
+	"roster/client"
 	"roster/cmd/internal/contexts"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
@@ -21,6 +24,8 @@ type knownMembers struct {
 
 	mu      sync.Mutex
 	learned []string
+	// kept is set once this command has learned them itself.
+	kept bool
 }
 
 func keptUnder(c *filev1.Context) *knownMembers {
@@ -36,10 +41,10 @@ func (k *knownMembers) get() []string {
 func (k *knownMembers) keep(members []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(members) == 0 || slices.Equal(members, k.learned) {
+	if len(members) == 0 || k.kept && slices.Equal(members, k.learned) {
 		return
 	}
-	k.learned = members
+	k.learned, k.kept = members, true
 	if k.under == nil {
 		return
 	}
@@ -66,18 +71,25 @@ func (f *Flags) knownMembers() *knownMembers {
 
 // followMembers learns the members until the returned function is called.
 func (l *Link) followMembers() (stop func()) {
+	before := l.Learned()
 	ctx, cancel := context.WithCancel(context.Background())
 	var following sync.WaitGroup
 	following.Go(func() { l.FollowMembers(ctx, l.known.keep) })
 	return func() {
 		cancel()
 		following.Wait()
-		l.known.keep(l.Learned())
+		if now := l.Learned(); !slices.Equal(now, before) {
+			l.known.keep(now)
+		}
 	}
 }
 
 // noticeMembers takes the members from an answer of a release that sends no header with them.
-func (l *Link) noticeMembers(reply any) {
+func (l *Link) noticeMembers(reply any, header metadata.MD) {
+	isStale := len(header.Get(client.AgeHeader)) > 0
+	if isStale || len(header.Get(client.MembersHeader)) > 0 {
+		return
+	}
 	var members []string
 	switch reply := reply.(type) {
 	case *v1.GetStatusResponse:
@@ -89,7 +101,5 @@ func (l *Link) noticeMembers(reply any) {
 	case *v1.CreateTokenResponse:
 		members = reply.GetMembers()
 	}
-	if len(l.Learned()) == 0 {
-		l.known.keep(slices.Sorted(slices.Values(members)))
-	}
+	l.known.keep(slices.Sorted(slices.Values(members)))
 }
