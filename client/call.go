@@ -68,7 +68,7 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 			switch {
 			case ended(err) && contextEnd(ctx) != nil:
 				c.avoid(m)
-				unanswered.interrupted(m.address, write && sent)
+				unanswered.interrupted(m.address, sent, write && sent)
 				unanswered.Cause = contextEnd(ctx)
 				return unanswered
 			case !unavailable(err):

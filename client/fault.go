@@ -151,10 +151,11 @@ func (e *UnansweredError) add(address string, err error, mayHaveWritten bool) {
 	e.Faults = append(e.Faults, Fault{Address: address, Err: err})
 }
 
-// interrupted notes that the context ended during an attempt. A member that knew no leader
-// before was looking for one again, so its answer is kept.
-func (e *UnansweredError) interrupted(address string, mayHaveWritten bool) {
-	if !slices.ContainsFunc(e.Faults, func(f Fault) bool { return f.Address == address && Reason(f.Err) == NoLeader }) {
+// interrupted notes that the context ended during an attempt. The member's earlier fault says more if the
+// attempt was not even sent, or if the member was looking for a leader again. So that fault is kept.
+func (e *UnansweredError) interrupted(address string, sent, mayHaveWritten bool) {
+	saysMore := func(f Fault) bool { return f.Address == address && (!sent || Reason(f.Err) == NoLeader) }
+	if !slices.ContainsFunc(e.Faults, saysMore) {
 		e.add(address, errSilent, mayHaveWritten)
 	}
 	e.Unknown = e.Unknown || mayHaveWritten
