@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/agent/internal/secrets"
@@ -30,7 +32,8 @@ func (a *Agent) watchSecrets(server mailserver.Server) {
 	}
 }
 
-// withoutSecrets returns the result of Inspect without secrets, also in the configs that it repeats.
+// withoutSecrets returns the result of Inspect without secrets. The configs that it repeats stay whole, since
+// scripts read them, and only a user who may read the config file gets them.
 func (a *Agent) withoutSecrets(ctx context.Context, found *filev1.AgentCheck) *filev1.AgentCheck {
 	var wait sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // an interrupt must not leave a source unread
@@ -38,10 +41,9 @@ func (a *Agent) withoutSecrets(ctx context.Context, found *filev1.AgentCheck) *f
 	a.secrets.Refresh(ctx)
 	cancel()
 	wait.Wait()
-	return redact.Strings(found, func(field, text string) string {
-		if secrets.IsNamed(field, text) {
-			return redact.Removed
-		}
-		return a.secrets.Remove(text)
-	})
+	clean := proto.CloneOf(redact.Strings(found, func(_, text string) string { return a.secrets.Remove(text) }))
+	for i, d := range found.GetDaemons() {
+		clean.Daemons[i].Config, clean.Daemons[i].UserLines = d.GetConfig(), d.GetUserLines()
+	}
+	return clean
 }

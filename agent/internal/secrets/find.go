@@ -103,12 +103,12 @@ func inURLs(text string) (all []string) {
 	return all
 }
 
-// IsNamed reports whether the name of a setting or a variable says that its value is a secret.
-func IsNamed(name, value string) bool { return secretName.MatchString(name) && !isReference(value) }
+// isNamed reports whether the name of a setting or a variable says that its value is a secret.
+func isNamed(name, value string) bool { return secretName.MatchString(name) && !isReference(value) }
 
 // InVariable returns the secrets in a variable of an environment.
 func InVariable(name, value string) []string {
-	if IsNamed(name, value) {
+	if isNamed(name, value) {
 		return strings.Split(value, "\n")
 	}
 	return InSettings(value)
