@@ -121,7 +121,8 @@ func TestSparesHaveTheirHealthAndLeaveTheStateOK(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, "stalwart", dovecotHosts)
 		s.signals("mail-3", passing(health.IdleCheck))
-		s.signals("mail-4", onlyFailing(health.IdleCheck))
+		s.signals("mail-4", &v1.Signal{Name: health.IdleCheck, Value: health.False, Detail: lostStore, Passed: true})
+		s.signals("mail-5", onlyFailing(health.IdleCheck)) // it has never started
 		s.Register("no-imap", "jmap")
 		for id, store := range map[string]string{"cordoned": "main", "other-store": "other"} {
 			claims := fixture.Claims("imap")
