@@ -23,11 +23,16 @@ const (
 // A caller with too many queries gets an error.
 type QueryQueue struct {
 	running chan struct{} // has one element while a query runs
-	// most is how many queries of one caller may wait or run.
+	callers *queryCallers
+}
+
+// queryCallers has the callers with queries that wait or run.
+type queryCallers struct {
+	// most is how many each of them may have.
 	most int
 
-	mu      sync.Mutex
-	callers map[string]*callerQueries
+	mu     sync.Mutex
+	byName map[string]*callerQueries
 }
 
 // callerQueries has the queries of one caller that wait or run.
@@ -41,17 +46,17 @@ func NewQueryQueue() *QueryQueue { return queryQueue(maxQueries) }
 
 // queryQueue returns an empty queue with the given capacity for each caller.
 func queryQueue(most int) *QueryQueue {
-	return &QueryQueue{running: make(chan struct{}, 1), most: most, callers: map[string]*callerQueries{}}
+	return &QueryQueue{running: make(chan struct{}, 1), callers: &queryCallers{most: most, byName: map[string]*callerQueries{}}}
 }
 
 // admit counts a query of a caller. It returns nil if the caller has too many.
-func (q *QueryQueue) admit(caller string) *callerQueries {
+func (q *queryCallers) admit(caller string) *callerQueries {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	own := q.callers[caller]
+	own := q.byName[caller]
 	if own == nil {
 		own = &callerQueries{turn: make(chan struct{}, 1)}
-		q.callers[caller] = own
+		q.byName[caller] = own
 	}
 	if own.count >= q.most {
 		return nil
@@ -60,31 +65,31 @@ func (q *QueryQueue) admit(caller string) *callerQueries {
 	return own
 }
 
-func (q *QueryQueue) dismiss(caller string) {
+func (q *queryCallers) dismiss(caller string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.callers[caller].count--; q.callers[caller].count == 0 {
-		delete(q.callers, caller)
+	if q.byName[caller].count--; q.byName[caller].count == 0 {
+		delete(q.byName, caller)
 	}
 }
 
 // begin waits until a query may run. Call end after it.
 func (q *QueryQueue) begin(ctx context.Context) (end func(), err error) {
 	caller := auth.Caller(ctx).URI()
-	own := q.admit(caller)
+	own := q.callers.admit(caller)
 	if own == nil {
 		return nil, problem.New(codes.ResourceExhausted, problem.Busy,
-			"this member already has %d such queries of yours, and runs them one at a time: ask again in a while, or ask another one", q.most)
+			"this member already has %d such queries of yours, and runs them one at a time: ask again in a while, or ask another one", q.callers.most)
 	}
 	select {
 	case own.turn <- struct{}{}:
 	case <-ctx.Done():
-		q.dismiss(caller)
+		q.callers.dismiss(caller)
 		return nil, toStatus(ctx.Err())
 	}
 	leave := func() {
 		<-own.turn
-		q.dismiss(caller)
+		q.callers.dismiss(caller)
 	}
 	select {
 	case q.running <- struct{}{}:

@@ -19,9 +19,9 @@ import (
 
 // admitted returns how many queries wait or run.
 func (q *QueryQueue) admitted() (count int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, own := range q.callers {
+	q.callers.mu.Lock()
+	defer q.callers.mu.Unlock()
+	for _, own := range q.callers.byName {
 		count += own.count
 	}
 	return count
