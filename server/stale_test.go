@@ -13,6 +13,7 @@ import (
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
+	"roster/server/raftnode"
 )
 
 // away is how long a member is off in these tests.
@@ -108,15 +109,61 @@ func TestAWatchBeginsWhenItsMemberHasCaughtUp(t *testing.T) {
 	inVirtualTime(t, 3, func(t *testing.T, g *group) {
 		booted, connect := bootInThePast(t, g)
 		present := statusOf(g.within(), t, g.client("", booted.address), false).GetIndex()
-		watch, err := v1.NewNodeServiceClient(g.client("", booted.address)).WatchNodes(g.within(), &v1.WatchNodesRequest{})
+		first := func() (*v1.WatchNodesResponse, error) {
+			watch, err := v1.NewNodeServiceClient(g.client("", booted.address)).WatchNodes(g.within(), &v1.WatchNodesRequest{})
+			if err != nil {
+				return nil, err
+			}
+			return watch.Recv()
+		}
+		if got, err := first(); client.Reason(err) != client.NoLeader {
+			t.Errorf("without a leader, the watch began with %v and the error %v", got, err)
+		}
+		g.end(booted)
+		g.start(booted)
+		time.AfterFunc(500*time.Millisecond, connect)
+		if got, err := first(); err != nil || got.GetIndex() < present {
+			t.Errorf("the watch began with %v and the error %v; the cluster is at %d", got, err, present)
+		}
+	})
+}
+
+func TestAStaleSnapshotIsTheMembersOwnAndSaysHowOldItIs(t *testing.T) {
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		booted, _ := bootInThePast(t, g)
+		stream, err := v1.NewClusterServiceClient(g.client("", booted.address)).SaveSnapshot(g.within(), &v1.SaveSnapshotRequest{Stale: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.AfterFunc(5*time.Second, connect)
-		if first, err := watch.Recv(); err != nil || first.GetIndex() < present {
-			t.Errorf("the watch began with %v and the error %v; the cluster is at %d", first, err, present)
+		piece, err := stream.Recv()
+		header, _ := stream.Header()
+		if err != nil || piece.GetIndex() != booted.member.machine.State().Index() || len(header.Get(client.AgeHeader)) != 1 {
+			t.Errorf("the snapshot of entry %d has the header %v and the error %v", piece.GetIndex(), header, err)
 		}
 	})
+}
+
+func TestAMemberThatMissedARevocationPassesNoReadOfThatUserOn(t *testing.T) {
+	t.Parallel()
+	g := &group{t: t, files: certificatesOf(t, testCluster), raft: raftnode.NewMemory()}
+	g.startAll(3)
+	g.files("ann") // her certificate is older than the revocation
+	booted := g.follower()
+	g.until("it has stored its peers", func() bool { peers, _ := booted.member.raft.StoredPeers(); return len(peers) == 2 })
+	g.end(booted)
+	revocations := v1.NewRevocationServiceClient(g.client("ben", g.leader().address))
+	if _, err := revocations.RevokeCertificates(g.within(), &v1.RevokeCertificatesRequest{Party: "user/ann", Force: true}); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range g.members {
+		g.raft.Cut(booted.raft, r.raft, true)
+	}
+	g.start(booted)
+	ann, ben := g.client("ann", booted.address), g.client("ben", booted.address)
+	g.until("it passes a read on", func() bool { return statusOf(g.within(), t, ben, false).GetPassedOnTo() != "" })
+	if s := statusOf(g.within(), t, ann, false); s.GetPassedOnTo() != "" || !s.GetStale() {
+		t.Errorf("the revoked user gets %v", s)
+	}
 }
 
 func TestWithoutACurrentMemberAnAnswerSaysHowOldItIs(t *testing.T) {

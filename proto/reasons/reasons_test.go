@@ -132,7 +132,7 @@ func write(t *testing.T) string {
 
 // flags are the arguments that are either "true" or absent.
 var flags = strings.Fields("all allowable other_tls other_transport busy canary certificate check claims down failed gone host keep_held largest late needs none own partial renewed renews " +
-	"running runs setting shared starting stuck task unconfirmed urgent without_vote")
+	"running runs setting shared stale starting stuck task unconfirmed urgent without_vote")
 
 func sample(code, name string) string {
 	family, _, _ := strings.Cut(code, "_")

@@ -141,7 +141,7 @@ var statusTexts = map[string]string{
 		`{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing` +
-		`{{if not .busy}} and can be stopped{{end}}`,
+		`{{if not .busy}}{{if not .stale}} and can be stopped{{end}}{{end}}`,
 	TwoAgents:    `two agents call themselves {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
 	InvalidValue: "{{.node}} has the {{.key}} {{.value}}, which stays in force but cannot be set any more{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
 	SameEndpoint: `{{list .nodes}} say that they serve {{.service}} at {{.address}}; they count as one server, which may stop with any of them`,

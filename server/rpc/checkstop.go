@@ -57,7 +57,7 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if err != nil {
 		return nil, err
 	}
-	if r.GetStale() && !n.Leader.HasLeader() {
+	if r.GetStale() && !n.mayHavePresentState() {
 		answer.Against = append(answer.Against, reasons.New(reasons.StopWithoutLeader))
 	}
 	response := &v1.CheckStopResponse{

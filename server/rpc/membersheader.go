@@ -25,7 +25,7 @@ func (m *Member) nameMembers(ctx context.Context, request any, _ *grpc.UnaryServ
 // membersHeader returns the addresses of the members for a user's client, which keeps them. It returns nil if
 // the state may name former members.
 func (m *Member) membersHeader(ctx context.Context) metadata.MD {
-	if !auth.Caller(ctx).Role.IsUser() || !m.Leader.HasLeader() || m.Raft.CatchingUp() {
+	if !auth.Caller(ctx).Role.IsUser() || !m.mayHavePresentState() {
 		return nil
 	}
 	addresses := slice.Map(m.Machine.State().Members(), (*v1.Member).GetAddress)

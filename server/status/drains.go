@@ -49,7 +49,7 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 	d := n.GetSettings().GetDrain()
 	args := t.since(d.GetCreateTime(), "node", n.GetId(), "actor", d.GetActor())
 	if record.Drained(n) {
-		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || record.GoesOnSending(n)))
+		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || record.GoesOnSending(n)), "stale", reasons.Flag(t.in.Stale))
 		return reasons.With(reasons.New(reasons.NodeDrainDone, args...), d.GetReason())
 	}
 	var serving, draining []string

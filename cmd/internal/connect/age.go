@@ -20,6 +20,9 @@ type ages struct {
 	asked, unasked age
 }
 
+// readRequest is the request of any read.
+type readRequest interface{ GetStale() bool }
+
 type age struct {
 	seen, unknown bool
 	oldest        time.Duration
@@ -33,7 +36,7 @@ func (a *ages) notice(request any, header metadata.MD) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	kind := &a.unasked
-	if read, isRead := request.(interface{ GetStale() bool }); isRead && read.GetStale() {
+	if read, isRead := request.(readRequest); isRead && read.GetStale() {
 		kind = &a.asked
 	}
 	seconds, err := strconv.Atoi(values[0])

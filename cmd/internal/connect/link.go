@@ -132,14 +132,28 @@ func (l *Link) NewStream(ctx context.Context, desc *grpc.StreamDesc, method stri
 	if err != nil {
 		return nil, err
 	}
-	return cleaningStream{s}, nil
+	return &cleaningStream{ClientStream: s, ages: &l.ages}, nil
 }
 
-type cleaningStream struct{ grpc.ClientStream }
+type cleaningStream struct {
+	grpc.ClientStream
+	ages    *ages
+	request any
+}
 
-func (c cleaningStream) RecvMsg(m any) error {
+func (c *cleaningStream) SendMsg(m any) error {
+	c.request = m
+	return c.ClientStream.SendMsg(m)
+}
+
+func (c *cleaningStream) RecvMsg(m any) error {
 	err := c.ClientStream.RecvMsg(m)
 	clean(m)
+	// A watch gets newer changes later, so only the age of a stale snapshot counts.
+	if read, isRead := c.request.(readRequest); isRead && read.GetStale() && err == nil {
+		header, _ := c.Header() // it has arrived before the message
+		c.ages.notice(read, header)
+	}
 	return err
 }
 
