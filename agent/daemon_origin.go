@@ -28,14 +28,18 @@ func exactStart(id procfs.ID) time.Time {
 	return time.Now().Add(-age)
 }
 
+// bootTakes is how long after a boot the host may still start its enabled units.
+const bootTakes = 5 * time.Minute
+
 func originOf(id procfs.ID) decide.Origin {
+	bySystemd := id.Environment("INVOCATION_ID") != ""
 	switch {
 	case id.Environment("ROSTER_READ_ONLY") == "1":
 		return decide.FromCheck
-	case id.Environment("INVOCATION_ID") != "": // systemd sets it
-		return decide.UnknownOrigin
-	case id.Environment("HOME") != "" && id.Environment("SHLVL") != "":
+	case !bySystemd && id.Environment("HOME") != "" && id.Environment("SHLVL") != "":
 		return decide.FromShell
+	case id.Began().Sub(procfs.ID{}.Began()) < bootTakes:
+		return decide.FromBoot
 	}
 	return decide.UnknownOrigin
 }

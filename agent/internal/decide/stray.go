@@ -69,6 +69,8 @@ const (
 	FromCheck
 	// FromShell means that it has inherited the environment of somebody's shell.
 	FromShell
+	// FromBoot is like UnknownOrigin, in the first minutes after a boot. Enabled units start then.
+	FromBoot
 )
 
 // Stored returns the fields that outlive the agent's process.
@@ -154,15 +156,16 @@ func (r IdleRuns) afterStopped(d Daemon) IdleRuns {
 
 // afterStart decides whether a new process is a stray.
 func (r IdleRuns) afterStart(d Daemon, s Start) IdleRuns {
-	began, unknown := r.timeOf(s, d.Now), s.Origin == UnknownOrigin
+	began, mayBeCheck := r.timeOf(s, d.Now), s.Origin != FromShell
 	switch {
 	case s.Origin == FromCheck && !d.Seen.Running:
 	case r.First.beginning(d.Now).meets(began):
-	case unknown && (r.First.whole(d.Now).meets(began) || r.Later.beginning(d.Now).meets(began)):
-	case unknown && r.First.afterwards(d.Now).meets(began):
+	case mayBeCheck && (r.First.whole(d.Now).meets(began) || r.Later.beginning(d.Now).meets(began)):
+	case mayBeCheck && r.First.afterwards(d.Now).meets(began):
 		// The operator may have started it. Without further evidence, the command gets a second try if
-		// it was harmless before, or if the agent controls this process anyway.
-		if !r.First.LeftProcess && !r.Suspected && (r.Cleared || d.Seen.Running) {
+		// it was harmless before, if the agent controls this process anyway, or during a boot.
+		hasEvidence := r.First.LeftProcess || r.Suspected || s.Origin == FromCheck
+		if !hasEvidence && (r.Cleared || d.Seen.Running || s.Origin == FromBoot) {
 			r.Suspected = true
 			return r.WithoutRuns()
 		}
