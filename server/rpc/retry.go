@@ -79,6 +79,9 @@ func (l *LeaderClient) withLeader(caller context.Context, policy retryPolicy, do
 			return fmt.Errorf("ask the leader: %w", caller.Err())
 		case ctx.Err() != nil:
 			return l.noLeader()
+		case leader != nil && problem.Is(err, problem.Revoked):
+			// This member was removed. Its caller must not take that for a fault of its own certificate.
+			return problem.New(codes.Unavailable, problem.NoLeader, "the leader no longer accepts this member: nothing was written; ask another one (%s)", client.Sentence(err))
 		case !again:
 			return err
 		}

@@ -139,6 +139,7 @@ func TestAnUnknownOutcomeIsNeverReportedAsAFailure(t *testing.T) {
 		{"done at once", self, "id", answers{says(nil)}, "", 1},
 		{"forwarded", other, "id", answers{says(nil)}, "", 1},
 		{"no leader", "", "id", answers{says(nil)}, problem.NoLeader, 0},
+		{"this member was removed", other, "", answers{says(problem.New(codes.Unauthenticated, problem.Revoked, "revoked"))}, problem.NoLeader, 1},
 		{"never led", self, "id", answers{says(raftnode.ErrNotLeader)}, problem.NoLeader, 0},
 		{"the leader moved", other, "id", answers{says(toStatus(raftnode.ErrNotLeader)), says(nil)}, "", 2},
 		{"lost in the middle, and done again under its id", self, "id", answers{says(unknown()), says(nil)}, "", 2},
