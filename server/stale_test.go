@@ -181,6 +181,21 @@ func TestWithoutACurrentMemberAnAnswerSaysHowOldItIs(t *testing.T) {
 	})
 }
 
+func TestAMemberWithAnEmptyStateDoesNotClaimThatTheClusterIsEmpty(t *testing.T) {
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		g.stop()
+		alone := g.members[0] // it has no snapshot, and applies its log only with a leader
+		g.start(alone)
+		api := g.client("", alone.address)
+		if s := statusOf(g.within(), t, api, true); s.GetState() != v1.StatusState_STATUS_STATE_NO_QUORUM || s.GetAge() != nil {
+			t.Errorf("the status is %v", s)
+		}
+		if nodes, err := v1.NewNodeServiceClient(api).ListNodes(g.within(), &v1.ListNodesRequest{Stale: true}); client.Reason(err) != client.NoLeader {
+			t.Errorf("the list is %v, with the error %v", nodes, err)
+		}
+	})
+}
+
 // The newest entry of a quiet cluster is old, but its state is not.
 func TestTheAgeCountsFromTheLossOfTheLeader(t *testing.T) {
 	inVirtualTime(t, 3, func(t *testing.T, g *group) {

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,6 +26,14 @@ import (
 // catchUpPause is how often a watch that waits looks whether its member has caught up.
 const catchUpPause = 100 * time.Millisecond
 
+// worksWithoutState has the reads that say something true about a member whose state is still empty. Any other
+// one would claim that the cluster has no nodes or no topology.
+var worksWithoutState = []string{
+	v1.ClusterService_GetStatus_FullMethodName,
+	v1.EventService_ListEvents_FullMethodName,
+	v1.IncidentService_ListIncidents_FullMethodName,
+}
+
 // readRequest is the request of any read.
 type readRequest interface{ GetStale() bool }
 
@@ -42,11 +51,18 @@ func (m *Member) answerRead(ctx context.Context, request any, info *grpc.UnarySe
 			return answer, nil
 		}
 	}
+	if read.GetStale() && m.Machine.State().Cluster() == nil && !slices.Contains(worksWithoutState, info.FullMethod) {
+		return nil, problem.New(codes.Unavailable, problem.NoLeader,
+			"this member has not found a leader since it started, so it does not know the cluster yet: ask another one, or start the other members")
+	}
 	answer, err := handler(ctx, request)
-	if err != nil || !read.GetStale() && !isStaleStatus(answer) {
+	if !read.GetStale() && !isStaleStatus(answer) {
 		return answer, err
 	}
-	m.sendAge(ctx)
+	m.sendAge(ctx) // also an error, such as an unknown node, may be out of date
+	if err != nil {
+		return nil, err
+	}
 	return reasons.FilledForStale(answer.(proto.Message)), nil
 }
 
