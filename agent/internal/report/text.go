@@ -49,8 +49,13 @@ func finishTexts(r *v1.ServiceReport) {
 	if r.GetState() != serving && r.GetState() != draining {
 		r.Notices = slices.DeleteFunc(r.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
+	// The fix of a mere advice must not become the next step for a failure.
+	fails := r.GetCheckFailed() || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
 	for _, n := range r.GetNotices() {
 		n.Text, n.Diagnosis = diagnosis.OfNotice(n).Stored()
+		if fails && n.GetAdvice() {
+			continue
+		}
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {
 			decide.AddDetail(r, diagnosis.OfNotice(n)) // a cluster with schema 1 stores no notices
 		}

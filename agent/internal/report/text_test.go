@@ -1,0 +1,19 @@
+package report
+
+import (
+	"testing"
+
+	"roster/internal/diagnosis"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestTheFixOfAnAdviceIsNotThatOfAFailure(t *testing.T) {
+	advice := diagnosis.Text{Cause: "its check is slow", Fix: "speed it up"}
+	for state, want := range map[v1.ServiceState]string{serving: advice.Fix, v1.ServiceState_SERVICE_STATE_FAILING: ""} {
+		r := &v1.ServiceReport{State: state, Detail: "it does not answer", Notices: []*v1.Notice{advice.Advice(WarnSlow)}}
+		finishTexts(r)
+		if got := diagnosis.Detail(r).Fix; got != want || len(r.GetNotices()) != 1 {
+			t.Errorf("%v: the report is %v", state, r)
+		}
+	}
+}
