@@ -26,7 +26,7 @@ func Incidents(look Look, r *v1.ListIncidentsResponse) string {
 	t := look.table(">ID", "BEGAN (UTC)", ">LASTED", "STATE", "USERS", "CAUSE")
 	for _, i := range slices.Backward(r.GetIncidents()) {
 		t.Row(i.GetId(), i.GetStartTime().AsTime().Format("01-02 15:04:05"), roughly(between(i.GetStartTime(), i.GetEndTime(), r.GetTime())),
-			incidentState(look, i), table.Paint(look.effectStyle(i.GetEffect()), shortEffect(i, r.GetTime())), shortCause(i))
+			incidentState(look, i), table.Paint(look.effectStyle(i.GetEffect()), shortEffect(i, r.GetTime())), shortCause(look, i))
 	}
 	if len(r.GetIncidents()) == 0 {
 		return "There was no incident.\n"
@@ -175,11 +175,11 @@ func worstLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
 	return roughly(total)
 }
 
-// shortCause returns the main cause of an incident. It leaves out a long message.
-func shortCause(i *v1.Incident) string {
+// shortCause returns the main cause of an incident. On a terminal, it leaves out a long message.
+func shortCause(look Look, i *v1.Incident) string {
 	const longest = 100
 	text := reasons.Text(cmp.Or(i.GetCauses()...))
-	if len(text) > longest {
+	if len(text) > longest && !look.inPipe() {
 		text = text[:strings.LastIndex(text[:longest], " ")+1] + "…"
 	}
 	if more := len(i.GetCauses()) - 1; more > 0 {
