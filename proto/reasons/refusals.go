@@ -82,7 +82,9 @@ var refusalTexts = map[string]string{
 	LastMember:           `member {{.member}} is the last one; a cluster keeps at least one`,
 	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: {{with .keys}}remove {{list .}} from the file, or {{end}}upgrade every member, and start it without --max-schema",
 	AgentsTooOld:         "this needs agents with capability {{.capability}}, and those of {{list .nodes}} are older; fix: upgrade Roster there, and restart the agent",
-	Full:                 `there are {{.count}} {{.kind}}{{with .identity}} of {{.}}{{end}} already, which is the limit; remove one first`,
+	Full: `there are {{.count}} {{.kind}}{{with .identity}} of {{.}}{{end}} already, which is the limit; remove one first` +
+		"{{if eq .kind \"verifiers\"}}; fix: as an operator, run `roster verify forget NAME`{{end}}" +
+		"{{if eq .kind \"renderers\"}}; fix: as an operator, run `roster endpoint forget NAME`{{end}}",
 	FreezeExists:         `there is a freeze with the id {{.id}} already; use another one`,
 	NoFreeze:             "there is no such freeze{{with .id}}: {{.}}{{end}}{{with .scope}} of {{.}}{{end}}; `roster freeze list` shows all freezes",
 	Observes:             "{{.node}} only observes, so its agent stops nothing; run `roster node activate {{.node}}` first, or stop its services on the host",

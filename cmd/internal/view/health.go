@@ -55,6 +55,9 @@ func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
 	if s.GetValue() != health.False || h.GetGrade() >= health.Impaired {
 		return ""
 	}
+	if s.GetName() == health.IdleCheck {
+		return ". This check may need a daemon that runs or has run, so it does not count"
+	}
 	return ". This check has passed on no node yet, so it may be wrong"
 }
 
