@@ -107,7 +107,9 @@ The move continues if this command ends. The same command then shows its progres
 
 // lostConsent reports whether a member has dropped a flag that it does not know.
 func lostConsent(request *v1.MoveQueueRequest, move *v1.QueueMove) bool {
-	return request.GetAllowOtherTls() && !move.GetAllowOtherTls() || request.GetAllowOtherTransport() && !move.GetAllowOtherTransport()
+	lostTLS := request.GetAllowOtherTls() && !move.GetAllowOtherTls()
+	lostTransport := request.GetAllowOtherTransport() && !move.GetAllowOtherTransport()
+	return lostTLS || lostTransport
 }
 
 // printQueueMove prints how a move has ended. It returns an error unless the move is done.

@@ -60,7 +60,7 @@ type Health struct {
 	KnownToWork bool
 }
 
-// Preference is the grade by which nodes are chosen for a start. A doubt only puts a node after the good ones.
+// Preference returns the grade that ranks nodes for a start. A doubtful node ranks Unknown at best.
 func (h Health) Preference() Grade {
 	if h.Doubtful {
 		return max(h.Outlook, Unknown)

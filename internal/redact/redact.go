@@ -1,7 +1,7 @@
 // Package redact removes private parts from the texts of other programs and of people:
 //
 //   - [Values] removes secrets that the caller knows, and [Addresses] removes mail addresses.
-//   - [ForOthers] removes the output of commands, which may have secrets that nobody knows.
+//   - [ForOthers] removes the output of commands, which may contain secrets that Roster has not read.
 //   - [Secrets] removes some usual forms of passwords. No list of forms is complete, so do not add any.
 //
 // The package is pure. It must not know where a secret comes from.

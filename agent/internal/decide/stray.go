@@ -128,7 +128,7 @@ func (r IdleRuns) After(d Daemon, start func() Start) IdleRuns {
 		r = r.afterStart(d, start())
 	}
 	if d.Goal.TakesOver() {
-		r = r.WithoutRuns() // the set wants the daemon, whoever has started it
+		r = r.WithoutRuns() // the daemon is assigned, so it does not matter who started it
 	}
 	r.ran = true
 	return r
