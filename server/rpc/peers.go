@@ -10,9 +10,12 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 
 	peerv1 "roster/proto/roster/peer/v1"
 
@@ -29,7 +32,7 @@ type Peers struct {
 	mu      sync.Mutex
 	closed  bool
 	clients map[string]*batchingClient // by address
-	// old are connections with an old certificate, and the timers that close them.
+	// old are connections that get no new calls, and the timers that close them.
 	old map[*grpc.ClientConn]*time.Timer
 }
 
@@ -66,7 +69,7 @@ func (p *Peers) connect(address string) (*batchingClient, error) {
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithStatsHandler(client.Sent{}),
-		grpc.WithUnaryInterceptor(client.EndSilentCall),
+		grpc.WithChainUnaryInterceptor(p.replaceIfSilent(address), client.EndSilentCall),
 		grpc.WithStreamInterceptor(client.EndSilentStream),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64 << 20)),
 	}
@@ -81,8 +84,25 @@ func (p *Peers) connect(address string) (*batchingClient, error) {
 	return p.clients[address], nil
 }
 
-// endOld is how long calls in progress may still use a connection with an old
-// certificate.
+// replaceIfSilent returns an interceptor that replaces the connection to an address, if it looks open
+// but a call got no answer. It may be half-open, and gRPC's keepalive needs 15 s to notice that.
+func (p *Peers) replaceIfSilent(address string) grpc.UnaryClientInterceptor {
+	return func(ctx context.Context, method string, args, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		err := invoke(ctx, method, args, reply, conn, options...)
+		gotNoAnswer := status.Code(err) == codes.Unavailable && client.Reason(err) == ""
+		if !gotNoAnswer || conn.GetState() != connectivity.Ready {
+			return err
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if c := p.clients[address]; c != nil && c.conn == conn {
+			p.retire(address)
+		}
+		return err
+	}
+}
+
+// endOld is how long calls in progress may still use a connection that was replaced.
 const endOld = 30 * time.Second
 
 // Renew makes later calls use new connections, after this member's certificate was
@@ -90,10 +110,16 @@ const endOld = 30 * time.Second
 func (p *Peers) Renew() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, c := range p.clients {
-		p.old[c.conn] = time.AfterFunc(endOld, func() { p.end(c.conn) })
+	for address := range p.clients {
+		p.retire(address)
 	}
-	clear(p.clients)
+}
+
+// retire makes later calls to an address use a new connection. The caller holds mu.
+func (p *Peers) retire(address string) {
+	conn := p.clients[address].conn
+	p.old[conn] = time.AfterFunc(endOld, func() { p.end(conn) })
+	delete(p.clients, address)
 }
 
 func (p *Peers) end(c *grpc.ClientConn) {
