@@ -39,7 +39,7 @@ import (
 	"roster/agent/internal/monitor"
 	"roster/agent/internal/secrets"
 	"roster/agent/internal/tick"
-	"roster/internal/filelock"
+	"roster/internal/host/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

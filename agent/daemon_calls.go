@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/agent/internal/mailserver/known"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // callsOfHost returns a function that reads what the host's MTAs call. One goroutine may use it.

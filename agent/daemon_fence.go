@@ -12,7 +12,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
 	"roster/agent/internal/users"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"

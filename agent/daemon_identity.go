@@ -16,7 +16,7 @@ import (
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
-	traits "roster/internal/service"
+	traits "roster/internal/mail/service"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

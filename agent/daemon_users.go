@@ -14,7 +14,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"

@@ -10,9 +10,9 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/measure"
 	"roster/agent/internal/tick"
-	"roster/internal/background"
-	"roster/internal/metric"
-	traits "roster/internal/service"
+	"roster/internal/load/metric"
+	"roster/internal/mail/background"
+	traits "roster/internal/mail/service"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/internal/checkpart"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -21,7 +21,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"

@@ -8,8 +8,8 @@ import (
 	"roster/agent/internal/envelope"
 	"roster/agent/internal/mailserver"
 	"roster/agent/probe"
-	"roster/internal/checkpart"
-	"roster/internal/usergroup"
+	"roster/internal/health/checkpart"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

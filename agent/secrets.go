@@ -9,7 +9,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/monitor"
 	"roster/agent/internal/secrets"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

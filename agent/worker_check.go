@@ -12,7 +12,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/monitor"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -25,7 +25,7 @@ import (
 	"roster/fsm/topology"
 	"roster/internal/frozen"
 	"roster/internal/maintenance"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"

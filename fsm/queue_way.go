@@ -9,7 +9,7 @@ import (
 )
 
 // smtpServices are the services that take mail, the best target of a queue first. Apply
-// depends on this list, so it must not follow internal/service.
+// depends on this list, so it must not follow internal/mail/service.
 var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
 
 // queueWay is where a node takes the queue of another node. It has a daemon or a port; see

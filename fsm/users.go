@@ -9,7 +9,7 @@ import (
 	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"

@@ -5,8 +5,8 @@ import (
 	"net"
 	"net/netip"
 
-	"roster/internal/freeport"
-	"roster/internal/samehost"
+	"roster/internal/host/freeport"
+	"roster/internal/host/samehost"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/server/internal/dns"

@@ -20,8 +20,8 @@ import (
 
 	"roster/agent/internal/checkrecord"
 	"roster/agent/probe"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 )
 
 // maxOutput is how many bytes of a command's output an error repeats.

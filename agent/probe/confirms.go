@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

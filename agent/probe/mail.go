@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/smtpreply"
+	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/internal/diagnosis"
-	"roster/internal/smtpreply"
+	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 

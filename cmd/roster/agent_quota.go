@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/internal/quotapolicy"
-	"roster/internal/usergroup"
+	"roster/internal/users/quotapolicy"
+	"roster/internal/users/usergroup"
 )
 
 // quotaWithin is as long as a login waits for a move. Postfix waits 100 s by default.

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/internal/background"
 	"roster/internal/linkstate"
+	"roster/internal/mail/background"
 )
 
 // agentStartFlags has the flags with which `agent join` starts the agent.

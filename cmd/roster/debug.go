@@ -21,7 +21,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"

@@ -12,7 +12,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/dev"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	v1 "roster/proto/roster/v1"
 )
 

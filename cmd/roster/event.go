@@ -14,7 +14,7 @@ import (
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -7,7 +7,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/server/authority"

@@ -13,7 +13,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
-	"roster/internal/loadfile"
+	"roster/internal/load/loadfile"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/rebalance"

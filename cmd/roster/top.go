@@ -13,7 +13,7 @@ import (
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	v1 "roster/proto/roster/v1"
 )
 

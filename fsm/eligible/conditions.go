@@ -6,7 +6,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/record"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -7,7 +7,7 @@ import (
 
 	"roster/internal/lookup"
 	"roster/internal/unplaced"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

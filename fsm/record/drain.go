@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/background"
 	"roster/internal/health"
+	"roster/internal/mail/background"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/internal/background"
 	"roster/internal/health"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"roster/fsm/record"
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

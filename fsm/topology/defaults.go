@@ -13,7 +13,7 @@ import (
 
 // knownServices are the services that Roster has defaults for, in the order in
 // which they are shown. drain is the default drain timeout in seconds. Apply depends on
-// this list, so it must not follow internal/service.
+// this list, so it must not follow internal/mail/service.
 var knownServices = []struct {
 	name  string
 	drain int64

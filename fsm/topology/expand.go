@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )

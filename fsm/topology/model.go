@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

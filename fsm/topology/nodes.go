@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

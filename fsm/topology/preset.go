@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"

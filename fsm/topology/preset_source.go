@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )

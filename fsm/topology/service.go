@@ -20,7 +20,7 @@ const (
 
 // confirming are the services whose quiet sessions may wait for the answer that confirms a
 // message. Ending such a session could deliver the message twice. Apply depends on this list, so it
-// must not follow internal/service.
+// must not follow internal/mail/service.
 var confirming = []string{"smtp-inbound", "smtp-outbound", "submission", "lmtp", "pop3"}
 
 // services checks the entries under `services:`.

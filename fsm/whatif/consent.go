@@ -8,7 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -31,7 +31,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
-	"roster/internal/taskreload"
+	"roster/internal/mail/taskreload"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )

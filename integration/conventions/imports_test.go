@@ -25,8 +25,8 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/service", "internal/slice", "internal/unplaced", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/unplaced", "internal/users/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/mail/service", "internal/slice", "internal/unplaced", "internal/users/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // belowAgent are the folders that know nothing of a whole agent.
@@ -48,9 +48,9 @@ var mayImport = []struct {
 }{
 	// These parts have narrower rules than their top-level folders.
 	{"fsm/solver", nil},
-	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
+	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/load/metric", "internal/mail/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
-	{"fsm/record", []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/background", "internal/unplaced", "internal/usergroup"}},
+	{"fsm/record", []string{"proto", "internal/diagnosis", "internal/health", "internal/lookup", "internal/slice", "internal/mail/background", "internal/unplaced", "internal/users/usergroup"}},
 	{"fsm/canonical", nil},
 	{"fsm/effect", rules},
 	{"fsm/eligible", append(rules, "fsm/effect")},
@@ -60,14 +60,14 @@ var mayImport = []struct {
 	{"fsm/placement", shared},
 	{"fsm/rollout", append(shared, "internal/onlynode", "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background", "internal/taskreload")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/mail/background", "internal/mail/taskreload")},
 	{"fsm/planner", []string{"proto", "fsm"}},
-	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
-	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
+	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/load/metric"}},
+	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/load/loadfile", "internal/load/metric", "server/internal/moment", "server/internal/scale")},
 	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "secrets", "setfile", "versions"))},
 	{"agent/internal/link", append(inAgent("decide", "setfile", "tick"), "proto", "client", "internal")},
 	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
-	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
+	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/health/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"scripts/examples", []string{"proto", "client"}}, // users copy them into their own modules
 	{"integration/checker", []string{"integration/checker"}},
@@ -88,7 +88,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/agenttext", "internal/diagnosis", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/taskreload", "internal/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/background", "agent/internal/decide", "agent/internal/report", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/usergroup", "internal/maintenance"}
+var pure = []string{"internal/diagnosis/agenttext", "internal/diagnosis", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/mail/taskreload", "internal/diagnosis/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/mail/background", "agent/internal/decide", "agent/internal/report", "internal/mail/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/users/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

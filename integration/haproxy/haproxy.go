@@ -21,7 +21,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/loopback"
 	"roster/integration/require"
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 )
 
 // patience is the longest time to wait for HAProxy.

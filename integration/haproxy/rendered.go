@@ -12,7 +12,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/loopback"
 	"roster/integration/require"
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 )
 
 // Retries says whether HAProxy tries another server after a refused connection.

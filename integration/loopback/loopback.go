@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 )
 
 // Host is the address on which servers of tests listen.

@@ -12,7 +12,7 @@ import (
 	"roster/integration/fakestalwart"
 	"roster/integration/netns"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 )
 
 // loseSubscriptions ends the subscriptions of all processes without telling them.

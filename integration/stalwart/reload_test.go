@@ -14,7 +14,7 @@ import (
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
-	"roster/internal/taskreload"
+	"roster/internal/mail/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,7 +8,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/fakestalwart"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -15,7 +15,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	"roster/proto/reasons"

@@ -15,7 +15,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/netns"
 	"roster/integration/stalwart/program"
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/internal/testcert"
 	v1 "roster/proto/roster/v1"
 )

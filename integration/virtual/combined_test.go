@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

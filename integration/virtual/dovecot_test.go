@@ -10,7 +10,7 @@ import (
 
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

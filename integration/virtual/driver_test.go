@@ -9,7 +9,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

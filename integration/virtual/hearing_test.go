@@ -10,7 +10,7 @@ import (
 	"roster/agent/daemon"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/hearing"
 	"roster/proto/pause"
 )

@@ -14,7 +14,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/render"
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 	"roster/internal/verify"
 	v1 "roster/proto/roster/v1"
 )

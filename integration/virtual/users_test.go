@@ -10,7 +10,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

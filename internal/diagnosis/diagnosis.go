@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/proto/readable"
 )
 

@@ -7,7 +7,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/internal/lookup"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -14,8 +14,8 @@ import (
 	"errors"
 	"time"
 
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

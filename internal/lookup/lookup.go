@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"roster/internal/diagnosis"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
+	"roster/internal/render/statsocket"
 	"roster/internal/slice"
-	"roster/internal/statsocket"
 )
 
 // DefaultSocket is the usual path of HAProxy's stats socket. Its folder exists in the packages of

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 )
 
 func TestSessionsEndOnlyOnAHostThatIsSilent(t *testing.T) {

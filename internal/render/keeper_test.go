@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 )
 
 func TestAReloadSoonAfterAnotherIsRepeatedOnce(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"roster/internal/statsocket"
+	"roster/internal/render/statsocket"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"

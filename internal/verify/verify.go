@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	"roster/internal/verify/mark"
 	"roster/internal/verify/plan"

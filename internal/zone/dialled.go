@@ -3,7 +3,7 @@ package zone
 import (
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

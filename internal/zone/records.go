@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )

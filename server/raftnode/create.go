@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
-	"roster/internal/filelock"
+	"roster/internal/host/filelock"
 	v1 "roster/proto/roster/v1"
 )
 

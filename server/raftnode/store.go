@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"roster/internal/filelock"
+	"roster/internal/host/filelock"
 	"roster/server/raftnode/boltcheck"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/whatif"
-	"roster/internal/loadfile"
+	"roster/internal/load/loadfile"
 	filev1 "roster/proto/roster/file/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"roster/internal/mail/taskreload"
 	"roster/internal/slice"
-	"roster/internal/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 

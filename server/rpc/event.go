@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 	"roster/internal/slice"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"

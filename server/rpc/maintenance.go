@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"

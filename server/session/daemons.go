@@ -8,9 +8,9 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"roster/fsm"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"roster/fsm/record"
-	"roster/internal/agenttext"
 	"roster/internal/diagnosis"
+	"roster/internal/diagnosis/agenttext"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/subject"

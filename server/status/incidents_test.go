@@ -19,7 +19,7 @@ import (
 	"roster/fsm"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

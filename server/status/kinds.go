@@ -5,8 +5,8 @@ import (
 	"net"
 	"strings"
 
-	"roster/internal/agenttext"
 	"roster/internal/diagnosis"
+	"roster/internal/diagnosis/agenttext"
 	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/proto/reasons"

@@ -5,9 +5,9 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/diagnosis"
+	"roster/internal/mail/taskreload"
 	"roster/internal/slice"
 	"roster/internal/subject"
-	"roster/internal/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

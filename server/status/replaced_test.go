@@ -12,7 +12,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

@@ -6,7 +6,7 @@ import (
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/subject"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"

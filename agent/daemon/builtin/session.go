@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	traits "roster/internal/service"
+	traits "roster/internal/mail/service"
 	"roster/internal/sessionhook"
 )
 

@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 )
 
 // DefaultWithin is the default timeout of a command.

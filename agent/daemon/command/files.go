@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/internal/jsonfile"
-	"roster/internal/errtext"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis/redact"
 	"roster/proto/readable"
 )
 

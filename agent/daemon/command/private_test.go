@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"roster/agent/daemon/procfs"
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )

@@ -14,8 +14,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/internal/background"
 	"roster/internal/diagnosis"
+	"roster/internal/mail/background"
 	"roster/proto/english"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"

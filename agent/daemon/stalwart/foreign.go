@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 

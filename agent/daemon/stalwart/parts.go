@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/hearing"
 )
 

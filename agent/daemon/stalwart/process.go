@@ -16,7 +16,7 @@ import (
 
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 	"roster/proto/pause"
 )
 

@@ -46,7 +46,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"roster/agent/internal/jsonfile"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/hearing"
 )
 

@@ -10,7 +10,7 @@ import (
 	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/hearing"
 )
 

@@ -18,8 +18,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
-	"roster/internal/background"
 	"roster/internal/diagnosis"
+	"roster/internal/mail/background"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,7 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/internal/diagnosis"
-	"roster/internal/taskreload"
+	"roster/internal/mail/taskreload"
 )
 
 // A task moves by a reload, which one wrong setting makes fail. A reload of a serving process would

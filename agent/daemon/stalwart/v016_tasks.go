@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/internal/background"
 	"roster/internal/diagnosis"
+	"roster/internal/mail/background"
 	v1 "roster/proto/roster/v1"
 )
 

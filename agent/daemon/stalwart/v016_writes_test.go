@@ -12,7 +12,7 @@ import (
 	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 )
 
 var writeParts = []string{checkpart.StoreWrite, checkpart.MemoryWrite, checkpart.BlobWrite}

@@ -29,7 +29,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
 	"roster/agent/internal/pidwatch"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

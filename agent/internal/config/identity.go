@@ -5,7 +5,7 @@ import (
 
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
-	traits "roster/internal/service"
+	traits "roster/internal/mail/service"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

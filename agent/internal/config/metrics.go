@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/proto/readable"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"

@@ -10,7 +10,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/preset"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

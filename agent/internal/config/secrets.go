@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"roster/agent/internal/secrets"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 )
 

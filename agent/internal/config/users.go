@@ -8,7 +8,7 @@ import (
 
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/daemon/preset"
 	"roster/internal/diagnosis"
-	traits "roster/internal/service"
+	traits "roster/internal/mail/service"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/proto/naming"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"roster/internal/health"
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"syscall"
 
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 )
 
 // ownAddresses returns the lasting addresses that belong to this host alone, the best one first.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"roster/agent/internal/proxyheader"
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -19,8 +19,8 @@ import (
 	"roster/agent/internal/dovecot/doveconf"
 	"roster/agent/internal/dovecot/mailstore"
 	"roster/agent/internal/envelope"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

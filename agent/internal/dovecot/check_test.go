@@ -20,7 +20,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/integration/await"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 

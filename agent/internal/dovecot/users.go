@@ -7,7 +7,7 @@ import (
 
 	"roster/agent/internal/dovecot/groups"
 	"roster/agent/internal/users"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

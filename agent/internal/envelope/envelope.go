@@ -16,7 +16,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/probe"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

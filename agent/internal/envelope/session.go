@@ -10,8 +10,8 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/probe"
-	"roster/internal/checkpart"
-	"roster/internal/smtpreply"
+	"roster/internal/health/checkpart"
+	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 

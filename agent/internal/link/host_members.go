@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/agent/internal/tick"
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"

@@ -9,7 +9,7 @@ import (
 	"roster/agent/internal/sender"
 	"roster/agent/internal/users"
 	"roster/agent/internal/versions"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 )
 

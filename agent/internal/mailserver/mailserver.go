@@ -12,7 +12,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -14,8 +14,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/internal/diagnosis"
-	"roster/internal/errtext"
-	"roster/internal/metric"
+	"roster/internal/diagnosis/errtext"
+	"roster/internal/load/metric"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 )
 
 // CheckConfig describes one check of a daemon: the operator's own, or a part of the default check.

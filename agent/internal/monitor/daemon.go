@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

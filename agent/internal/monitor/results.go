@@ -7,8 +7,8 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/report"
-	"roster/internal/checkpart"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 )
 
 // This file says which checks count for a service, and reads their results.

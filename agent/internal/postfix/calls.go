@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"roster/agent/internal/postfix/postconf"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // Calls implements mailserver.Caller.

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"roster/agent/internal/postfix/postconf"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 func TestAnEntryOfMasterCountsOnlyIfMailCanReachIt(t *testing.T) {

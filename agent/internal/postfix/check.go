@@ -13,7 +13,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/filetrial"
 	"roster/agent/internal/postfix/postconf"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 )
 
 const queueInterval = 5 * time.Second

@@ -14,7 +14,7 @@ import (
 	"roster/agent/internal/envelope"
 	"roster/agent/internal/hosttool"
 	"roster/agent/internal/postfix/postconf"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

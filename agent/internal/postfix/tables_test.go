@@ -7,7 +7,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/discover/discovertest"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/internal/diagnosis"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	v1 "roster/proto/roster/v1"
 )
 

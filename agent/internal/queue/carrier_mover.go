@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/internal/diagnosis"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -16,8 +16,8 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/internal/mailflow"
-	"roster/internal/errtext"
-	"roster/internal/redact"
+	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis/redact"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 

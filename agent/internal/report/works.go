@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/check"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

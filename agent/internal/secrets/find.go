@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 )
 
 // longestFile limits how much of a file is read.

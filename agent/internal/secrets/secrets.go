@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"roster/agent/internal/postfix/handover"
 	"roster/agent/internal/queue"
 	"roster/agent/internal/users"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

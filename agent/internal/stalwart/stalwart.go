@@ -19,7 +19,7 @@ import (
 	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/discover"
 	"roster/agent/internal/mailserver"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

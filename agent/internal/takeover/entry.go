@@ -14,7 +14,7 @@ import (
 	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
 	"roster/agent/internal/stalwartadmin"
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )

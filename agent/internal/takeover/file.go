@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
 	"roster/agent/internal/formerunit"
-	"roster/internal/filelock"
+	"roster/internal/host/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -20,7 +20,7 @@ import (
 	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
 	"roster/agent/internal/stalwartadmin"
-	"roster/internal/samehost"
+	"roster/internal/host/samehost"
 	"roster/internal/setup"
 	filev1 "roster/proto/roster/file/v1"
 )

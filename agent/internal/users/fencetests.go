@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"roster/internal/diagnosis"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

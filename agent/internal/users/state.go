@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/internal/jsonfile"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"roster/agent/internal/jsonfile"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // Stored is what another process can know about a keeper.

@@ -20,7 +20,7 @@ import (
 	"roster/agent/internal/tick"
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/redact"
+	"roster/internal/diagnosis/redact"
 )
 
 // File is one part of an archive. If it could not be read, Err says why.

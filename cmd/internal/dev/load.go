@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/cmd/internal/mailbox"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/sessionhook"
 )
 

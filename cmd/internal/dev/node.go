@@ -15,7 +15,7 @@ import (
 	"roster/agent/daemon/builtin"
 	"roster/cmd/internal/mailbox"
 	"roster/fsm/topology"
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

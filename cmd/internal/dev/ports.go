@@ -6,7 +6,7 @@ import (
 	"net"
 	"strconv"
 
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 )
 
 // These ports are below the range that the kernel uses for outgoing

@@ -9,8 +9,8 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
-	"roster/internal/background"
-	"roster/internal/service"
+	"roster/internal/mail/background"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 

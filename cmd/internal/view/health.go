@@ -8,7 +8,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"

@@ -12,7 +12,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"

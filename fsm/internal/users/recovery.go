@@ -7,7 +7,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

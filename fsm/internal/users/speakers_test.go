@@ -8,7 +8,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

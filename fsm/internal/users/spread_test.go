@@ -5,7 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 func TestSpreadIsFairWithTheFewestMoves(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"roster/integration/cluster"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 func (h *Host) check() (string, error) { return h.Try(`"$ROSTER" agent check -o json`) }

@@ -11,7 +11,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	"roster/internal/testcert"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"roster/integration/netns"
 	"roster/integration/require"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 )
 

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 )
 
 // Settings gives access to the settings of a 0.16 cluster, which all nodes read from

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 )
 
 // Stores are where nodes keep their data.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

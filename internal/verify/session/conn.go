@@ -12,7 +12,7 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"roster/internal/service"
+	"roster/internal/mail/service"
 	"roster/internal/verify/plan"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/smtpreply"
+	"roster/internal/mail/smtpreply"
 	"roster/internal/verify/plan"
 )
 

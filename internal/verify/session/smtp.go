@@ -11,7 +11,7 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
-	"roster/internal/smtpreply"
+	"roster/internal/mail/smtpreply"
 	"roster/internal/verify/mark"
 	"roster/internal/verify/plan"
 )

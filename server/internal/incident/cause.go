@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/agenttext"
 	"roster/internal/diagnosis"
+	"roster/internal/diagnosis/agenttext"
 	"roster/internal/slice"
 	"roster/internal/subject"
 	"roster/proto/reasons"

@@ -10,7 +10,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/pause"

@@ -3,7 +3,7 @@ package load
 import (
 	"slices"
 
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )

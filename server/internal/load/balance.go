@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/record"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 )

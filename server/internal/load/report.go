@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	v1 "roster/proto/roster/v1"
 )
 

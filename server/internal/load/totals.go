@@ -7,7 +7,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/scale"

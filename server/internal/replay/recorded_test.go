@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/internal/loadfile"
+	"roster/internal/load/loadfile"
 )
 
 // ROSTER_TRACES is a pattern for files with one series each. Each is scaled to a mean of 3 and of 10 nodes.

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/whatif"
-	"roster/internal/loadfile"
-	"roster/internal/metric"
+	"roster/internal/load/loadfile"
+	"roster/internal/load/metric"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"

@@ -11,7 +11,7 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/integration/require"
-	"roster/internal/loadfile"
+	"roster/internal/load/loadfile"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"

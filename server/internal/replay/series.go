@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/loadfile"
-	"roster/internal/metric"
+	"roster/internal/load/loadfile"
+	"roster/internal/load/metric"
 	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/readable"

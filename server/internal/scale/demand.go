@@ -8,7 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/health"
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

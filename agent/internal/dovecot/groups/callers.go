@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"roster/internal/diagnosis"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // This file judges the ways into Dovecot that only ask the userdb. They do harm only if an MTA uses them.

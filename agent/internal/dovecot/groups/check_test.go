@@ -9,7 +9,7 @@ import (
 	"roster/agent/internal/dovecot/groups"
 	"roster/agent/internal/mailserver"
 	"roster/integration/require"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"roster/integration/require"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"roster/agent/internal/memo"
 	"roster/internal/diagnosis"
-	"roster/internal/quotapolicy"
-	"roster/internal/usergroup"
+	"roster/internal/users/quotapolicy"
+	"roster/internal/users/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"roster/integration/require"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // unwrittenFile lists the folders that killed processes used. It outlasts a restart of the agent.

@@ -15,7 +15,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/internal/dovecot/authsocket"
 	"roster/agent/internal/dovecot/doveconf"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 )
 

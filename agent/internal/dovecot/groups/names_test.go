@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"roster/integration/require"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

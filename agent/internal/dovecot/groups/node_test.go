@@ -25,7 +25,7 @@ import (
 	"roster/agent/internal/memo"
 	"roster/integration/await"
 	"roster/integration/require"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"roster/internal/diagnosis"
-	"roster/internal/quotapolicy"
-	"roster/internal/usergroup"
+	"roster/internal/users/quotapolicy"
+	"roster/internal/users/usergroup"
 )
 
 // This file has what `roster agent quota-policy` needs: a port on each node, and the routes to them.

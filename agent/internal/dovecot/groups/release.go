@@ -14,7 +14,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/internal/diagnosis"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

@@ -10,7 +10,7 @@ import (
 
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 )
 
 // ways has the gaps and doubts of one version of Dovecot's config.

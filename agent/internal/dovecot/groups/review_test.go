@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"roster/integration/require"
-	"roster/internal/quotapolicy"
-	"roster/internal/usergroup"
+	"roster/internal/users/quotapolicy"
+	"roster/internal/users/usergroup"
 )
 
 const withQuotaPort = "!include DIR/" + quotaInclude + "\n"

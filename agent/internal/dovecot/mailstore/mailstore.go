@@ -19,8 +19,8 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/filetrial"
-	"roster/internal/checkpart"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 )
 
 const (

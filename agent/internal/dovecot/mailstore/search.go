@@ -10,7 +10,7 @@ import (
 
 	"roster/agent/internal/filetrial"
 	"roster/agent/internal/jsonfile"
-	"roster/internal/checkpart"
+	"roster/internal/health/checkpart"
 )
 
 const (

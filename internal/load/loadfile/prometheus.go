@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 )
 
 const queryFix = "save the answer of Prometheus' /api/v1/query_range to `" + Query + "`"

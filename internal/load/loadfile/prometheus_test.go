@@ -31,7 +31,7 @@ func scraped() []byte {
 func TestTheManualsQueryToARealPrometheus(t *testing.T) {
 	require.Long(t)
 	require.Promtool(t)
-	blocks := manual.Read(t, "../..", "docs/operate/load.md").Blocks
+	blocks := manual.Read(t, "../../..", "docs/operate/load.md").Blocks
 	at := slices.IndexFunc(blocks, func(b manual.Block) bool {
 		return strings.Contains(b.Text, Query) && strings.Contains(b.Text, "localhost:9090")
 	})

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 )
 
 func without(text string, secrets ...string) string {

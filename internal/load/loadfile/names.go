@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/metric"
+	"roster/internal/load/metric"
 )
 
 // Name names a series, in lower case. Metric is empty if the file names only the service.

@@ -6,7 +6,7 @@ package taskreload
 import (
 	"slices"
 
-	"roster/internal/background"
+	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

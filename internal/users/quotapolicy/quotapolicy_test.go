@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/internal/usergroup"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 

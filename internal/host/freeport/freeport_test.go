@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"roster/integration/loopback"
-	"roster/internal/freeport"
+	"roster/internal/host/freeport"
 )
 
 func TestAPortStaysFreeWhileProcessesStart(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/errtext"
+	"roster/internal/diagnosis/errtext"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
