@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/client/identity"
 	"roster/integration/await"
 	"roster/integration/loopback"

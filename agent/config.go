@@ -11,7 +11,7 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
-	"roster/agent/internal/simulated"
+	"roster/agent/internal/mailserver/simulated"
 	"roster/client/identity"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

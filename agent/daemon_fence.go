@@ -11,7 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/config"
-	"roster/agent/internal/users"
+	"roster/agent/internal/watch/users"
 	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	"roster/proto/reasons"

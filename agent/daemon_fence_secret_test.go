@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/users"
+	"roster/agent/internal/watch/users"
 )
 
 func TestOnlyTheLogHasTheOutputAndTheArgumentsOfAFence(t *testing.T) {

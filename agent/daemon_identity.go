@@ -10,9 +10,9 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/mailcert"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/sender"
+	"roster/agent/internal/watch/mailcert"
+	"roster/agent/internal/watch/sender"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/health"

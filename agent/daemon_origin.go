@@ -7,7 +7,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/pidwatch"
+	"roster/agent/internal/host/pidwatch"
 )
 
 // startOfProcess returns when the process of a daemon began, and who has started it. pid may be 0.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/internal/dpkg"
+	"roster/agent/internal/watch/dpkg"
 )
 
 // beginPackages makes the daemon's starts wait for the package manager. unit may be empty.

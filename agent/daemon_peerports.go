@@ -3,8 +3,8 @@ package agent
 import (
 	"context"
 
-	"roster/agent/internal/peerports"
-	"roster/agent/internal/users"
+	"roster/agent/internal/watch/users"
+	"roster/agent/internal/watch/users/peerports"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
+	"roster/agent/internal/health/report"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/report"
-	"roster/agent/internal/users"
+	"roster/agent/internal/watch/users"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/slice"

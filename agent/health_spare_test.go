@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/check"
-	"roster/agent/internal/monitor"
+	"roster/agent/internal/health/monitor"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 )

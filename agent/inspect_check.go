@@ -11,10 +11,10 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
-	"roster/agent/internal/report"
-	"roster/agent/internal/users"
+	"roster/agent/internal/health/checkrecord"
+	"roster/agent/internal/health/report"
+	"roster/agent/internal/watch/users"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
 	"roster/internal/users/usergroup"

@@ -8,7 +8,7 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/link"
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"

@@ -8,7 +8,7 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/monitor"
+	"roster/agent/internal/health/monitor"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )

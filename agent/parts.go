@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"roster/agent/internal/config"
-	"roster/agent/internal/envelope"
+	"roster/agent/internal/health/envelope"
 	"roster/agent/internal/mailserver"
 	"roster/agent/probe"
 	"roster/internal/health/checkpart"

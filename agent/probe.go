@@ -8,9 +8,9 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/envelope"
+	"roster/agent/internal/health/envelope"
+	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/monitor"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"

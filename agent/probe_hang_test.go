@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/monitor"
+	"roster/agent/internal/health/monitor"
 	"roster/agent/probe"
 	"roster/integration/await"
 	v1 "roster/proto/roster/v1"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"roster/agent/internal/health/report"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/report"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/monitor"
 	"roster/agent/internal/secrets"
 	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"

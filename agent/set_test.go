@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )

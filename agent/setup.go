@@ -1,7 +1,7 @@
 package agent
 
 import (
-	"roster/agent/internal/takeover"
+	"roster/agent/internal/mailserver/stalwart/takeover"
 	"roster/internal/setup"
 )
 

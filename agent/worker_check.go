@@ -7,11 +7,11 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/internal/checkrecord"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/health/checkrecord"
+	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/jsonfile"
-	"roster/agent/internal/monitor"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"

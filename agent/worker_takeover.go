@@ -5,8 +5,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
-	"roster/agent/internal/formerunit"
-	"roster/agent/internal/takeover"
+	"roster/agent/internal/host/formerunit"
+	"roster/agent/internal/mailserver/stalwart/takeover"
 	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 )

@@ -12,7 +12,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/jsonfile"
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 )
 
 // block puts a folder where a file should be written. As on a full disk, every write

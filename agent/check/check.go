@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"roster/agent/internal/checkrecord"
+	"roster/agent/internal/health/checkrecord"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"

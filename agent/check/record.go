@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"roster/agent/internal/checkrecord"
+	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/jsonfile"
 )
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"roster/agent/internal/own"
+	"roster/agent/internal/host/ownconn"
 	"roster/agent/internal/proxyheader"
 	"roster/agent/internal/tlshello"
 	"roster/proto/hostport"
@@ -57,7 +57,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	own.Note(raw)
+	ownconn.Note(raw)
 	s := &Session{prober: p, protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
 	s.observer = tlshello.From(ctx)
 	s.endWith(ctx)

@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+const homesFolder = "agent/internal/mailserver/"
+
 // homes are the mail servers that have a preset.
 var homes = []string{"apache", "cyrus", "dovecot", "postfix", "radicale"}
 
@@ -19,11 +21,11 @@ var toolFolders = map[string]string{
 
 // mayNameHomes are the other files that may import a home.
 var mayNameHomes = []string{
-	"agent/internal/mailserver/known/known.go", "agent/internal/simulated/simulated.go", "agent/daemon/preset/released.go",
+	"agent/internal/mailserver/known/known.go", "agent/internal/mailserver/simulated/simulated.go", "agent/daemon/preset/released.go",
 }
 
 func isInAHome(dir string) bool {
-	return slices.ContainsFunc(inAgent(homes...), func(home string) bool { return within(dir, home) })
+	return slices.ContainsFunc(homes, func(home string) bool { return within(dir, homesFolder+home) })
 }
 
 func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
@@ -39,8 +41,8 @@ func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
 				continue
 			}
 			text, _ := strconv.Unquote(literal.Value)
-			if folder, isTool := toolFolders[text]; isTool && !within(s.dir, "agent/internal/"+folder) {
-				t.Errorf("%s runs %s: only agent/internal/%s may", file, text, folder)
+			if folder, isTool := toolFolders[text]; isTool && !within(s.dir, homesFolder+folder) {
+				t.Errorf("%s runs %s: only %s may", file, text, homesFolder+folder)
 			}
 			namesHome := slices.Contains(homes, text) || isInAHome(strings.TrimPrefix(text, "roster/"))
 			if namesHome && isOutside {

@@ -64,10 +64,10 @@ var mayImport = []struct {
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/health", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/load/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/load/loadfile", "internal/load/metric", "server/internal/moment", "server/internal/scale")},
-	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "discover", "external", "mailserver", "secrets", "setfile", "versions"))},
-	{"agent/internal/link", append(inAgent("decide", "setfile", "tick"), "proto", "client", "internal")},
-	{"agent/internal/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "mailcert", "report"))},
-	{"agent/internal/report", append(inAgent("decide"), "proto", "internal/health", "internal/health/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
+	{"agent/internal/config", slices.Concat(belowAgent, inAgent("balancer", "external", "mailserver", "secrets", "link/setfile", "watch/versions"))},
+	{"agent/internal/link", append(inAgent("decide", "link", "tick"), "proto", "client", "internal")},
+	{"agent/internal/health/monitor", slices.Concat(belowAgent, inAgent("balancer", "decide", "jsonfile", "watch/mailcert", "health/report"))},
+	{"agent/internal/health/report", append(inAgent("decide"), "proto", "internal/health", "internal/health/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"scripts/examples", []string{"proto", "client"}}, // users copy them into their own modules
 	{"integration/checker", []string{"integration/checker"}},
@@ -88,7 +88,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/diagnosis/agenttext", "internal/diagnosis", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/mail/taskreload", "internal/diagnosis/errtext", "internal/evidence", "agent/internal/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/mail/background", "agent/internal/decide", "agent/internal/report", "internal/mail/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/users/usergroup", "internal/maintenance"}
+var pure = []string{"internal/diagnosis/agenttext", "internal/diagnosis", "internal/harm", "internal/subject", "internal/waits", "server/internal/problems", "server/internal/incident", "internal/mail/taskreload", "internal/diagnosis/errtext", "internal/evidence", "agent/internal/watch/queue/mailflow", "internal/health", "internal/lookup", "internal/slice", "internal/mail/background", "agent/internal/decide", "agent/internal/health/report", "internal/mail/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/onlynode", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/unplaced", "internal/users/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

@@ -13,7 +13,7 @@ import (
 // mostDomains limits the failing domains that the peers of one role compare.
 const mostDomains = 32
 
-// stalledQueues returns the verdicts of a node's agent. The rule is in agent/internal/mailflow.
+// stalledQueues returns the verdicts of a node's agent. The rule is in agent/internal/watch/queue/mailflow.
 func stalledQueues(n *v1.Node) (all List) {
 	for _, d := range n.GetDaemons() {
 		s := d.GetFlow().GetStall()

@@ -19,7 +19,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/nft"
+	"roster/agent/internal/host/nft"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/nft"
+	"roster/agent/internal/host/nft"
 	"roster/integration/netns"
 	"roster/integration/require"
 )

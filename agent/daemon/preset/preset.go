@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/agent/internal/hosttool"
+	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
 	filev1 "roster/proto/roster/file/v1"

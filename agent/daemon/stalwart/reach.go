@@ -15,7 +15,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/own"
+	"roster/agent/internal/host/ownconn"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -128,7 +128,7 @@ func (a api) client(proxied bool) *http.Client {
 		if err != nil {
 			return nil, err
 		}
-		if own.Note(conn); proxied {
+		if ownconn.Note(conn); proxied {
 			loopback := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} // Roster's login works only from there
 			if _, err = proxyproto.HeaderProxyFromAddrs(1, loopback, loopback).WriteTo(conn); err != nil {
 				_ = conn.Close()

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/agent/internal/formerunit"
+	"roster/agent/internal/host/formerunit"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"roster/agent/internal/discover/discovertest"
+	"roster/agent/internal/mailserver/discover/discovertest"
 	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

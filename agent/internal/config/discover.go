@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"roster/agent/internal/discover"
+	"roster/agent/internal/mailserver/discover"
 	"roster/agent/internal/mailserver/known"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"

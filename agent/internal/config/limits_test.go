@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/daemon/preset"
 	"roster/agent/daemon/systemd"
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/client/identity"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"roster/agent/internal/versions"
+	"roster/agent/internal/watch/versions"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

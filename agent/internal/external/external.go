@@ -19,8 +19,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/own"
-	"roster/agent/internal/pidwatch"
+	"roster/agent/internal/host/ownconn"
+	"roster/agent/internal/host/pidwatch"
 	"roster/internal/diagnosis"
 	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
@@ -99,7 +99,7 @@ func accepts(ctx context.Context, e *v1.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, "tcp", hostport.Join(e.GetHost(), e.GetPort()))
 	if err == nil {
-		own.Note(conn)
+		ownconn.Note(conn)
 		_ = conn.Close()
 	}
 	return err == nil

@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/client"
 	"roster/client/identity"
 	"roster/internal/linkstate"

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
 )

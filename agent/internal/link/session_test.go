@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/internal/decide"
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	v1 "roster/proto/roster/v1"
 )
 

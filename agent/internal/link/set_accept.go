@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/internal/setfile"
+	"roster/agent/internal/link/setfile"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -3,12 +3,12 @@ package mailserver
 import (
 	"context"
 
-	"roster/agent/internal/discover"
-	"roster/agent/internal/mailcert"
-	"roster/agent/internal/queue"
-	"roster/agent/internal/sender"
-	"roster/agent/internal/users"
-	"roster/agent/internal/versions"
+	"roster/agent/internal/mailserver/discover"
+	"roster/agent/internal/watch/mailcert"
+	"roster/agent/internal/watch/queue"
+	"roster/agent/internal/watch/sender"
+	"roster/agent/internal/watch/users"
+	"roster/agent/internal/watch/versions"
 	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 )

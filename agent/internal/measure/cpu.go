@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/agent/internal/pidwatch"
+	"roster/agent/internal/host/pidwatch"
 )
 
 // forwarders hold the ports of a container, and do none of its work.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/own"
+	"roster/agent/internal/host/ownconn"
 )
 
 const (
@@ -73,7 +73,7 @@ func (p *port) count(looked, now time.Time) {
 	p.ends = append(p.ends[max(0, len(p.ends)-periods):], now)
 	for _, v := range p.arrivals {
 		if v.period.IsZero() {
-			v.period, v.probe = now, own.Opened(v.Client, v.Server)
+			v.period, v.probe = now, ownconn.Opened(v.Client, v.Server)
 		}
 	}
 	// The first count has all sessions that were open before, so it has no arrivals.

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/discover/discovertest"
-	"roster/agent/internal/hosttool"
-	"roster/agent/internal/mailcert"
+	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/agent/internal/watch/mailcert"
 	"roster/agent/probe"
 	"roster/integration/await"
 	"roster/integration/loopback"

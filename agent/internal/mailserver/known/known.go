@@ -4,13 +4,13 @@ package known
 import (
 	"context"
 
-	"roster/agent/internal/apache"
-	"roster/agent/internal/cyrus"
-	"roster/agent/internal/dovecot"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/postfix"
-	"roster/agent/internal/radicale"
-	"roster/agent/internal/stalwart"
+	"roster/agent/internal/mailserver/apache"
+	"roster/agent/internal/mailserver/cyrus"
+	"roster/agent/internal/mailserver/dovecot"
+	"roster/agent/internal/mailserver/postfix"
+	"roster/agent/internal/mailserver/radicale"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )

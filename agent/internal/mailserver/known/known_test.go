@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"roster/agent/internal/discover"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/discover"
 )
 
 func has[T any](s mailserver.Server) error {

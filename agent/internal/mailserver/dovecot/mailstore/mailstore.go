@@ -1,0 +1,159 @@
+// Package mailstore checks the store on which the users' mail is. It finds one folder there that is
+// outside every mailbox, and remembers it. It then opens that folder, and writes one file into it, as the
+// mail's owner.
+//
+// The package must not know how Dovecot is asked. Begin reading at Store.Parts.
+package mailstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"roster/agent/check"
+	"roster/agent/internal/health/filetrial"
+	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
+)
+
+const (
+	readInterval  = 2 * time.Second
+	writeInterval = 5 * time.Second
+	// readWithin is how long the folder may take to answer. After that, readAgainWithin applies, so that
+	// the repetition of a failed check does not double the wait.
+	readWithin      = 4 * time.Second
+	readAgainWithin = time.Second
+)
+
+// Config describes the store of one daemon.
+type Config struct {
+	Node string
+	// Record is the path of the file in which the place is remembered.
+	Record string
+	Finder Finder
+}
+
+// Store checks one store. Its parts may run at the same time.
+type Store struct {
+	cfg           Config
+	reads, writes filetrial.Runner
+	// hangs is true if the last read did not end in time.
+	hangs bool
+	user  atomic.Pointer[string]
+
+	// mu protects the search.
+	mu sync.Mutex
+	search
+}
+
+// New returns a store. It reads nothing yet.
+func New(cfg Config) *Store { return &Store{cfg: cfg} }
+
+// User returns a user who has mail on the store, or "".
+func (s *Store) User() string {
+	if name := s.user.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
+
+// Parts returns the parts of the check.
+func (s *Store) Parts() []checkpart.Part {
+	return []checkpart.Part{
+		{Name: checkpart.StoreRead, Does: "the folder above the mailboxes answers", Try: s.read, Interval: readInterval, NeedsNoDaemon: true},
+		{Name: checkpart.StoreWrite, Does: "that folder takes a file from the mail's owner", Try: s.write, Interval: writeInterval, NeedsNoDaemon: true},
+	}
+}
+
+var errNoPlace = checkpart.NotTried("the place of the users' mail is not known yet; it is found when a user has a session")
+
+func (s *Store) read(ctx context.Context, attempt checkpart.Attempt) error {
+	p := s.current(ctx, attempt)
+	if p.Folder == "" {
+		return errNoPlace
+	}
+	limit := readWithin
+	if s.hangs {
+		limit = readAgainWithin
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	// The unit of an observer mounts all file systems read-only.
+	open := func() error { return p.open(!attempt.Observes) }
+	err := filetrial.ErrNoRights
+	if p.Owner != nil {
+		err = s.reads.Do(ctx, *p.Owner, open)
+	}
+	if errors.Is(err, filetrial.ErrNoRights) {
+		if err = s.reads.Do(ctx, filetrial.Self(), open); errors.Is(err, fs.ErrPermission) {
+			return checkpart.NotTried("the agent may not open %s", p.Folder)
+		}
+	}
+	s.hangs = errors.Is(err, context.DeadlineExceeded)
+	return s.judgeRead(p, err)
+}
+
+func (s *Store) judgeRead(p place, err error) error {
+	missing := errors.Is(err, fs.ErrNotExist)
+	switch {
+	case err == nil:
+		s.remember(p, func(p *place) { p.WasRead = true })
+		return nil
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w: its mail store %s does not answer", check.ErrUnhealthy, p.Folder)
+	case missing && !p.WasRead:
+		return checkpart.NotTried("%s does not exist yet", p.Folder)
+	case missing, errors.Is(err, errMountIsGone):
+		return fmt.Errorf("%w: its mail store %s: %w; if that is intended, remove %s", check.ErrUnhealthy, p.Folder, err, s.cfg.Record)
+	}
+	return fmt.Errorf("%w: its mail store %s: %w", check.ErrUnhealthy, p.Folder, err)
+}
+
+func (s *Store) write(ctx context.Context, attempt checkpart.Attempt) error {
+	if attempt.Observes {
+		return checkpart.NotTried("the agent only observes, so it only reads")
+	}
+	p := s.current(ctx, attempt)
+	if p.Folder == "" || p.Owner == nil {
+		return errNoPlace
+	}
+	path := filepath.Join(p.Folder, ".roster-check-"+s.cfg.Node)
+	err := s.writes.Do(ctx, *p.Owner, func() error {
+		if p.open(false) != nil { // the file must not go to the disk below a lost mount
+			return checkpart.NotTried("%s cannot be read", p.Folder)
+		}
+		err := filetrial.Write(path)
+		if errors.Is(err, fs.ErrExist) { // `roster agent check` and the agent have met
+			err = filetrial.Write(path)
+		}
+		if errors.Is(err, unix.EDQUOT) && !ownedBy(p.Folder, *p.Owner) {
+			return checkpart.NotTried("the quota of the user %s is used up", p.User)
+		}
+		return err
+	})
+	return s.judgeWrite(p, err)
+}
+
+func (s *Store) judgeWrite(p place, err error) error {
+	switch {
+	case err == nil:
+		s.remember(p, func(p *place) { p.WasWritten = true })
+		return nil
+	case errors.Is(err, checkpart.ErrNotTried):
+		return err
+	case errors.Is(err, filetrial.ErrNoRights):
+		return checkpart.NotTried("%v", err)
+	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+		return diagnosis.Errorf("%w: %s takes no new mail; fix: make room there", checkpart.ErrFull, p.Folder)
+	case errors.Is(err, fs.ErrPermission) && !p.WasWritten:
+		return checkpart.NotTried("the mail's owner may not write to %s, so the agent only reads", p.Folder)
+	}
+	return fmt.Errorf("%w: its mail store takes no file: %w", check.ErrUnhealthy, err)
+}

@@ -1,0 +1,40 @@
+package postfix
+
+import (
+	"errors"
+	"testing"
+
+	"roster/agent/check"
+	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/require"
+	"roster/internal/health/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestOnlyTheTablesThatAPortUsesMustAnswer(t *testing.T) {
+	require.Real(t)
+	require.Daemons(t)
+	for name, c := range map[string]struct {
+		main, options string
+		want          error
+	}{
+		"no table":            {"", "", checkpart.ErrNotTried},
+		"no match":            {"virtual_alias_maps = inline:{a=b, { c = d }} inline:{e=f},", "", nil},
+		"an error":            {"virtual_alias_maps = fail:lost", "", check.ErrUnhealthy},
+		"a missing file":      {"canonical_maps = hash:/nowhere/table", "", check.ErrUnhealthy},
+		"after a match":       {"canonical_maps = static:a\nvirtual_mailbox_maps = static:b fail:lost", "", check.ErrUnhealthy},
+		"only at other ports": {"virtual_alias_maps = fail:lost", "-o virtual_alias_maps=static:a", nil},
+		"unused logins":       {"smtpd_sender_login_maps = fail:lost", "", checkpart.ErrNotTried},
+		"used logins":         {"smtpd_sender_login_maps = fail:lost", "-o smtpd_sender_restrictions=reject_sender_login_mismatch", check.ErrUnhealthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel() // Postfix's tools wait for a new main.cf
+			dir := t.TempDir()
+			discovertest.Write(t, dir, "main.cf", "myhostname = mail.example.test\n"+c.main)
+			discovertest.Write(t, dir, "master.cf", "587 inet n - n - - smtpd "+c.options)
+			if got := instanceIn(dir).askTables(t.Context(), []*v1.Endpoint{{Port: 587}}); !errors.Is(got, c.want) {
+				t.Errorf("%v, want %v", got, c.want)
+			}
+		})
+	}
+}
