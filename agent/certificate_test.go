@@ -16,8 +16,8 @@ import (
 
 	"roster/agent/internal/link/setfile"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/loopback"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

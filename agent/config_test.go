@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

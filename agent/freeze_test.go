@@ -15,7 +15,7 @@ import (
 
 	v1 "roster/proto/roster/v1"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // freezeHost creates the agent's freeze file.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"roster/agent/internal/jsonfile"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheDrainsOfEachReleaseAreReadWhole(t *testing.T) {

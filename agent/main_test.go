@@ -3,7 +3,7 @@ package agent
 import (
 	"testing"
 
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }

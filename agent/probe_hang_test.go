@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/probe"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

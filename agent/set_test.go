@@ -13,7 +13,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/link/setfile"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

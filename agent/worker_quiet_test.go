@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

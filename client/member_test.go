@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
-	"roster/integration/leak"
-	"roster/integration/loopback"
+	"roster/integration/rig/leak"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/fsm/canonical"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/integration/require"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
+	"roster/integration/rig/require"
 )
 
 // These tests compare this build with the fixtures of each released schema. If one fails,

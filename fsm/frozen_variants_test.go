@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 	storev1 "roster/proto/roster/store/v1"
 )
 

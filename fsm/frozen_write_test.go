@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/topology"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 	"roster/internal/maintenance"
 	"roster/internal/users/usergroup"
 	storev1 "roster/proto/roster/store/v1"

@@ -16,7 +16,7 @@ export ROSTER_FREEZE_DIR=$tree/fixtures
 mkdir "$ROSTER_FREEZE_DIR"
 
 echo "recording the logs of the release's tests"
-cp -r internal/frozen "$tree/internal/"
+cp -r integration/rig/frozen "$tree/integration/rig/"
 for file in frozen_replay frozen_variants frozen_schema4 frozen_write; do
   rm -f "$tree/fsm/${file}_test.go"
   cp "fsm/${file}_test.go" "$tree/fsm/zz_${file}_test.go"
@@ -25,7 +25,7 @@ sed -i '/^func (m \*Machine) Apply(/a beforeApply(m, index, entry)' "$tree/fsm/f
 cat >"$tree/fsm/zz_record.go" <<'GO'
 package fsm
 
-import "roster/internal/frozen"
+import "roster/integration/rig/frozen"
 
 var beforeApply = func(m *Machine, index uint64, entry []byte) { frozen.Record(m, index, entry) }
 GO
@@ -36,5 +36,5 @@ record -short ./server/authority ./server/internal/dns ./server/internal/leader 
 record ./fsm
 
 echo "running the release on a host"
-go test -tags freeze -count=1 -run TestWriteTheFrozenHost ./integration/internal/upgrade
+go test -tags freeze -count=1 -run TestWriteTheFrozenHost ./integration/upgrade
 mv "$ROSTER_FREEZE_DIR" "testdata/schema$schema"

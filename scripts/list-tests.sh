@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the package and the name of each test of one kind. integration/require has the levels.
+# Prints the package and the name of each test of one kind. integration/rig/require has the levels.
 #
 #   scripts/list-tests.sh real|long|slow|soak|promise|property|fuzz
 set -eu -o pipefail

@@ -16,7 +16,7 @@ elif [ -z "${ROSTER_BINARY:-}" ]; then
   trap 'exit 130' INT TERM
   race=()
   if [[ " $* " == *" -race "* ]]; then race=(-race); fi
-  go build "${race[@]}" -o "$work/" ./cmd/roster ./integration/checker || exit 1
+  go build "${race[@]}" -o "$work/" ./cmd/roster ./integration/rig/checker || exit 1
   export ROSTER_BINARY="$work/roster"
 fi
 

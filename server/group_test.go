@@ -12,7 +12,7 @@ import (
 
 	"roster/client"
 	"roster/fsm"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 	"roster/server/rebalance"

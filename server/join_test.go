@@ -15,8 +15,8 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/loopback"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"roster/fsm"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	"roster/server/raftnode"
 )
 

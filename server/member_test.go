@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )

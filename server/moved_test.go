@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/raftnode"
 )

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 )
 
 func TestAMemberKeepsItsHostName(t *testing.T) {

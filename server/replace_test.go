@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )

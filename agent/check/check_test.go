@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/integration/await"
-	"roster/integration/leak"
+	"roster/integration/rig/await"
+	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 )
 

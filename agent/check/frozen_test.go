@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 // releasedCheck is the check of the Dovecot preset in 0.1.0. A preset with another command

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/integration/await"
-	"roster/integration/loopback"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
 )
 
 // watching runs a script as a check that is never due by itself. The script gets the path as $0.

@@ -13,7 +13,7 @@ import (
 
 	"roster/agent/probe"
 	"roster/client/identity"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }

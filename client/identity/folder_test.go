@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func TestRootGivesAwayNoFileBehindALink(t *testing.T) {

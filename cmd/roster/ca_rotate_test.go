@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"roster/client/identity"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/server/authority"
 )
 

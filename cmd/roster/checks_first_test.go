@@ -12,7 +12,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/ask"
 	"roster/cmd/internal/output"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // wantNoTrace checks that a command fails, prints no result, and leaves dir as it was.

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"roster/client/identity"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	"roster/server/authority"
 )
 

@@ -11,7 +11,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/output"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
 	"roster/server/authority"

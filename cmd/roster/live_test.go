@@ -17,7 +17,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 // verb runs a command in this process and returns its output.

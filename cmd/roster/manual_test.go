@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/manual"
+	"roster/integration/rig/manual"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"roster/client/identity"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 )
 
 // `roster init` tells operators to set these variables.

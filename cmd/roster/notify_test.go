@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	"roster/server/raftnode"
 )
 

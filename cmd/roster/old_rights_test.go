@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"roster/client"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	"roster/server/raftnode"
 )

@@ -15,7 +15,7 @@ import (
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/table"
 	"roster/fsm/topology"
-	"roster/internal/testpty"
+	"roster/integration/rig/testpty"
 )
 
 const production = `name: production

@@ -18,7 +18,7 @@ import (
 	"roster/client/jsonform"
 	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/golden"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/cmd/internal/fakemember"
-	"roster/internal/testpty"
+	"roster/integration/rig/testpty"
 	v1 "roster/proto/roster/v1"
 )
 

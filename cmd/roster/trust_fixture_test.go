@@ -16,8 +16,8 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/ask"
-	"roster/integration/await"
-	"roster/integration/loopback"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
 	"roster/server"
 	"roster/server/authority"
 )

@@ -14,7 +14,7 @@ import (
 
 	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/table"
-	"roster/internal/testpty"
+	"roster/integration/rig/testpty"
 )
 
 func TestAnErrorIsWrappedOnlyOnATerminal(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
-	"roster/internal/testpty"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
+	"roster/integration/rig/testpty"
 )
 
 // discovered is a daemon in the JSON of `agent discover`.

@@ -17,10 +17,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 	filev1 "roster/proto/roster/file/v1"
 )
 

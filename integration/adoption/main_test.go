@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) {

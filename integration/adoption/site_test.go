@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/checker/history"
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/site"
+	"roster/integration/rig/checker/history"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -36,7 +36,7 @@ func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *host
 	t.Helper()
 	dir := loopback.Dir(t)
 	program := filepath.Join(dir, "stalwart")
-	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/rig/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
 		t.Fatalf("build the fake Stalwart: %v\n%s", err, out)
 	}
 	s := &hostSite{t: t, dir: dir, program: program, agents: make(map[string]*cluster.Agent)}

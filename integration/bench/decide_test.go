@@ -17,7 +17,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

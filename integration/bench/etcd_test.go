@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 // Both systems do the same work in turns, since the speed of a machine drifts. Only

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 	"roster/proto/pause"
 )
 

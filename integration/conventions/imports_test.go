@@ -17,7 +17,7 @@ import (
 	"sync"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 const root = "../.."
@@ -70,7 +70,7 @@ var mayImport = []struct {
 	{"agent/internal/health/report", append(inAgent("decide"), "proto", "internal/health", "internal/health/checkpart", "internal/diagnosis", "internal/slice", "agent/check")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"scripts/examples", []string{"proto", "client"}}, // users copy them into their own modules
-	{"integration/checker", []string{"integration/checker"}},
+	{"integration/rig/checker", []string{"integration/rig/checker"}},
 
 	// The top-level folders, the lowest first.
 	{"proto", []string{"proto"}},

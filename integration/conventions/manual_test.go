@@ -13,8 +13,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 var link = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func TestLintRefusesNewExportedNamesOnlyInRosterItself(t *testing.T) {
@@ -32,7 +32,7 @@ func TestLintRefusesNewExportedNamesOnlyInRosterItself(t *testing.T) {
 		{"proto/roster/store/v1", released, function, false},
 		{"server/internal/leader", released, function, false},
 		{"internal/fresh", "", function, false},
-		{"integration/cluster", released, function, false},
+		{"integration/rig/cluster", released, function, false},
 		{"scripts/fresh", "", function, false},
 	}
 	before, after := fstest.MapFS{}, fstest.MapFS{}

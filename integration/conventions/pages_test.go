@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func page(t *testing.T, name string) string {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // vulnerable returns the URL of a database with one vulnerability. It is in grpc.NewServer, in

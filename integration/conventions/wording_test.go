@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/manual"
+	"roster/integration/rig/manual"
 )
 
 // writtenPages returns README and the pages in docs that no program generates.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
 

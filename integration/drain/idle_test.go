@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )

@@ -7,7 +7,7 @@ package drain
 import (
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 func TestAMaintenanceWaitsForKeepsOrMovesAQueue(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
 

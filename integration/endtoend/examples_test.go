@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 // asTyped fits the commands of a page to `roster dev`, and does what the page leaves to its reader.

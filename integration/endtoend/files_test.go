@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func writeFile(t *testing.T, path, text string) {

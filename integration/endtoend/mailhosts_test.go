@@ -12,10 +12,10 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

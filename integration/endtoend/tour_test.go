@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 // tourBound is the longest wait for the effect of a command.

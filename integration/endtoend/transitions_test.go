@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"roster/fsm/topology"
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 // model has the number of nodes for each service that one of the six example topologies

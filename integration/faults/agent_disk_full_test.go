@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // An agent's disk is full while the set of its node changes. The agent stores the new set

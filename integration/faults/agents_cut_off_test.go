@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 )
 
 // memberPorts are the ports on which members listen. loopback.Ports chooses from them.

@@ -12,8 +12,8 @@ import (
 
 	"roster/client"
 	"roster/integration/bench"
-	"roster/integration/cluster"
-	"roster/integration/loopback"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 )
 

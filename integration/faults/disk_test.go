@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 )
 
 // disk makes a small file system for one member or agent and returns its folder.

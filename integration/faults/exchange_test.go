@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

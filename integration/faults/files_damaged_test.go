@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // While a member is down, one of its files is truncated, or one bit of it changes. The

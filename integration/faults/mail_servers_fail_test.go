@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // A mail server crashes. Its agent starts it again. No other mail server changes.

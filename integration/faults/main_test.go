@@ -17,7 +17,7 @@ import (
 	"os"
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) {

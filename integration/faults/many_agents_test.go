@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/site"
+	"roster/integration/rig/await"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

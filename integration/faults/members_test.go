@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 )
 
 // This file has what scenarios do with members.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/netns"
+	"roster/integration/rig/netns"
 )
 
 // proxies are TCP proxies between the hosts and the ports of the members. They do two

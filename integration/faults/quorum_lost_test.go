@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // Two of three members are lost for good. The last one, which was the leader, is

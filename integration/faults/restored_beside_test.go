@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
 )
 
 // An operator restores a snapshot on the host of one member while the two others work.

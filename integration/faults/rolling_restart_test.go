@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // All members are restarted one after the other, as in an upgrade.

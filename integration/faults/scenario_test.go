@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/netns"
+	"roster/integration/rig/netns"
 	v1 "roster/proto/roster/v1"
 )
 

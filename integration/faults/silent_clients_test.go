@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // A client without a certificate opens 400 connections to each port of each member. It

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/client"
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

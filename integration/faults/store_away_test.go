@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // The database fails for one node, and its service moves. Then the database fails for

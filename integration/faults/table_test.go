@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/load"
+	"roster/integration/rig/load"
 )
 
 // rowsDir names the folder where scenarios write their rows, since each scenario is a

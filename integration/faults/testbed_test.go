@@ -14,11 +14,11 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
-	"roster/integration/load"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/load"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

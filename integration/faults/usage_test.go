@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // usage is how much memory, and how many files and goroutines, a process uses.

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/haproxy"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/integration/daemons"
+	"roster/integration/rig/daemons"
 )
 
 // session is a logged-in IMAP session.

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/internal/platform/accounts"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/systemd"
+	"roster/integration/rig/accounts"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/systemd"
 )
 
 // hosts are five booted hosts with Dovecot and Postfix, which share their mailboxes. The first three

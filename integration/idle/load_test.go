@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/haproxy"
-	"roster/integration/internal/platform/accounts"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/accounts"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )

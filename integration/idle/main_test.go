@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/netns"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 // gone waits until the process of a removed member has ended with the reason in its

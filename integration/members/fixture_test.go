@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 // sessions returns the members with which an agent has had sessions, in order.

@@ -8,7 +8,7 @@ package members
 import (
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }

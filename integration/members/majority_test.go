@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 // One host must not stop the other members, neither by an operator's command nor by a

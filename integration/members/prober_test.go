@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 const (

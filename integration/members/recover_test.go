@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {

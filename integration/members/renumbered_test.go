@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 func TestASiteWithNewAddressesIsRecoveredAndGrowsAgain(t *testing.T) {

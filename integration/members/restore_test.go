@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/session"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/session"
 )
 
 // addressOf returns the address of a service on a node.

@@ -9,7 +9,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 	v1 "roster/proto/roster/v1"
 )
 

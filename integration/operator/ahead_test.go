@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // restoreOlderMembers gives all members older data folders, as if their disks were restored from an

@@ -21,9 +21,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/loopback"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/loopback"
 )
 
 // These environment variables configure the daemon.

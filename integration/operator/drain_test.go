@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/session"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/session"
+	"roster/integration/rig/site"
 )
 
 // ordersTopology lets two of three nodes serve imap, both possible nodes serve jmap,

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/site"
 )
 
 // heartbeat is the heartbeat interval of the agents. They report changes of their hosts

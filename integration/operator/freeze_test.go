@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/site"
 )
 
 // frozenThroughADeath checks that a freeze delays the repair of a broken floor until

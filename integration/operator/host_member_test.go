@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 // The first member's name is 127.0.1.1 on its own host, and all programs have https_proxy.

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/session"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
+	"roster/integration/rig/session"
+	"roster/integration/rig/site"
 )
 
 // hostsTopology returns a topology in which two of the nodes in imap serve imap, and

@@ -13,7 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"roster/client/identity"
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // browser calls the HTTP port with a client certificate, or without one.

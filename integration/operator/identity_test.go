@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/site"
 )
 
 // okToStop checks that `node ok-to-stop` exits with 0 for yes and with 2 for no, for

@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 // Agents of some tests run this test binary as a small daemon.

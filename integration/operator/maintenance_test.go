@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 func TestAMaintenanceContinuesAfterAFailureALostTerminalAndALostLeader(t *testing.T) {

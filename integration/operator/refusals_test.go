@@ -11,10 +11,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 const refusalsTopology = `cluster: example-mail

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
-	"roster/internal/manual"
+	"roster/integration/rig/await"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // The inventory and the command are those of the manual. Without Ansible, the test fails.

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
-	"roster/internal/manual"
+	"roster/integration/rig/await"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // No command has a terminal, as over ssh. Roster closes Postfix's port and stops Dovecot.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // letAct lets the packaged agent start and stop daemons, as docs/mail-servers/README.md says.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // The agent starts Dovecot, and systemd starts Postfix. Neither may notice what happens to

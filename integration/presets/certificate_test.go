@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/internal/renewal"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
-	"roster/internal/testcert"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/renewal"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
+	"roster/integration/rig/testcert"
 	"roster/proto/reasons"
 )
 

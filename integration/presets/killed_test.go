@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 func TestTheAgentStartsAKilledUnitThatSystemdDoesNotRestart(t *testing.T) {

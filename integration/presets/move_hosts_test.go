@@ -12,10 +12,10 @@ import (
 	"sync"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/netns"
-	"roster/integration/systemd"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/systemd"
 )
 
 // moverHost gives a host the settings that both nodes have. Neither relays for the other. Mail to

@@ -12,10 +12,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 func TestQueuesMoveOnDebian12(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"net/smtp"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 	"roster/proto/reasons"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/agent/probe"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

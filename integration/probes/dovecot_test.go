@@ -15,9 +15,9 @@ import (
 	"roster/agent/check"
 	"roster/agent/probe"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -5,7 +5,7 @@ package probes_test
 import (
 	"testing"
 
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }

@@ -11,10 +11,10 @@ import (
 
 	"roster/agent/probe"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/daemons"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"roster/agent/probe"
-	"roster/integration/await"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

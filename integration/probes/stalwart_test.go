@@ -18,8 +18,8 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/probe"
-	"roster/integration/fakestalwart"
-	"roster/integration/require"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/require"
 	"roster/integration/virtual/wire"
 	v1 "roster/proto/roster/v1"
 )

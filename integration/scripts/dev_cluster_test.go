@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // examples runs the example scripts for the API against the members of a dev cluster.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 const stepBound = 90 * time.Second

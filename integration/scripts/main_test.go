@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }

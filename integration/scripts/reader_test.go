@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
 )
 
 // reader follows the guide for scripts in one language, in a folder outside the checkout.

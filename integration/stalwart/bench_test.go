@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/fakestalwart"
-	"roster/integration/haproxy"
-	"roster/integration/internal/outage"
-	"roster/integration/netns"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/outage"
+	"roster/integration/rig/program"
 	v1 "roster/proto/roster/v1"
 )
 

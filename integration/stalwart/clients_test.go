@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/netns"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
 )
 
 // patience is how long a client waits for an answer.

@@ -8,11 +8,11 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/cluster"
-	"roster/integration/internal/dns"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/dns"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/fakestalwart"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"roster/integration/cluster"
-	"roster/integration/stalwart/program"
-	"roster/integration/systemd"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/program"
+	"roster/integration/rig/systemd"
 	filev1 "roster/proto/roster/file/v1"
 )
 

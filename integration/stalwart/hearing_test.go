@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/fakestalwart"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 )
 

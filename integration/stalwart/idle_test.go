@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/haproxy"
+	"roster/integration/rig/await"
+	"roster/integration/rig/haproxy"
 )
 
 // idlers are mail programs that wait for mail. If a session ends, its program opens

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"roster/agent/daemon/stalwart"
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

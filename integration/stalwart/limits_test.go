@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,7 +11,7 @@ package stalwart
 import (
 	"testing"
 
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/checker/history"
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/site"
+	"roster/integration/rig/checker/history"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
-	"roster/internal/manual"
+	"roster/integration/rig/await"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

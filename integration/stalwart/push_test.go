@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/internal/mail/taskreload"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

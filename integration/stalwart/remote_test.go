@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 )
 
 const remotePort = 2525

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/netns"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 	filev1 "roster/proto/roster/file/v1"
 )
 

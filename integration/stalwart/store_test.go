@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/fakestalwart"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )

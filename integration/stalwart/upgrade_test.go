@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	"roster/proto/pause"

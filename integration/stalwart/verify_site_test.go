@@ -12,11 +12,11 @@ import (
 
 	"github.com/miekg/dns"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/testcert"
 	"roster/internal/mail/service"
-	"roster/internal/testcert"
 	v1 "roster/proto/roster/v1"
 )
 

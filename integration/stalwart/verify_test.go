@@ -13,10 +13,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 // roundsOverLimit is how many rounds through five nodes exceed 25 messages an hour, even if a new hour

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/integration/cluster"
-	"roster/integration/fakestalwart"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/systemd"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // recipe returns the first block of a page that contains a text.

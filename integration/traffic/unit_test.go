@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/daemons"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/daemons"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
+	"roster/integration/rig/cluster"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 func TestAClusterThatWasOffBeyondAllCertificatesStartsAgain(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/cluster"
-	"roster/integration/load"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/load"
+	"roster/integration/rig/require"
 )
 
 // short is the validity of certificates that a test waits for. A third of it is left when

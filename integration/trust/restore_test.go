@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {

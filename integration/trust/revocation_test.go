@@ -10,8 +10,8 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

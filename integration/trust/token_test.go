@@ -13,8 +13,8 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

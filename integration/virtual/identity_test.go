@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/fsm/record"
+	"roster/integration/rig/testcert"
 	"roster/integration/virtual/internal/story"
-	"roster/internal/testcert"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

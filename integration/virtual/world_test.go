@@ -11,11 +11,11 @@ import (
 
 	"roster/client"
 	"roster/fsm/topology"
+	"roster/integration/rig/testcert"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
 	"roster/internal/memraft"
-	"roster/internal/testcert"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"

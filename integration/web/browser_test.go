@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 // browser is one tab of a new Chromium.

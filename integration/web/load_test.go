@@ -7,8 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 // This is the demo of the tour.

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
-	"roster/internal/testcert"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
+	"roster/integration/rig/testcert"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/cluster"
-	"roster/integration/require"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/require"
 )
 
 // Otherwise, somebody who edits an old text would undo the work of a colleague.

@@ -3,7 +3,7 @@ package hearing
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheRecordOfEachReleaseIsReadWhole(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func run(t *testing.T, dir, script string) string {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func TestOnlyANewFileThatPassesItsCheckIsInstalledAndReloaded(t *testing.T) {

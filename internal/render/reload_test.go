@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"roster/fsm/whatif"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

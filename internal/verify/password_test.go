@@ -12,7 +12,7 @@ import (
 
 	"github.com/emersion/go-imap/v2"
 
-	"roster/internal/testcert"
+	"roster/integration/rig/testcert"
 	"roster/internal/verify/plan"
 )
 

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/testcert"
+	"roster/integration/rig/testcert"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"
 	v1 "roster/proto/roster/v1"

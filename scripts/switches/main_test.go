@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 const program = `package main

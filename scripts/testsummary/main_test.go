@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // sample is a test file. TestFlaky logs a line, and does the given thing only in its first run.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
-	"roster/integration/leak"
+	"roster/integration/rig/await"
+	"roster/integration/rig/leak"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }

@@ -28,8 +28,8 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/integration/await"
-	"roster/integration/leak"
+	"roster/integration/rig/await"
+	"roster/integration/rig/leak"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client/identity"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	"roster/server/problem"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // healthy has the values of a healthy cluster, for the series that the rules read.

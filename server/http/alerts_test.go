@@ -10,7 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

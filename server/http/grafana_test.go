@@ -10,7 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // boardQueries returns the queries of the Grafana board, by panel.

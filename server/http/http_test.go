@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/integration/leak"
-	"roster/integration/loopback"
+	"roster/integration/rig/leak"
+	"roster/integration/rig/loopback"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 )
 
 // cloned returns a copy of a member's data folder, which runs at another port as on

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"roster/fsm"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheDataFoldersAndTheSnapshotOfEachReleaseOpenWhole(t *testing.T) {

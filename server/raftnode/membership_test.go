@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	storev1 "roster/proto/roster/store/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 

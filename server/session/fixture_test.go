@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/auth"

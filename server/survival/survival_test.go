@@ -11,7 +11,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/planner"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

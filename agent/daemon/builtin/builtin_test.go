@@ -14,8 +14,8 @@ import (
 	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/conformance"
 	"roster/agent/probe"
-	"roster/integration/await"
-	"roster/integration/leak"
+	"roster/integration/rig/await"
+	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 )
 

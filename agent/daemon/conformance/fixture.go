@@ -14,7 +14,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -15,9 +15,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/exec"
-	"roster/integration/await"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

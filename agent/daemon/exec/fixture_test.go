@@ -11,7 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/exec"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	filev1 "roster/proto/roster/file/v1"
 )
 

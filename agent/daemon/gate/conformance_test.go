@@ -11,8 +11,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/netns"
+	"roster/integration/rig/netns"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

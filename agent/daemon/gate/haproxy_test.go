@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/haproxy"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -11,9 +11,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon/conformance"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 )
 
 // The test binary also serves as a mail server, depending on the environment.

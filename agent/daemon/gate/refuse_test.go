@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/integration/await"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 func TestARefusalKeepsSessionsAndSharedPortsAndEndsByItself(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"roster/agent/daemon/gate"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 func TestAShieldedPortIsForThisHostAlone(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/host/nft"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 func TestALostTableIsSeenAndRestored(t *testing.T) {

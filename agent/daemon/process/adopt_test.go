@@ -14,7 +14,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 func TestTwoCopiesOfAProgramAreNotOneDaemon(t *testing.T) {

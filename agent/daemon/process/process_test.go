@@ -10,8 +10,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/integration/leak"
-	"roster/integration/require"
+	"roster/integration/rig/leak"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -18,7 +18,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 func TestAProcessHasASessionOfItsOwnAndFewVariables(t *testing.T) {

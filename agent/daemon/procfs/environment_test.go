@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 // The kernel shows no environment, or a part of it, while a process loads a program.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/integration/await"
+	"roster/integration/rig/await"
 )
 
 // run starts a process that ends with the test.

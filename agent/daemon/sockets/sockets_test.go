@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

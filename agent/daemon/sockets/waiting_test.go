@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,10 +13,10 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/fakestalwart"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 func nodeWithRedis(t *testing.T, version string) *node {

@@ -9,9 +9,9 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 // expectStart waits until the warning says whether a start works. Then it stops Stalwart and

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 // slowRelay accepts one message, and confirms it when confirm is closed.

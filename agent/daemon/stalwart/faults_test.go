@@ -14,8 +14,8 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/external"
-	"roster/integration/fakestalwart"
-	"roster/integration/loopback"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/loopback"
 )
 
 // link forwards connections to a store of the real program, unless it has a fault.

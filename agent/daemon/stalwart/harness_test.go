@@ -13,15 +13,15 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/loopback"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
 	v1 "roster/proto/roster/v1"
 )
 

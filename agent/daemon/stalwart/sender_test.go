@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 func TestHowStalwartWouldSend(t *testing.T) {

@@ -17,10 +17,10 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/fakestalwart"
-	"roster/integration/loopback"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

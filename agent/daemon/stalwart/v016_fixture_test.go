@@ -10,8 +10,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/loopback"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
 )
 
 var imapOpen = daemon.Set{"imap": daemon.Open}

@@ -7,9 +7,9 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	"roster/internal/hearing"
 )

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
 

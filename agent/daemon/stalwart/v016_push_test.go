@@ -17,9 +17,9 @@ import (
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

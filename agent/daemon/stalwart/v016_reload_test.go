@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 func TestNodesThatStartTogetherServeEveryUser(t *testing.T) {

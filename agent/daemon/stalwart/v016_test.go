@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 )
 
 // newNode16 returns a host of a 0.16 cluster. operator writes the operator's

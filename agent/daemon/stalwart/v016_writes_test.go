@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"roster/agent/check"
-	"roster/integration/fakestalwart"
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/integration/stalwart/program"
+	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheRecordOfEachDriverOfEachReleaseIsReadWhole(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"roster/integration/haproxy"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 func fixed(service string) Answer {

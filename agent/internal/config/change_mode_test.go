@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"roster/agent/internal/mailserver/discover/discovertest"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

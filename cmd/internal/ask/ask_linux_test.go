@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/internal/testpty"
+	"roster/integration/rig/testpty"
 )
 
 func TestAQuestionOnAnUnattendedTerminalEnds(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	testloop "roster/integration/loopback"
+	testloop "roster/integration/rig/loopback"
 )
 
 // controlled stands for a running `roster dev`, and records what it was asked to kill.

@@ -14,8 +14,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
-	"roster/integration/await"
-	"roster/integration/loopback"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
 	"roster/internal/sessionhook"
 	v1 "roster/proto/roster/v1"
 )

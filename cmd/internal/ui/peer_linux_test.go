@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // getAs opens a page from a socket of another user, and returns the answer's code.

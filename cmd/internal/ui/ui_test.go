@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 	"roster/internal/host/freeport"
 )
 

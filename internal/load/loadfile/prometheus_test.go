@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/loopback"
-	"roster/integration/require"
-	"roster/internal/manual"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
 )
 
 // scraped returns 100 minutes of metrics. The leader changes halfway, and ten minutes are NaN.

@@ -3,7 +3,7 @@ package quotapolicy
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheRoutesOfEachReleaseAreReadWhole(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/fsm"
-	"roster/integration/await"
+	"roster/integration/rig/await"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"

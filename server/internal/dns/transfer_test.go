@@ -12,7 +12,7 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/fsm"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/zone"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

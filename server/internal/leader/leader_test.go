@@ -9,7 +9,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/record"
-	"roster/integration/leak"
+	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/internal/fixture"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"

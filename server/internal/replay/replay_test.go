@@ -10,7 +10,7 @@ import (
 
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/load/loadfile"
 	"roster/internal/slice"
 	"roster/proto/reasons"

@@ -3,7 +3,7 @@ package checkrecord
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheFirstPartsOfEachReleaseAreReadWhole(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/balancer"
 	"roster/agent/internal/decide"
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )

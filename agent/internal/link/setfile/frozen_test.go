@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheSetOfEachReleaseIsReadWhole(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 	"roster/internal/slice"
 )
 

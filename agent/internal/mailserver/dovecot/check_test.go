@@ -18,8 +18,8 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/dovecot/authsocket"
 	"roster/agent/internal/mailserver/dovecot/doveconf"
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"roster/agent/internal/mailserver/discover/discovertest"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 const leftOut = discovertest.LeftOut

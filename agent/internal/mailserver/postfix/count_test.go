@@ -6,7 +6,7 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/internal/mailserver/discover/discovertest"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

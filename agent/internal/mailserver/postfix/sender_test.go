@@ -7,7 +7,7 @@ import (
 
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover/discovertest"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/mailserver/discover/discovertest"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 func TestAStartWaitsOnlyWhileDpkgWorksOnTheDaemon(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/internal/tlshello"
-	"roster/internal/testcert"
+	"roster/integration/rig/testcert"
 	v1 "roster/proto/roster/v1"
 )
 

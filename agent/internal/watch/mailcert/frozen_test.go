@@ -3,7 +3,7 @@ package mailcert
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestThePathsOfEachReleaseAreReadWhole(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/internal/testcert"
+	"roster/integration/rig/testcert"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -3,7 +3,7 @@ package sender
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheResultsOfEachReleaseAreReadWhole(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
-	"roster/integration/loopback"
+	"roster/integration/rig/loopback"
 )
 
 func must(t *testing.T, err error) {

@@ -3,7 +3,7 @@ package users
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestTheStateAndTheMemoryOfEachReleaseAreReadWhole(t *testing.T) {

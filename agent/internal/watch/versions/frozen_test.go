@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"roster/agent/internal/mailserver/dovecot"
-	"roster/integration/await"
-	"roster/integration/loopback"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
 )
 
 const dovecotConfig = `

@@ -11,8 +11,8 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/mailserver/dovecot"
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
 

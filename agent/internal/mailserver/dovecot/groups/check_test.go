@@ -8,7 +8,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/dovecot"
 	"roster/agent/internal/mailserver/dovecot/groups"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )

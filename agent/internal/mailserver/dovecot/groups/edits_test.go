@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
-	"roster/integration/systemd"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 func TestMain(m *testing.M) {

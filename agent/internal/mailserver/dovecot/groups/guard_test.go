@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"roster/agent/internal/host/memo"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // opens reports whether a node that owns nothing lets Ann in.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )

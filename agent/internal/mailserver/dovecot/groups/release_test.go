@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon/procfs"
-	"roster/integration/require"
+	"roster/integration/rig/require"
 )
 
 // owner returns a node with all groups, whose timeouts never pass.

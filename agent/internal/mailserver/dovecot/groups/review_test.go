@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/require"
+	"roster/integration/rig/require"
 	"roster/internal/users/quotapolicy"
 	"roster/internal/users/usergroup"
 )

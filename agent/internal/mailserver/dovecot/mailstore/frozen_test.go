@@ -3,7 +3,7 @@ package mailstore
 import (
 	"testing"
 
-	"roster/internal/frozen"
+	"roster/integration/rig/frozen"
 )
 
 func TestThePlaceOfEachReleaseIsReadWhole(t *testing.T) {

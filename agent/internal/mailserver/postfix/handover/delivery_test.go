@@ -22,8 +22,8 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver/postfix/postconf"
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )

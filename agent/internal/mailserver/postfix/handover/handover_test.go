@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"roster/agent/internal/watch/queue"
-	"roster/integration/await"
-	"roster/integration/require"
+	"roster/integration/rig/await"
+	"roster/integration/rig/require"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"roster/agent/internal/host/nft"
-	"roster/integration/netns"
-	"roster/integration/require"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
 )
 
 func TestOnlyPeersAndTheHostItselfAreAdmitted(t *testing.T) {

@@ -1,0 +1,272 @@
+package guides
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
+	"roster/integration/rig/require"
+)
+
+const (
+	install     = "start/install.md"
+	first       = "start/first-cluster.md"
+	adoption    = "start/adopting.md"
+	daily       = "mail-servers/stalwart-daily-work.md"
+	shared      = "mail-servers/README.md"
+	stalwart    = "mail-servers/stalwart.md"
+	stalwart015 = "mail-servers/stalwart-0.15.md"
+)
+
+// step is a part of a page, and what must be true after it.
+type step struct {
+	page string
+	// section is the beginning of a heading. Empty: the part before the first heading.
+	section string
+	// language selects some blocks of the section. Empty: all.
+	language string
+	// on replaces the hosts that the page names.
+	on   string
+	then func(*site)
+}
+
+func (s step) has(b Block) bool {
+	return b.Page == s.page && strings.HasPrefix(b.Section, s.section) && (b.Section == "") == (s.section == "") &&
+		(s.language == "" || s.language == b.Language)
+}
+
+// guide is one way through the pages.
+type guide struct {
+	hosts []string
+	steps []step
+	// stalwart is the version of Stalwart that the guide installs, if any.
+	stalwart string
+	// debian13 is the host that runs Debian 13, with Postfix and Dovecot, if any.
+	debian13 string
+}
+
+var guides = map[string]guide{
+	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
+		{page: first},
+		{page: first, section: "1."},
+		{page: first, section: "2.", then: func(s *site) { s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3) }},
+		{page: first, section: "3."},
+		{page: first, section: "4."},
+		{page: first, section: "5."},
+		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
+		{page: first, section: "7.", then: func(s *site) {
+			s.open("25", "mail-2", "mail-3")
+			s.until("mail-2", "roster status --all", `mail-3 .* stand-in: smtp-inbound`, 1)
+			s.sh("mail-2", "roster status\n", "")
+		}},
+	}},
+	"Dovecot":     preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
+	"Cyrus":       preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
+	"Apache":      preset("apache", "apache2", 1, "80"),
+	"Radicale":    preset("radicale", "radicale", 1, "5232"),
+	"Other":       preset("other", "exim4", 1, "25"),
+	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
+	"Adopting":    adopting,
+	"Running":     dovecotAndPostfix,
+	"Pasted":      pasted,
+	"Maintenance": maintaining,
+	"Deferred":    deferring,
+	"Takeover":    takeover(),
+	"Stalwart016": stalwartGuide("0.16"),
+	"Stalwart015": stalwartGuide("0.15"),
+}
+
+func (g guide) and(more ...step) guide {
+	g.steps = slices.Concat(g.steps, more)
+	return g
+}
+
+// preset follows the page of a mail server and the shared steps, on one host. Then the agent
+// must act: it starts the daemon's unit again when that is stopped.
+func preset(name, unit string, services int, ports ...string) guide {
+	page := "mail-servers/" + name + ".md"
+	answers := func(s *site) {
+		for _, port := range ports {
+			s.open(port, "mail-1")
+		}
+	}
+	return guide{hosts: []string{"mail-1"}, steps: []step{
+		{page: install},
+		{page: first, section: "1."},
+		{page: page, language: "sh", then: answers},
+		{page: shared, section: "1."},
+		{page: page, language: "yaml"},
+		{page: shared, section: "3.", then: func(s *site) { s.serve("mail-1", services) }},
+		{page: shared, section: "4."},
+		{page: shared, section: "5."},
+		{page: shared, section: "6.", then: func(s *site) {
+			s.sh("mail-1", "systemctl stop "+unit, "")
+			s.until("mail-1", "systemctl is-active "+unit, "^active", 1)
+			answers(s)
+			s.healthy()
+		}},
+	}}
+}
+
+func stalwartGuide(version string) guide {
+	settings := step{page: stalwart, section: "3."}
+	if version == "0.15" {
+		settings = step{page: stalwart015, section: "The config"}
+	}
+	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}}.and(
+		step{page: stalwart},
+		step{page: stalwart, section: "1.", then: func(s *site) {
+			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
+		}},
+		step{page: stalwart, section: "2."},
+		settings,
+		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
+		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
+	)
+	if version == "0.15" {
+		g = g.and(step{page: stalwart015, section: "Exemptions"})
+	}
+	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
+		s.open("993", "mail-1", "mail-2", "mail-3")
+		s.open("25", "mail-4", "mail-5")
+		for _, node := range s.nodes {
+			s.sh(node, "cp /usr/local/bin/stalwart stalwart.new; echo >>stalwart.new", "")
+		}
+	}}, step{page: daily, section: "A patch version", then: func(s *site) {
+		s.sh("mail-3", "cmp stalwart.new /proc/$(pgrep -x -o stalwart)/exe", "")
+		s.sh("mail-2", "cmp /usr/local/bin/stalwart~ /proc/$(pgrep -x -o stalwart)/exe", "")
+		s.healthy()
+		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
+		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
+		s.sh("store", "curl --silent --show-error --insecure --user "+ann+":"+password+" imaps://mail-3 --request NOOP", "")
+		for _, node := range s.nodes {
+			s.sh(node, "umask 077; echo 'walnut 9 orbit lantern' >/etc/roster/new-password", "")
+		}
+	}})
+	if version == "0.15" { // its command must also edit the config
+		return g
+	}
+	g.hosts = append(g.hosts, "lb")
+	g = g.and(step{page: stalwart, section: "7.", then: func(s *site) { _ = s.logIn("lb").Close() }})
+	g = g.and(step{page: daily, section: "A restart", then: func(s *site) {
+		_ = s.logIn("mail-1").Close()
+		s.healthy()
+	}}, step{page: daily, section: "A call"})
+	return g.and(step{page: daily, section: "A new password", then: func(s *site) {
+		s.healthy()
+		s.sh("mail-5", "grep -q walnut /etc/roster/stalwart-password; roster agent check", "")
+	}})
+}
+
+func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	dir := prepare(t)
+	for _, name := range slices.Sorted(maps.Keys(guides)) {
+		g := guides[name]
+		t.Run(name, func(t *testing.T) {
+			changes := stalwartChanges(t, g.stalwart)
+			if g.debian13 != "" {
+				prepareDebian13(t, dir)
+			}
+			t.Parallel()
+			network, inside := netns.Enter(t)
+			if !inside {
+				return
+			}
+			s := boot(t, network, dir, g)
+			s.changes = changes
+			for _, step := range g.steps {
+				for _, b := range BlocksOf(t, step.page) {
+					if step.has(b) {
+						b.Where = cmp.Or(step.on, b.Where)
+						s.follow(b)
+					}
+				}
+				if step.then != nil {
+					step.then(s)
+				}
+			}
+		})
+	}
+}
+
+// stalwartChanges returns what a guide substitutes for a version of Stalwart.
+func stalwartChanges(t *testing.T, version string) (changes []string) {
+	t.Helper()
+	if version == "" {
+		return nil
+	}
+	changes = []string{"maintenance run", "maintenance run --yes --bake 1s",
+		"admin: admin", "admin: admin\n      env: {" + strings.Replace(stalwartVariable(), "=", `: "`, 1) + `"}`}
+	if version == "0.15" {
+		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
+			"- name: push", "#", "- name: indexing", "#", "- name: housekeeping", "#", "- {name: push,", "#", "- {name: chores,", "#")
+	}
+	if os.Getenv("ROSTER_TEST_STALWART") == "" {
+		return changes
+	}
+	found, err := program.Find("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found.Need(t, version)
+	// The hosts have no DNS.
+	return append(changes,
+		`["x:Tracer/set"`, `["x:SpamPyzor/set",{"update":{"singleton":{"enable":false}}},"8"], ["x:Tracer/set"`,
+		"[tracer.stdout]", "[spam-filter]\npyzor.enable = false\n[tracer.stdout]")
+}
+
+func pages(t *testing.T) []string {
+	t.Helper()
+	all := []string{install, first, adoption}
+	files, err := filepath.Glob(filepath.Join(docs, "mail-servers", "*.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		if name := filepath.Base(file); !strings.HasPrefix(name, "dovecot-") { // package users follows those, with clients
+			all = append(all, "mail-servers/"+name)
+		}
+	}
+	return all
+}
+
+// Package users follows the guide for Dovecot's failover, but with a member of its own.
+func TestTheFailoverGuideStartsMembersWithTestedCommands(t *testing.T) {
+	tested := BlocksOf(t, adoption)
+	for i, b := range BlocksOf(t, "mail-servers/dovecot-failover.md")[:3] {
+		if want := tested[i]; b.Text != want.Text || b.Output != want.Output {
+			t.Errorf("got %+v, want %+v", b, want)
+		}
+	}
+}
+
+// A new page or section needs a step here, and a renamed one must not drop out unnoticed.
+func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
+	var steps []step
+	for _, g := range guides {
+		steps = append(steps, g.steps...)
+	}
+	for _, step := range steps {
+		if !slices.ContainsFunc(BlocksOf(t, step.page), step.has) {
+			t.Errorf("%s has no block in a section %q", step.page, step.section)
+		}
+	}
+	for _, page := range pages(t) {
+		for _, b := range BlocksOf(t, page) {
+			if page == daily && b.Section == "Test messages" {
+				continue // package stalwart follows it, with the real program
+			}
+			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
+				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.Section, b.Text)
+			}
+		}
+	}
+}

@@ -1,0 +1,257 @@
+package guides
+
+import (
+	"bufio"
+	"crypto/tls"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/rig/await"
+)
+
+const (
+	running = "mail-servers/stalwart-running.md"
+	// mainPID prints the process of Stalwart's unit, or 0.
+	mainPID = "systemctl show --property=MainPID --value stalwart"
+)
+
+// takeover follows the guide for running Stalwarts, beside a session on each node.
+func takeover() guide {
+	var sessions []*mailbox
+	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
+		{page: running},
+		{page: running, on: "lb"},
+		{page: stalwart, section: "1."},
+		{page: stalwart, section: "2.", then: func(s *site) {
+			s.startUnderUnits()
+			for _, node := range s.nodes[:4] { // the last one crashes
+				sessions = append(sessions, s.logIn(node))
+			}
+		}},
+		{page: running, section: "1.", then: func(s *site) {
+			s.refusedJoinsChangeNothing()
+			// The next step must correct the store of this node, and add its balancer.
+			s.sh("mail-2", "umask 077; echo "+password+" >secret", "")
+			s.sh("mail-2", s.typed("mail-2", "roster agent join TOKEN --start --storage typo --admin boss@example.org --password-file secret\n"), "")
+		}},
+		{page: running, section: "2.", then: func(s *site) {
+			s.repeatJoin("mail-2")
+			before := s.hosts["mail-5"].Run("sh", "-c", mainPID)
+			s.crash("mail-5", `^[1-9]`)
+			s.until("mail-1", "roster node get -o json mail-5", `"pid":\s*"?`+before+`\b`, 0)
+			s.until("mail-1", "roster topology import --tasks", "Warning", 0)
+			s.healthy()
+		}},
+		{page: running, section: "3."},
+		{page: running, section: "4.", then: (*site).healthy},
+		{page: running, section: "5.", then: func(s *site) {
+			s.balancerServes(1) // only mail-5 has started since --trust
+			for _, session := range sessions {
+				if err := session.command("NOOP"); err != nil {
+					s.t.Errorf("a session has ended in the takeover: %v", err)
+				}
+				_ = session.Close()
+			}
+			s.giveBackAdopted("mail-3")
+			s.repeatJoin("mail-3")
+			s.until("mail-4", "systemctl show --property=Restart stalwart", "=no", 1)
+			s.crash("mail-4", `^0`)
+			s.healthy()
+		}},
+		{page: running, section: "6.", then: func(s *site) {
+			s.healthy()
+			s.balancerServes(5)
+			s.until("mail-1", "roster status -o json", `"model":\s*"unified"`, 1)
+			s.reboot("mail-4", `^0`)
+			s.healthy()
+			s.t.Logf("the guide has %d commands", commandsOf(s.t))
+		}},
+		{page: running, section: "The way back", then: func(s *site) {
+			s.runsUnder("mail-5", `^[1-9]`)
+			s.reboot("mail-5", `^[1-9]`)
+			s.healthy()
+			s.sh("mail-1", "roster status\n", "")
+			if out := s.hosts["mail-4"].Run("apt-get", "purge", "roster"); strings.Contains(out, "systemctl") {
+				s.t.Errorf("the purge leaves work for the operator:\n%s", out)
+			}
+			s.runsUnder("mail-4", `^[1-9]`)
+			s.crash("mail-4", `^[1-9]`)
+			s.reboot("mail-4", `^[1-9]`)
+		}},
+	}}
+}
+
+// commandsOf counts what the numbered steps let a reader type, on all hosts together.
+func commandsOf(t *testing.T) (count int) {
+	for _, b := range BlocksOf(t, running) {
+		if !regexp.MustCompile(`^\d\.`).MatchString(b.Section) {
+			continue
+		}
+		if b.File != "" {
+			t.Errorf("step %q edits %s", b.Section, b.File)
+		}
+		hosts := len(strings.Split(b.Where, " and "))
+		if b.Where == "each node" {
+			hosts = 5
+		}
+		count += hosts * (strings.Count(b.Text, "\n") - strings.Count(b.Text, "\\\n"))
+	}
+	return count
+}
+
+func TestTheTakeoverNeedsSixteenCommandsAndNoEdit(t *testing.T) {
+	if n := commandsOf(t); n != 16 {
+		t.Errorf("the guide promises 16 commands, and has %d", n)
+	}
+}
+
+// trustSettings matches what the guide for empty hosts sets, and --trust must set here.
+var trustSettings = regexp.MustCompile(`(?s),\s*"proxyTrustedNetworks":\{.*?\}|\["x:AllowedIp/set".*"limits"\],`)
+
+// startUnderUnits starts Stalwart with its default listeners and limits, under a unit like its installer's.
+func (s *site) startUnderUnits() {
+	for _, b := range BlocksOf(s.t, stalwart) {
+		if strings.HasPrefix(b.Section, "3.") {
+			b.Text = trustSettings.ReplaceAllString(b.Text, "")
+			s.follow(b)
+		}
+	}
+	user := "stalwart"
+	if os.Getenv("ROSTER_TEST_STALWART") == "" {
+		user = "root" // the fake's store belongs to it
+	}
+	for _, node := range s.nodes {
+		s.sh(node, `rm /etc/roster/stalwart-password
+			cat >/etc/stalwart/stalwart.env
+			cat >/etc/systemd/system/stalwart.service <<-END
+			[Service]
+			ExecStart=/usr/local/bin/stalwart --config=/etc/stalwart/config.json
+			EnvironmentFile=/etc/stalwart/stalwart.env
+			User=`+user+`
+			AmbientCapabilities=CAP_NET_BIND_SERVICE
+			KillMode=process
+			Restart=on-failure
+			[Install]
+			WantedBy=test.target
+			END
+			systemctl enable --now stalwart`, stalwartVariable()+"\n")
+		_ = s.logIn(node).Close()
+	}
+	s.sh("lb", "apt-get install --no-install-recommends haproxy; cat tls.crt tls.key >/etc/haproxy/site.pem", "")
+}
+
+// joinOn returns the guide's command for a node.
+func (s *site) joinOn(node string) string {
+	return s.typed(node, s.recipe("docs/"+running, "--take-over"))
+}
+
+func (s *site) refusedJoinsChangeNothing() {
+	join := s.joinOn("mail-4")
+	for _, wrong := range []string{
+		strings.Replace(join, " --yes", "", 1),
+		strings.Replace(join, "boss@", "nobody@", 1),
+		strings.Replace(join, "10.0.0.9", "10.0.0.0/24", 1),
+		strings.Replace(join, "postgresql-1", "local", 1),
+	} {
+		out, err := s.try("mail-4", wrong, "")
+		if s.t.Log(out); err == nil {
+			s.t.Fatalf("this has succeeded: %s", wrong)
+		}
+		s.sh("mail-4", "cd /etc/roster; test ! -e agent.yaml; test ! -e stalwart-password; test ! -e /var/lib/roster/agent", "")
+	}
+}
+
+// repeatJoin joins a node again. That must restart no Stalwart, and need no new certificate.
+func (s *site) repeatJoin(node string) {
+	s.keeps(node, mainPID+"; cat /var/lib/roster/agent/certificate.pem | sha256sum", s.joinOn(node))
+}
+
+// giveBackAdopted gives back a process that the unit has started. It must continue.
+func (s *site) giveBackAdopted(node string) {
+	s.until(node, "systemctl show --property=Restart stalwart", "=no", 1)
+	s.sh(node, "systemctl stop roster-agent", "") // as an attempt that was killed leaves it
+	s.keeps(node, mainPID, "roster agent give-back --yes\n")
+	s.until(node, "systemctl show --property=Restart stalwart", "=on-failure", 1)
+	s.healthy()
+}
+
+// keeps runs commands, which must not change the output of question.
+func (s *site) keeps(node, question, commands string) {
+	before := s.hosts[node].Run("sh", "-ec", question)
+	s.sh(node, commands, "")
+	if after := s.hosts[node].Run("sh", "-ec", question); after != before {
+		s.t.Errorf("%s changed %q to %q", commands, before, after)
+	}
+}
+
+// crash kills the process of a node's unit. Another one must serve; see runsUnder.
+func (s *site) crash(node, wantMainPID string) {
+	s.sh(node, "systemctl kill --kill-whom=main --signal=KILL stalwart", "")
+	s.runsUnder(node, wantMainPID)
+}
+
+func (s *site) reboot(node, wantMainPID string) {
+	// These hosts boot no multi-user.target.
+	s.sh(node, "hostname >/etc/hostname; [ ! -e /usr/bin/roster ] || systemctl add-wants test.target roster-agent.service", "")
+	s.hosts[node].Reboot()
+	s.runsUnder(node, wantMainPID)
+}
+
+// runsUnder waits until exactly one process serves a node, and the unit's main process matches a pattern.
+func (s *site) runsUnder(node, wantMainPID string) {
+	s.t.Helper()
+	_ = s.logIn(node).Close()
+	s.until(node, mainPID, wantMainPID, 1)
+	s.until(node, "ss -Hltn sport = :993", "LISTEN", 1)
+}
+
+// balancerServes waits until HAProxy sends the PROXY header to so many nodes, and uses all five.
+func (s *site) balancerServes(withHeader int) {
+	s.t.Helper()
+	s.until("lb", "sort -u /etc/haproxy/haproxy.cfg", `:993 .* send-proxy-v2`, withHeader)
+	s.until("lb", `socket=$(awk '/stats socket/ {print $3; exit}' /etc/haproxy/haproxy.cfg)
+		perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new(shift); print $s "show stat\n"; print <$s>' "$socket" | cut -d, -f1,2,18`,
+		`(?m)^imap-tls,mail-\d,UP$`, 5)
+	_ = s.logIn("lb").Close()
+}
+
+// mailbox is an IMAP session of the user ann.
+type mailbox struct {
+	*tls.Conn
+	in *bufio.Reader
+}
+
+// logIn waits until the client can log in at a host.
+func (s *site) logIn(host string) (m *mailbox) {
+	s.t.Helper()
+	await.Within(s.t, bound, pace, "a login at "+host, func() error {
+		conn, err := s.nets["client"].Dial(address(host) + ":993")
+		if err != nil {
+			return err
+		}
+		secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+		m = &mailbox{secure, bufio.NewReader(secure)}
+		if err = m.command("LOGIN ann@example.org " + password); err != nil {
+			_ = m.Close()
+		}
+		return err
+	})
+	return m
+}
+
+func (m *mailbox) command(text string) error {
+	_ = m.SetDeadline(time.Now().Add(bound / 2))
+	_, err := fmt.Fprintf(m, "a %s\r\n", text)
+	line := ""
+	for err == nil && !strings.HasPrefix(line, "a ") {
+		line, err = m.in.ReadString('\n')
+	}
+	if err == nil && !strings.HasPrefix(line, "a OK") {
+		return fmt.Errorf("the answer is %q", line)
+	}
+	return err
+}

@@ -1,0 +1,168 @@
+// Package platform builds a mail platform as operators have it, from Debian's packages and with
+// their default limits. Each mail host runs Postfix, a milter and Dovecot, with SASL, LMTP, aliases,
+// quota, Sieve, an auth cache and a certificate chain. The hosts share one mail store. A further host
+// has the user database, the resolver, and the MX of another domain.
+//
+// Begin with Start. A test that must act between its steps calls New, Adopt, Serve and Balance.
+// Client has the work of users, and Host has the faults. The folder scripts has all configs.
+//
+// Each host has its own network, processes and files, and no packet leaves the test. The package
+// uses Roster only through its command line. A Platform belongs to one test.
+package platform
+
+import (
+	"cmp"
+	"crypto/x509"
+	"embed"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"roster/integration/rig/accounts"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/require"
+)
+
+//go:embed scripts
+var scripts embed.FS
+
+// Bound is the longest time to wait for anything, even on a busy machine.
+const Bound = 3 * time.Minute
+
+// Directory is a kind of user database.
+type Directory string
+
+// The user databases are PostgreSQL and OpenLDAP.
+const (
+	SQL  Directory = "sql"
+	LDAP Directory = "ldap"
+)
+
+// Packages are those that a mail host needs, without the options Greylisting and Fail2ban.
+const Packages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,dovecot-submissiond,dovecot-pgsql,dovecot-ldap," +
+	"postfix,postfix-pgsql,postfix-ldap,opendkim,iproute2"
+
+// Options describes a platform.
+type Options struct {
+	// Hosts is the number of mail hosts. 0: two.
+	Hosts int
+	// Directory has the users. Empty: SQL.
+	Directory Directory
+	// Greylisting adds Postgrey to port 25. Fail2ban adds jails that exempt the balancer.
+	Greylisting, Fail2ban bool
+	// Configure has shell commands that run on each mail host before its daemons start.
+	Configure string
+	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
+	Root string
+}
+
+// Platform is the hosts, and a cluster with one member.
+type Platform struct {
+	*cluster.Cluster
+	Network *netns.Network
+	// Hosts are mail-1, mail-2 and so on. Backend has their remote servers.
+	Hosts   []*Host
+	Backend *Host
+	// Balancer listens at netns.Hub. It is nil before Balance.
+	Balancer *haproxy.Proxy
+	// Shared is a folder that all hosts see. It has the authority root.pem, and the certificates
+	// chain.pem, leaf.pem and expired.pem for the hosts' key.
+	Shared string
+
+	t               *testing.T
+	options         Options
+	roots           *x509.CertPool
+	users, messages atomic.Int64
+}
+
+// Start returns a platform whose hosts serve everything behind the balancer. It may return nil, as New does.
+func Start(t *testing.T, options Options) *Platform {
+	t.Helper()
+	p := New(t, options)
+	if p == nil {
+		return nil
+	}
+	p.Adopt()
+	p.Serve()
+	p.Balance()
+	return p
+}
+
+// New starts the member and all daemons, but no agent. It runs the test again in its own network.
+// In the first process it returns nil, and the test must return.
+func New(t *testing.T, options Options) *Platform {
+	t.Helper()
+	require.Platform(t)
+	network, inside := netns.Enter(t)
+	if !inside {
+		return nil
+	}
+	options.Directory = cmp.Or(options.Directory, SQL)
+	p := &Platform{Network: network, t: t, options: options}
+	p.makeShared()
+	for i := range cmp.Or(options.Hosts, 2) {
+		p.Hosts = append(p.Hosts, p.newHost(fmt.Sprint("mail-", i+1)))
+	}
+	p.Backend = p.newHost("backend")
+
+	var starting errgroup.Group
+	p.Backend.boot()
+	starting.Go(func() error { return p.Backend.runAll(script("backend")) })
+	for _, h := range p.Hosts {
+		h.root = options.Root
+		h.boot()
+		series := h.Sh("dovecot --version")[:len("2.3")]
+		starting.Go(func() error {
+			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), options.Configure, script("start"))
+		})
+	}
+	p.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})
+	p.must(starting.Wait())
+	return p
+}
+
+// makeShared fills the shared folder. It is in memory, like all files that hosts change.
+func (p *Platform) makeShared() {
+	p.t.Helper()
+	p.Shared = loopback.Dir(p.t)
+	p.must(syscall.Mount("none", p.Shared, "tmpfs", 0, "mode=755"))
+	p.t.Cleanup(func() { p.must(syscall.Unmount(p.Shared, syscall.MNT_DETACH)) })
+	for name, text := range map[string]string{
+		"accounts.sql": accounts.SQL(), "accounts.ldif": accounts.LDIF(), "accounts.txt": strings.Join(accounts.All(), "\n"),
+	} {
+		p.must(os.WriteFile(filepath.Join(p.Shared, name), []byte(text), 0o644))
+	}
+	if out, err := exec.Command("env", "SHARED="+p.Shared, "bash", "-c", script("shared")).CombinedOutput(); err != nil {
+		p.t.Fatalf("fill the shared folder: %v\n%s", err, out)
+	}
+	root, err := os.ReadFile(filepath.Join(p.Shared, "root.pem"))
+	p.must(err)
+	p.roots = x509.NewCertPool()
+	p.roots.AppendCertsFromPEM(root)
+}
+
+func script(name string) string {
+	text, err := scripts.ReadFile("scripts/" + name + ".sh")
+	if err != nil {
+		panic(err)
+	}
+	return string(text)
+}
+
+func (p *Platform) must(err error) {
+	p.t.Helper()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}

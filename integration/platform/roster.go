@@ -1,0 +1,137 @@
+package platform
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+)
+
+// Services returns the services of each mail host that have clients.
+func Services() []string { return []string{"imap", "smtp-inbound", "submission"} }
+
+// Agent is the agent of a host.
+type Agent struct {
+	// Program is this build of roster. A test may name a release before Adopt or Start.
+	Program string
+
+	host *Host
+}
+
+// Start starts the agent, which must not be running.
+func (a *Agent) Start() {
+	a.host.p.t.Helper()
+	a.host.Sh(`setsid "$ROSTER" agent >>/var/log/agent.log 2>&1 & echo $! >/run/agent.pid`)
+}
+
+// Stop ends the agent, and waits for its end.
+func (a *Agent) Stop() {
+	a.host.p.t.Helper()
+	a.host.Sh(`read -r pid </run/agent.pid; kill "$pid"; timeout 60 tail -f -s 0.05 --pid "$pid" /dev/null`)
+}
+
+// Names returns the names of the mail hosts.
+func (p *Platform) Names() []string {
+	var names []string
+	for _, h := range p.Hosts {
+		names = append(names, h.Name)
+	}
+	return names
+}
+
+// Adopt joins the mail hosts as the manual says, and starts their agents, which then observe.
+// The only edit of the discovered config is `user_proxy`, which a shared store needs without `users`.
+func (p *Platform) Adopt() {
+	p.t.Helper()
+	p.join(`sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  user_proxy: true/' /etc/roster/agent.yaml`)
+}
+
+// join runs a command on each host between `agent join` and the start of its agent.
+func (p *Platform) join(edit string) {
+	p.t.Helper()
+	token := p.Token("agent", "--uses", strconv.Itoa(len(p.Hosts)))
+	for _, h := range p.Hosts {
+		h.Sh(`"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`)
+		h.Sh(edit)
+		h.Agent.Start()
+	}
+	p.Until(Bound, "all nodes have registered", func(s *cluster.Status) error {
+		if len(s.Nodes) < len(p.Hosts) {
+			return fmt.Errorf("%d have", len(s.Nodes))
+		}
+		return nil
+	})
+}
+
+// Serve gives all services to all nodes, activates them, and waits until status is OK.
+func (p *Platform) Serve() {
+	p.t.Helper()
+	file := p.File("platform.yaml", "name: platform\npools: [{name: mail, all: true, services: [smtp-outbound, "+strings.Join(Services(), ", ")+"]}]\n")
+	p.untilAccepted("topology", "apply", "--yes", "-f", file)
+	p.untilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+	p.Settled(Bound, "platform")
+	cluster.Until(p.t, Bound, "status is OK", p.StatusOK)
+}
+
+// untilAccepted repeats a command that members refuse before the first checks have ended.
+func (p *Platform) untilAccepted(args ...string) {
+	p.t.Helper()
+	cluster.Until(p.t, Bound, "the command is accepted", func() error {
+		if result := p.CLI(args...); result.Code != 0 {
+			return errors.New(result.String())
+		}
+		return nil
+	})
+}
+
+// Balance starts HAProxy with the rendered config, and waits until it uses all nodes.
+func (p *Platform) Balance() {
+	p.t.Helper()
+	p.Balancer = haproxy.Follow(p.t, p.Background, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
+	for _, service := range Services() {
+		p.Balancer.Await(service, p.Names()...)
+	}
+}
+
+// StatusOK returns what status says, unless it is OK. The test fails if there is no status.
+func (p *Platform) StatusOK() error {
+	p.t.Helper()
+	status, err := p.Status()
+	p.must(err)
+	if status.State != "ok" {
+		return fmt.Errorf("%s: %s", status.State, status.Sentences)
+	}
+	return nil
+}
+
+// Closed returns, for each node that has any, the services that get no clients.
+func (p *Platform) Closed() map[string][]string {
+	p.t.Helper()
+	var list struct {
+		Endpoints []struct {
+			Node, Service string
+			GetsClients   bool `json:"gets_clients"`
+		}
+	}
+	p.must(p.JSON(&list, "endpoint", "list"))
+	open := map[string][]string{}
+	for _, e := range list.Endpoints {
+		if e.GetsClients {
+			open[e.Node] = append(open[e.Node], e.Service)
+		}
+	}
+	closed := map[string][]string{}
+	for _, node := range p.Names() {
+		for _, service := range Services() {
+			if !slices.Contains(open[node], service) {
+				closed[node] = append(closed[node], service)
+			}
+		}
+	}
+	return closed
+}

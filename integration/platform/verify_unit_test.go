@@ -1,0 +1,87 @@
+package platform
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"roster/integration/rig/accounts"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
+)
+
+// bootOffice boots a host with Roster's program, its unit for a verifier, and the mail servers' authority.
+func (p *Platform) bootOffice() *systemd.Host {
+	files := map[string]string{
+		"/usr/bin/roster":                               cluster.Binary(p.t),
+		"/etc/roster/root.pem":                          filepath.Join(p.Shared, "root.pem"),
+		"/usr/lib/systemd/system/roster-verify.service": "../../scripts/packages/units/roster-verify.service",
+	}
+	for to, from := range files {
+		text, err := os.ReadFile(from)
+		p.must(err)
+		files[to] = string(text)
+	}
+	office := systemd.Boot(p.t, p.Network.Host(), files)
+	office.Run("chmod", "755", "/usr/bin/roster")
+	return office
+}
+
+func verifyRecipe(t *testing.T, text string) string {
+	t.Helper()
+	for _, b := range manual.Read(t, "../..", "docs/operate/verify.md").Blocks {
+		if strings.Contains(b.Text, text) {
+			return strings.TrimSpace(b.Text)
+		}
+	}
+	t.Fatalf("the page has no block with %q", text)
+	return ""
+}
+
+// deliveringVerifiers returns an error unless status has so many verifiers, and mail has gone through for each.
+func (p *Platform) deliveringVerifiers(count int) error {
+	var status struct {
+		Verifiers []struct {
+			OK           bool
+			DeliveryTime string `json:"delivery_time"`
+		}
+	}
+	p.must(p.JSON(&status, "status"))
+	right := len(status.Verifiers) == count
+	for _, v := range status.Verifiers {
+		right = right && v.OK && v.DeliveryTime != ""
+	}
+	if !right {
+		return fmt.Errorf("status has %+v", status.Verifiers)
+	}
+	return nil
+}
+
+func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
+	require.Long(t)
+	require.Systemd(t)
+	p := Start(t, Options{Hosts: 1})
+	if p == nil {
+		return
+	}
+	office := p.bootOffice()
+	enable := func(token string) string {
+		command := strings.NewReplacer("TOKEN", token, "probe@example.org", probe).Replace(verifyRecipe(t, "verify enable"))
+		return command + " --name office --tls-ca root.pem"
+	}
+	const withPassword = `cd /etc/roster; umask 077; echo "$0" >probe.password; chown nobody probe.password; `
+
+	office.Run("sh", "-c", withPassword+"! "+enable(p.Token("viewer"))+" && ! systemctl is-enabled roster-verify", "wrong-word")
+	office.Run("sh", "-c", withPassword+enable("")+" && systemctl is-enabled roster-verify", accounts.Password)
+	cluster.Until(t, Bound, "mail has gone through", func() error { return p.deliveringVerifiers(1) })
+	t.Log(p.CLI("status").OK(t), p.CLI("verify", "list").OK(t))
+
+	stop, forget, _ := strings.Cut(verifyRecipe(t, "verify forget"), "\nroster ")
+	office.Run("sh", "-c", stop)
+	p.CLI(strings.Fields(strings.Replace(forget, "NAME", "office", 1))...).OK(t)
+	p.must(p.deliveringVerifiers(0))
+}

@@ -1,0 +1,69 @@
+package haproxy
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/rig/await"
+	"roster/integration/rig/loopback"
+	"roster/integration/rig/require"
+	"roster/internal/render/statsocket"
+)
+
+// Retries says whether HAProxy tries another server after a refused connection.
+type Retries bool
+
+// Values of Retries.
+const (
+	AsRendered Retries = true
+	NoRetries  Retries = false
+)
+
+// Follow runs HAProxy with the config that `roster endpoint render --watch` keeps current. Call it
+// when the cluster has a topology. start must start roster with the given arguments, as
+// Cluster.Background does. flags are further ones, such as --bind. The test must run as root.
+func Follow[Process any](t testing.TB, start func(name string, args ...string) Process, retries Retries, flags ...string) *Proxy {
+	t.Helper()
+	require.HAProxy(t)
+	dir := loopback.Dir(t)
+	rendered, used, pid := filepath.Join(dir, "rendered.cfg"), filepath.Join(dir, "used.cfg"), filepath.Join(dir, "pid")
+	p := &Proxy{t: t, socket: statsocket.Socket(filepath.Join(dir, "stats")), reloads: filepath.Join(dir, "reloads")}
+	edit := ""
+	if !retries {
+		edit = "s/retries [0-9]*/retries 0/; /redispatch/d"
+	}
+	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && cksum <%[2]s >>%[5]s", edit, rendered, used, pid, p.reloads)
+	start("render-"+filepath.Base(dir), append([]string{
+		"endpoint", "render", "--format", "haproxy", "--out", rendered, "--watch", "--check", "haproxy -c -f {file}", "--reload", reload,
+		"--socket", string(p.socket),
+	}, flags...)...)
+	await.Within(t, patience, 20*time.Millisecond, "the config is rendered", func() error {
+		_, err := os.Stat(p.reloads)
+		return err
+	})
+	p.run(dir, "-W", "-p", pid, "-f", used)
+	return p
+}
+
+// Reloads returns how often the config has changed since Follow.
+func (p *Proxy) Reloads() int {
+	p.t.Helper()
+	text, err := os.ReadFile(p.reloads)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return len(slices.Compact(slices.Collect(strings.Lines(string(text))))) - 1
+}
+
+// Order gives HAProxy an operator's command that has no output.
+func (p *Proxy) Order(command string) {
+	p.t.Helper()
+	if answer, err := p.socket.Ask(p.t.Context(), command); err != nil || strings.TrimSpace(answer) != "" {
+		p.t.Fatalf("%s: %q, %v", command, answer, err)
+	}
+}

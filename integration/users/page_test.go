@@ -1,0 +1,214 @@
+package users
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/guides"
+	"roster/integration/rig/manual"
+	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
+)
+
+func TestThePageLeadsToTheFirstFailover(t *testing.T) {
+	require.Long(t)
+	require.Systemd(t)
+	t.Parallel() // it waits most of the time
+	if s := newSite(t, smallDemand); s != nil {
+		followPage(s, "/")
+	}
+}
+
+func TestThePageWorksWithDovecot24(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	root := systemd.Install(t, "trixie", dovecotPackages)
+	if s := newSite(t, smallDemand); s != nil {
+		followPage(s, root)
+	}
+}
+
+const page = "mail-servers/dovecot-failover.md"
+
+// fenceAgent hides the real program, which has its own test.
+const fenceAgent = "/usr/local/bin/fence_ipmilan"
+
+const adminContext = `current: mail
+contexts: [{name: mail, members: ["%s"], ca: /shared/ca.pem, cert: /shared/certificate.pem, key: /shared/certificate.pem}]
+`
+
+func followPage(s *site, root string) {
+	for range 3 {
+		s.addContainer(root)
+	}
+	power := s.powerSwitch(fenceAgent)
+	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
+	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
+	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
+	// The site has its member already. Package platform follows the part on quota.
+	r.rest = slices.DeleteFunc(r.rest, func(b guides.Block) bool {
+		return b.Section == "Start the members" || b.Section == "If Postfix asks quota-status"
+	})
+	s.start(s.nodes[0].address)
+
+	s.planned("steps 1 and 2", func() {
+		r.followTo("agent enable")
+		for _, h := range s.nodes {
+			r.awaitServices(h)
+		}
+		r.followTo("node activate")
+		for _, h := range s.nodes {
+			h.until("test -e " + included)
+		}
+	})
+	s.outage("step 3", func() { r.followTo("doveadm reload") }) // Dovecot's reload can cut a delivery
+	s.phase("step 4", func() {
+		r.followTo("users: by-name")
+		s.nodes[0].until("roster topology plan -f mail.yaml") // a reader is slower than the agents' reports
+		r.followTo("explain user")
+	})
+	s.planned("clients use all nodes", func() {
+		s.everyUserWorks(s.nodes...)
+		s.checkProtection(s.nodes[0], power)
+	})
+	s.outage("step 5", func() {
+		users := s.usersOn(s.nodes[2])
+		r.followTo("fence off mail-3")
+		r.lost = s.nodes[2]
+		cut := time.Now()
+		s.awaitUsers(s.nodes[1], users)
+		s.t.Logf("the users of mail-3 were back after %v", since(cut))
+		if calls := power.calls.Load(); calls != 2 {
+			s.t.Errorf("the fence ran %d times, not once for the reader and once for Roster", calls)
+		}
+		s.awaitOwners(s.nodes[:2]...)
+		s.everyUserWorks(s.nodes[:2]...)
+		s.awaitIdlers(s.nodes[:2]...)
+		r.followTo("roster status")
+	})
+	s.outage("the nodes trust two new addresses", r.trustNewHosts)
+	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
+	s.planned("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
+	s.phase("turning it off", func() {
+		user := s.usersOn(s.nodes[1])[0]
+		r.followTo("users: off")
+		s.nodes[0].until("doveadm user " + user) // it fails for the user of another node
+		s.everyUserWorks(s.nodes[0])
+	})
+	if len(r.rest) > 0 {
+		s.t.Errorf("the test does not follow this block:\n%s", r.rest[0].Text)
+	}
+	s.judge()
+}
+
+// reader follows the page from its top.
+type reader struct {
+	*site
+	rest  []guides.Block
+	token string
+	// lost is the host that is off. newAddresses are those that the nodes have come to trust.
+	lost         *host
+	newAddresses string
+}
+
+var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
+
+func (r *reader) awaitServices(h *host) {
+	r.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
+}
+
+// trustNewHosts follows the block for a new address, for the new node and for the new machine of mail-3.
+func (r *reader) trustNewHosts() {
+	r.newAddresses = " 10.77.0.14 10.77.0.15"
+	r.rest[0].Text = strings.Replace(r.rest[0].Text, " 10.0.0.14", r.newAddresses, 1)
+	r.followTo("login_trusted_networks")
+	r.awaitIdlers(r.nodes[:2]...)
+	r.serve(10)
+}
+
+// firstSteps prepares a new host, and returns the blocks of steps 1 to 3 for it.
+func (r *reader) firstSteps(h *host) []guides.Block {
+	r.token = r.Token("agent")
+	h.installSwitch(fenceAgent)
+	return slices.DeleteFunc(guides.BlocksOf(r.t, page), func(b guides.Block) bool {
+		return b.Where != "each node" || !strings.ContainsAny(b.Section[:1], "123")
+	})
+}
+
+// addNode repeats the first steps on a new host, and then follows the section on new nodes.
+func (r *reader) addNode(h *host) {
+	for _, b := range r.firstSteps(h) {
+		r.follow(h, b)
+		if strings.Contains(b.Text, "agent enable") {
+			h.until("test -e " + included)
+			r.nodes[0].until("roster status -o json >/tmp/status; grep EFFECT_MAIL_AT_RISK /tmp/status && ! grep USERS_MIXED /tmp/status")
+		}
+	}
+	r.awaitServices(h)
+	r.followTo("activate " + h.name)
+	r.await("the new node has groups", func(st status) bool { return st.groups[h.name] > 0 })
+	r.everyUserWorks(h)
+}
+
+// replace gives the name of a lost host to a new one.
+func (r *reader) replace(h *host) {
+	r.followTo("node replace " + h.name)
+	for _, b := range r.firstSteps(h) {
+		if !strings.Contains(b.Text, "doveadm reload") {
+			r.follow(h, b)
+		}
+		if strings.Contains(b.Text, "agent enable") {
+			h.until("test -e " + included + " && ! systemctl is-active dovecot")
+		}
+	}
+	r.awaitServices(h)
+	r.everyUserWorks(h)
+}
+
+// followTo follows the next blocks, up to the one with a text.
+func (r *reader) followTo(text string) {
+	r.t.Helper()
+	for i, b := range r.rest {
+		for _, h := range r.nodes {
+			if h == r.lost {
+				continue
+			}
+			if b.Where == "each node" || b.Where == h.name {
+				r.follow(h, b)
+			}
+		}
+		if strings.Contains(b.Text, text) {
+			r.rest = r.rest[i+1:]
+			return
+		}
+	}
+	r.t.Fatalf("the page has no further block with %q", text)
+}
+
+func (r *reader) follow(h *host, b guides.Block) {
+	r.t.Helper()
+	text := strings.NewReplacer("TOKEN", r.token, "--host 10.0.0.11", "--host "+h.address,
+		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",
+		"\nroster agent check", "\ntimeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
+		"topology apply", "topology apply --yes").Replace(b.Text)
+	switch {
+	case b.Add:
+		h.addTo(b.File, text)
+	case b.File != "":
+		h.write(b.File, text)
+	default:
+		out := h.sh(text)
+		if token := printedToken.FindString(out); token != "" {
+			r.token = token
+		} else if h == r.nodes[0] {
+			r.t.Logf("%s# %s%s", h.name, b.Text, out)
+			if err := manual.CompareOutput(b.Output, out); err != nil {
+				r.t.Errorf("%s, %q: %v", b.Page, b.Section, err)
+			}
+		}
+	}
+}
