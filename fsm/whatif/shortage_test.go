@@ -9,7 +9,7 @@ import (
 
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/internal/shortage"
+	"roster/internal/explain"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,10 +41,10 @@ func TestTheFixOfAShortageEndsItsCause(t *testing.T) {
 		c.change(cluster.Nodes[0])
 		c.change(cluster.Nodes[1])
 		plan, err := cluster.Plan(top)
-		if got := shortage.Fix(plan); err != nil || !strings.Contains(got, c.fix) {
+		if got := explain.ShortageFix(plan); err != nil || !strings.Contains(got, c.fix) {
 			t.Errorf("%s: the fix is %q (%v)", name, got, err)
 		}
-		if blamesTheFile := len(shortage.Conflicts(plan)) > 0; blamesTheFile != (c.fix == "add nodes") {
+		if blamesTheFile := len(explain.ShortageConflicts(plan)) > 0; blamesTheFile != (c.fix == "add nodes") {
 			t.Errorf("%s: the conflicts are %v", name, plan.GetConflicts())
 		}
 	}

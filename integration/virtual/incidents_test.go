@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"roster/integration/virtual/judge"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -50,7 +50,7 @@ func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
 	told := judge.Incident{
 		Start:   i.GetStartTime().AsTime(),
 		Unknown: i.GetKind() == v1.IncidentKind_INCIDENT_KIND_UNKNOWN,
-		Harm:    harm.Of(i.GetEffect()) >= harm.Rank(reasons.EffectMayFail),
+		Harm:    explain.Harm(i.GetEffect()) >= explain.HarmOfCode(reasons.EffectMayFail),
 		Text:    reasons.Text(i.GetCauses()[0]),
 	}
 	if i.GetEndTime() != nil {

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/proto/pause"
 	"roster/server/auth"
 )
@@ -67,7 +67,7 @@ func (r reading) message(sent reading) (name string, data []byte) {
 	case sent.err == nil && sent.version == r.version:
 		name, body = "unchanged", map[string]any{"time": r.status.GetTime().AsTime()}
 	default:
-		u := update{Headline: harm.Headline(r.status), Status: r.json, Events: []json.RawMessage{}, AllowedCalls: r.allowed}
+		u := update{Headline: explain.Headline(r.status), Status: r.json, Events: []json.RawMessage{}, AllowedCalls: r.allowed}
 		again := sent.err != nil || sent.status.GetEpoch() != r.status.GetEpoch()
 		for _, e := range r.events {
 			if again || e.index > sent.newest() {

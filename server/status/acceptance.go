@@ -6,9 +6,9 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -50,7 +50,7 @@ func (t *sources) certificates() []*problem {
 		}
 		return faultIf(r.GetCode() == reasons.MailCertificateFile, r)
 	})
-	return append(all, some(closed, func(r *v1.Reason) *problem { return note(r).Follows(certificateOf(subject.Nodes(r)...)...) })...)
+	return append(all, some(closed, func(r *v1.Reason) *problem { return note(r).Follows(certificateOf(explain.Nodes(r)...)...) })...)
 }
 
 // whyRefused returns the one among the faults of a node's certificates for which clients refuse it.
@@ -66,11 +66,11 @@ func whyRefused(faults []*v1.Reason) *v1.Reason {
 // refusedCertificate returns the problem of a certificate that clients refuse. closed has all services
 // that get no clients for such a certificate.
 func refusedCertificate(r *v1.Reason, closed []*v1.Reason) *problem {
-	p := fault(r).Is(certificateOf(subject.Nodes(r)...)...)
+	p := fault(r).Is(certificateOf(explain.Nodes(r)...)...)
 	var served []string
 	for _, one := range closed {
-		if slices.Contains(subject.Nodes(r), one.GetArgs()["node"]) {
-			served = append(served, subject.Services(one)...)
+		if slices.Contains(explain.Nodes(r), one.GetArgs()["node"]) {
+			served = append(served, explain.Services(one)...)
 		}
 	}
 	if len(served) > 0 {

@@ -6,8 +6,8 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/floor"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/values"
@@ -38,7 +38,7 @@ func (t *sources) suspects() *problem {
 		return nil
 	}
 	p := faultIf(slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool { return isSuspect(n) && !isRenamed(n) }), r)
-	return p.Follows(lossOfNode(subject.Nodes(r)...)...).Follows(offlineAt(r.GetArgs()["nodes"])...)
+	return p.Follows(lossOfNode(explain.Nodes(r)...)...).Follows(offlineAt(r.GetArgs()["nodes"])...)
 }
 
 // ignoredSets returns one problem for the nodes that do not follow their sets for one cause, or nil.

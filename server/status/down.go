@@ -12,8 +12,8 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
@@ -23,7 +23,7 @@ import (
 // lossOfHosts returns the nodes that are down, or silent in safe mode, as one loss. It may return nil.
 func (t *sources) lossOfHosts() *loss {
 	down := t.downReason()
-	ids := problems.Sorted(append(subject.Nodes(down), subject.Nodes(t.silentInSafeMode())...))
+	ids := problems.Sorted(append(explain.Nodes(down), explain.Nodes(t.silentInSafeMode())...))
 	if len(ids) == 0 {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (t *sources) lossOfHosts() *loss {
 // replacements says which nodes that are down get a replacement, and for which there is none.
 func replacements(down *v1.Reason) (all []*v1.Reason) {
 	for _, r := range down.GetDetails() {
-		if subject.Is(r, reasons.SlotAtStake, reasons.SlotGivenAway) && len(r.GetDetails()) == 0 { // details say what prevents it
+		if explain.Is(r, reasons.SlotAtStake, reasons.SlotGivenAway) && len(r.GetDetails()) == 0 { // details say what prevents it
 			all = append(all, r)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 
 	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/internal/explain"
 	"roster/internal/fsmread"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -122,7 +122,7 @@ func (t *sources) lateCause(n *v1.Node, serving []string) string {
 
 // drainedMailboxes returns the mailboxes that are only on a drained node.
 func (t *sources) drainedMailboxes() []*problem {
-	return some(t.mailboxes(record.Drained), func(r *v1.Reason) *problem { return note(r).Follows(usersWaitFor(subject.Nodes(r)...)...) })
+	return some(t.mailboxes(record.Drained), func(r *v1.Reason) *problem { return note(r).Follows(usersWaitFor(explain.Nodes(r)...)...) })
 }
 
 // mailboxes returns a reason for each matching node whose local mailboxes are not served.

@@ -6,9 +6,8 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,7 +16,7 @@ import (
 func (t *sources) effectsOf(l *loss) []*v1.Reason {
 	all := append(offlineShares(l.outages), t.serviceEffects(l)...)
 	if len(l.outages) > 0 {
-		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return subject.Is(r, reasons.EffectServed, reasons.EffectUnknown) })
+		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return explain.Is(r, reasons.EffectServed, reasons.EffectUnknown) })
 	}
 	if slices.ContainsFunc(slice.Filter(t.f.users.Faults, opensOthers), l.isNamedIn) {
 		all = append(all, reasons.New(reasons.EffectMailAtRisk))
@@ -54,7 +53,7 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 		n := t.in.State.Node(id)
 		for _, service := range services {
 			effect := t.effectWithout(n, service)
-			if harm.Rank(effect) > harm.Rank(worst[service]) {
+			if explain.HarmOfCode(effect) > explain.HarmOfCode(worst[service]) {
 				worst[service] = effect
 			}
 			if effect == reasons.MailboxesAway {

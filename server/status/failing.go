@@ -8,9 +8,9 @@ import (
 	"roster/fsm/record"
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/agenttext"
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -29,7 +29,7 @@ func (x serviceFailure) failsCheck() bool {
 
 // flaps reports whether the agent keeps the service closed for a time, since it has failed often.
 func (x serviceFailure) flaps() bool {
-	return slices.ContainsFunc(x.report.GetNotices(), func(n *v1.Notice) bool { return subject.Flaps(reasons.OfNotice(n, x.node, x.service)) })
+	return slices.ContainsFunc(x.report.GetNotices(), func(n *v1.Notice) bool { return explain.Flaps(reasons.OfNotice(n, x.node, x.service)) })
 }
 
 // hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.

@@ -7,8 +7,8 @@ import (
 
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/agenttext"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -113,8 +113,8 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 	}
 	k, args := cmp.Or(kinds[cause.GetCode()], otherKind), cause.GetArgs()
 	unseen := ""
-	if subject.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed) {
-		unseen = sortedList(subject.Nodes(cause))
+	if explain.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed) {
+		unseen = sortedList(explain.Nodes(cause))
 	}
 	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen))
 	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(diagnosis.Quoted(cause))}
@@ -138,7 +138,7 @@ func faultIf(degrades bool, cause *v1.Reason) *problem {
 
 // commandFor returns the command of a kind for one cause, or nil.
 func (k kind) commandFor(cause *v1.Reason) *v1.Reason {
-	node := cmp.Or(problems.Sorted(subject.Nodes(cause))...)
+	node := cmp.Or(problems.Sorted(explain.Nodes(cause))...)
 	runsOnHost := k.command == agentCheck || !strings.HasPrefix(k.command, "roster ")
 	switch {
 	case k.command == "":

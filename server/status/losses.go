@@ -6,10 +6,9 @@ import (
 	"strconv"
 
 	"roster/fsm/record"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/mail/taskreload"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -56,7 +55,7 @@ func (t *sources) findLosses() []*loss {
 		l.key = problems.Key{Kind: "loss", Name: strconv.Itoa(i)}
 		t.describe(l, standIns)
 	}
-	slices.SortStableFunc(all, func(a, b *loss) int { return harm.Of(b.Effects...) - harm.Of(a.Effects...) })
+	slices.SortStableFunc(all, func(a, b *loss) int { return explain.Harm(b.Effects...) - explain.Harm(a.Effects...) })
 	return all
 }
 
@@ -72,7 +71,7 @@ func (t *sources) describe(l *loss, standIns []standIn) {
 		l.Actions = slices.DeleteFunc(l.Actions, func(r *v1.Reason) bool { return r.GetCode() == reasons.NoReplacement })
 	}
 	if others := t.standInsFor(l, standIns); others != nil {
-		l.Is(standInOn(subject.Nodes(others)...)...)
+		l.Is(standInOn(explain.Nodes(others)...)...)
 		l.Actions = slices.Insert(l.Actions, 0, others)
 	}
 	if len(l.outages) > 0 {

@@ -6,9 +6,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -35,7 +35,7 @@ func (t *sources) overdue(m *v1.Maintenance) *problem {
 	if r == nil {
 		return nil
 	}
-	p := newProblem(problems.Warning, r).Follows(lossOfNode(subject.Nodes(r)...)...)
+	p := newProblem(problems.Warning, r).Follows(lossOfNode(explain.Nodes(r)...)...)
 	if m.GetState() != maintenance.Stopped {
 		p.Adds = problems.Addition{Actions: present(r), Rank: rankStoppedWork}
 	}
@@ -45,7 +45,7 @@ func (t *sources) overdue(m *v1.Maintenance) *problem {
 func stoppedMaintenance(m *v1.Maintenance) *problem {
 	r := maintenance.Summary(m)
 	p := newProblem(problems.Warning, r).Is(stoppedWork).Follows(lossOfNode(namedIn(r)...)...)
-	if subject.Has(r, reasons.NoUserGuard) {
+	if explain.Has(r, reasons.NoUserGuard) {
 		p.Follows(guardOf(namedIn(r)...)...)
 	}
 	p.Fix.Checks = r.GetArgs()["granted"] != "" // its advice has no command then
@@ -55,7 +55,7 @@ func stoppedMaintenance(m *v1.Maintenance) *problem {
 
 // isOwnProblem reports whether a maintenance waits for something that has its own finding.
 func isOwnProblem(wait *v1.Reason) bool {
-	return subject.Has(wait, reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds,
+	return explain.Has(wait, reasons.NodeDown, reasons.NodeSuspect, reasons.Frozen, reasons.SafeModeHolds,
 		reasons.NoUserGuard, reasons.UsersOffline, reasons.ObservationUnknown)
 }
 
@@ -64,8 +64,8 @@ func isOwnProblem(wait *v1.Reason) bool {
 func (t *sources) runningMaintenance(m *v1.Maintenance) *problem {
 	p := note(maintenance.Summary(m))
 	p.Planned = true
-	if subject.Has(p.Cause, reasons.ServiceNotReady) {
-		p.Is(bakeOf(subject.Nodes(p.Cause)...)...)
+	if explain.Has(p.Cause, reasons.ServiceNotReady) {
+		p.Is(bakeOf(explain.Nodes(p.Cause)...)...)
 	}
 	held := slice.Filter(m.GetNodes(), func(e *v1.MaintenanceNode) bool {
 		waits := !maintenance.Granted(e) && isOwnProblem(e.GetWaiting())

@@ -5,9 +5,9 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/diagnosis"
+	"roster/internal/explain"
 	"roster/internal/mail/taskreload"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -38,7 +38,7 @@ func (t *sources) notice(notice record.Notice) *problem {
 		same := faultOf(n, diagnosis.OfNotice(notice.Notice))
 		p.Alike = "health " + same
 		p.Follows(lossWithFault(notice.Node + " " + same)...)
-	case subject.Flaps(p.Cause):
+	case explain.Flaps(p.Cause):
 		p.Follows(lossOfNode(notice.Node)...)
 	case notice.GetCode() == taskreload.Fails:
 		p.Priority = early

@@ -8,9 +8,9 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/stop"
@@ -133,10 +133,10 @@ func (t *sources) usersWithoutNode() []*problem {
 
 // includesUsers reports whether an effect already says that some users have no node.
 func includesUsers(effect, users *v1.Reason) bool {
-	stores := subject.Values(effect, "stores")
+	stores := explain.Values(effect, "stores")
 	sameStore := len(stores) == 0 || slices.Contains(stores, users.GetArgs()["store"])
-	isOther := func(service string) bool { return !slices.Contains(subject.Services(effect), service) }
-	return effect.GetCode() == reasons.EffectUnserved && sameStore && !slices.ContainsFunc(subject.Services(users), isOther)
+	isOther := func(service string) bool { return !slices.Contains(explain.Services(effect), service) }
+	return effect.GetCode() == reasons.EffectUnserved && sameStore && !slices.ContainsFunc(explain.Services(users), isOther)
 }
 
 // plannedOutages returns the nodes and members that are away for planned work.

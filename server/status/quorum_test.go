@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
-	"roster/internal/subject"
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -55,7 +55,7 @@ func TestWithoutALeaderStatusGivesNoTimeForRostersNextStep(t *testing.T) {
 // codesWithATime returns the reasons that name a future time.
 func (s *site) codesWithATime() (codes []string) {
 	for _, r := range s.allReasons() {
-		for _, part := range subject.WithDetails(r) {
+		for _, part := range explain.WithDetails(r) {
 			if part.GetArgs()["until"] != "" {
 				codes = append(codes, part.GetCode())
 			}

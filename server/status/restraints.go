@@ -10,9 +10,8 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -89,7 +88,7 @@ func (t *sources) forbidsStandIn(f *v1.Freeze, l *loss) bool {
 func (t *sources) ifANodeHelps(step *v1.Reason) func([]*v1.Reason) *v1.Reason {
 	storeFails := len(t.losses) > 0 && t.sharesStore(t.losses[0])
 	return func(effects []*v1.Reason) *v1.Reason {
-		if storeFails || harm.Among(effects, reasons.UsersOffline) {
+		if storeFails || explain.AnyIs(effects, reasons.UsersOffline) {
 			return nil
 		}
 		return step
@@ -99,7 +98,7 @@ func (t *sources) ifANodeHelps(step *v1.Reason) func([]*v1.Reason) *v1.Reason {
 // ifUsersLackNodes is like ifANodeHelps, for a step that overrules an operator.
 func (t *sources) ifUsersLackNodes(step *v1.Reason) func([]*v1.Reason) *v1.Reason {
 	return func(effects []*v1.Reason) *v1.Reason {
-		if !harm.Among(effects, reasons.EffectBelowFloor, reasons.EffectUnserved) {
+		if !explain.AnyIs(effects, reasons.EffectBelowFloor, reasons.EffectUnserved) {
 			return nil
 		}
 		return t.ifANodeHelps(step)(effects)
@@ -128,7 +127,7 @@ func (t *sources) repairWait() (all []*problem) {
 		}
 		all = append(all, p.Follows(worstLoss))
 	}
-	if subject.Is(held, reasons.PolicyNeedsApproval, reasons.PolicyOff) {
+	if explain.Is(held, reasons.PolicyNeedsApproval, reasons.PolicyOff) {
 		p := note(reasons.With(reasons.New(reasons.RepairHeld), held))
 		p.NoSentence, p.NoFinding = true, true // its plan has both
 		p.Adds = problems.Addition{Actions: present(p.Cause), Rank: rankRestraint}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/record"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -55,7 +55,7 @@ func (t *sources) slowsPool(l *loss, pool string) bool {
 	for id, services := range l.services {
 		inPool := func(service string) bool { return record.Assignment(t.in.State.Node(id), service).GetPool() == pool }
 		if slices.ContainsFunc(services, inPool) {
-			return harm.Among(l.Effects, reasons.EffectMayBeSlow, reasons.EffectBelowFloor)
+			return explain.AnyIs(l.Effects, reasons.EffectMayBeSlow, reasons.EffectBelowFloor)
 		}
 	}
 	return false

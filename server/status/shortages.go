@@ -8,9 +8,9 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -67,7 +67,7 @@ func (t *sources) floorGetsNoNode(service string) bool {
 
 // noSpareFor says that a broken floor gets no further node. If the operator can free one, that is the next step.
 func (t *sources) noSpareFor(short *v1.Reason) problems.Addition {
-	kept := slice.Filter(short.GetDetails(), func(r *v1.Reason) bool { return subject.Is(r, reasons.NodeDrained, reasons.NodeCordoned) })
+	kept := slice.Filter(short.GetDetails(), func(r *v1.Reason) bool { return explain.Is(r, reasons.NodeDrained, reasons.NodeCordoned) })
 	adds := problems.Addition{Actions: present(reasons.With(reasons.New(reasons.NodesStandIn, "none", "true"), kept...)), Rank: rankNoSpare}
 	if len(kept) == 0 || t.s.GetSafeMode() != nil {
 		return adds
@@ -104,7 +104,7 @@ func (t *sources) shortage(r *v1.Reason) *problem {
 	p := fault(r)
 	p.Effects = present(reasons.New(reasons.EffectNone))
 	p.Planned = t.f.drainsAreHarmless && !t.f.shortUndrained
-	if subject.Has(r, lossCodes...) && len(t.losses) > 0 {
+	if explain.Has(r, lossCodes...) && len(t.losses) > 0 {
 		return p.Follows(worstLoss)
 	}
 	t.askForNodes(p)
@@ -130,9 +130,9 @@ func (t *sources) describePool(p *problem) {
 	pool := p.Cause.GetArgs()["pool"]
 	p.Priority = late
 	switch {
-	case subject.Has(p.Cause, reasons.NoUserGuard):
+	case explain.Has(p.Cause, reasons.NoUserGuard):
 		p.Follows(anyGuard)
-	case subject.Has(p.Cause, reasons.NodeDrained) && t.s.GetMaintenance().GetState() == maintenance.Stopped:
+	case explain.Has(p.Cause, reasons.NodeDrained) && t.s.GetMaintenance().GetState() == maintenance.Stopped:
 		p.Follows(stoppedWork)
 	default: // it has its own finding, which can also say what users notice
 		p.Is(shortageOfPool(pool)...).Is(shortageOf(t.f.pools[pool]...)...)
@@ -164,14 +164,14 @@ func (t *sources) shortageOverloads(pool string) bool {
 func (t *sources) askForNodes(p *problem) {
 	var frees *v1.Reason
 	switch {
-	case subject.Has(p.Cause, reasons.NodeCordoned):
+	case explain.Has(p.Cause, reasons.NodeCordoned):
 		frees = t.uncordonOneOf(t.f.nodes)
 		p.Is(shortageByCordon)
-	case subject.Has(p.Cause, reasons.ServiceInBackoff):
+	case explain.Has(p.Cause, reasons.ServiceInBackoff):
 		frees = t.retry()
-	case subject.Has(p.Cause, reasons.NodeObserves) && t.activateOne() != nil:
+	case explain.Has(p.Cause, reasons.NodeObserves) && t.activateOne() != nil:
 		frees = t.activateOne()
-	case subject.Has(p.Cause, reasons.NodeDrained):
+	case explain.Has(p.Cause, reasons.NodeDrained):
 		p.Fix.Command = run(listNodes)
 	}
 	p.Fix.Step = frees

@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
 )
@@ -113,8 +113,8 @@ const (
 
 // namedIn returns the nodes that a reason and its details name.
 func namedIn(r *v1.Reason) (nodes []string) {
-	for _, part := range subject.WithDetails(r) {
-		nodes = append(nodes, subject.Values(part, "node", "nodes", "missing")...)
+	for _, part := range explain.WithDetails(r) {
+		nodes = append(nodes, explain.Values(part, "node", "nodes", "missing")...)
 	}
 	return nodes
 }

@@ -12,8 +12,8 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/waits"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
@@ -109,5 +109,5 @@ func derive(s *v1.Status, all problems.List, workInProgress bool) {
 		s.Sentences = slices.Insert(s.Sentences, 0, reasons.New(reasons.PlannedWork))
 	}
 	s.Problems = all.Messages()
-	waits.Mark(s.GetProblems(), s.GetRollout())
+	explain.MarkWaits(s.GetProblems(), s.GetRollout())
 }

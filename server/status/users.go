@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -20,7 +20,7 @@ func (t *sources) offlineUsers() []*problem {
 	return some(t.f.users.Outages, func(outage *v1.Reason) *problem {
 		why := causeOfOutage(outage)
 		p := &problem{Cause: outage, Shown: why, Severity: problems.FloorBroken, Effects: present(bare(outage))}
-		p.Fix = problems.Fix{Command: run(listNodes), Checks: subject.Is(why, reasons.PeerUnreached, reasons.PeerUntrusted)}
+		p.Fix = problems.Fix{Command: run(listNodes), Checks: explain.Is(why, reasons.PeerUnreached, reasons.PeerUntrusted)}
 		if !t.canAct() {
 			p.Actions, p.Fix.Command = present(reasons.New(reasons.NoLeader)), run(watchStatus)
 		}
@@ -29,7 +29,7 @@ func (t *sources) offlineUsers() []*problem {
 				return p.Follows(l.key)
 			}
 		}
-		return p.Is(offlineAt(sortedList(subject.Nodes(why)))...)
+		return p.Is(offlineAt(sortedList(explain.Nodes(why)))...)
 	})
 }
 
@@ -48,10 +48,10 @@ func (t *sources) failingOwners(known []*loss) (all []*loss) {
 
 // explainsOutage reports whether some users are offline because of a loss.
 func (t *sources) explainsOutage(l *loss, outage *v1.Reason) bool {
-	if subject.Has(outage, reasons.OldUserHost) && len(l.failures) > 0 {
+	if explain.Has(outage, reasons.OldUserHost) && len(l.failures) > 0 {
 		return false // those daemons are on the new machine
 	}
-	if !subject.Has(outage, reasons.UsersArrive, reasons.NoNodeForUsers) {
+	if !explain.Has(outage, reasons.UsersArrive, reasons.NoNodeForUsers) {
 		return l.isNamedIn(outage)
 	}
 	return slices.ContainsFunc(t.in.State.UserTable(outage.GetArgs()["store"]).GetHosts(), func(h *v1.UserHost) bool {
@@ -89,8 +89,8 @@ func (t *sources) userFaults() []*problem {
 }
 
 func (t *sources) userFault(r *v1.Reason) *problem {
-	p, nodes := fault(r), subject.Nodes(r)
-	if subject.Is(r, reasons.NoUserGuard, reasons.UserHostSilent) {
+	p, nodes := fault(r), explain.Nodes(r)
+	if explain.Is(r, reasons.NoUserGuard, reasons.UserHostSilent) {
 		p.Follows(lossOfNode(nodes...)...)
 		p.Adds = problems.Addition{Actions: present(r), Rank: rankGuard}
 	}

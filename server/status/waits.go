@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -17,7 +17,7 @@ func (t *sources) rolloutWaits() []*problem { return slice.Map(t.f.waiting, roll
 func rolloutWait(r *v1.Reason) *problem {
 	p, node := note(r), r.GetArgs()["node"]
 	losses := lossOfNode(namedIn(r)...)
-	if subject.Is(r, reasons.ServiceStarting, reasons.OthersUnproven, reasons.SickNodesNeedIt) {
+	if explain.Is(r, reasons.ServiceStarting, reasons.OthersUnproven, reasons.SickNodesNeedIt) {
 		p.Alike = problems.Except(r, "service")
 	}
 	switch r.GetCode() {

@@ -12,8 +12,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/freeze"
 	"roster/fsm/record"
-	"roster/internal/subject"
-	"roster/internal/waits"
+	"roster/internal/explain"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -52,7 +51,7 @@ func settleObstacle(ctx context.Context, s *v1.Status) block {
 	if why := pauseReason(s); why != nil {
 		return block{why: why}
 	}
-	return surestBlock(ctx, s, waits.Problems(s))
+	return surestBlock(ctx, s, explain.Problems(s))
 }
 
 // drainObstacle returns why a draining node cannot become empty: it is down, no other node can
@@ -75,15 +74,15 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) block {
 		return block{why: why}
 	}
 	var holding []*v1.Problem
-	moves := record.RunningQueueMove(node) != nil || slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+	moves := record.RunningQueueMove(node) != nil || slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
 		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), node.GetId())
 	})
 	if !moves { // status lists only the first queues
 		for _, queue := range record.AwaitedQueues(node, time.Time{}) {
-			holding = append(holding, &v1.Problem{Cause: queue, Wait: waits.Of(queue)})
+			holding = append(holding, &v1.Problem{Cause: queue, Wait: explain.Wait(queue)})
 		}
 	}
-	for _, p := range waits.Problems(s) {
+	for _, p := range explain.Problems(s) {
 		if !holdsDrain(p.GetCause(), node, needsMove) {
 			continue
 		}
@@ -123,7 +122,7 @@ func movesLeft(ctx context.Context, node *v1.Node, s *v1.Status) (_ map[string]v
 
 // holdsDrain reports whether the drain of a node depends on a cause.
 func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) bool {
-	serves := slices.ContainsFunc(subject.Services(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
+	serves := slices.ContainsFunc(explain.Services(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
 	here := r.GetArgs()["node"] == node.GetId() && len(needsMove) > 0
 	starts := r.GetArgs()["action"] == enum.Word(v1.Action_ACTION_START) && serves // the replacement
 	switch r.GetCode() {
@@ -138,7 +137,7 @@ func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) boo
 	case reasons.UsersMove, reasons.UsersOffline:
 		return node.GetUserGroups() > 0 && r.GetArgs()["store"] == record.Users(node).GetStore()
 	case reasons.MoveHeld:
-		mayBeAmongThem := subject.Has(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
+		mayBeAmongThem := explain.Has(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
 		return here || starts || mayBeAmongThem
 	}
 	return here || starts

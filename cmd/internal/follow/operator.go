@@ -9,10 +9,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/subject"
-	"roster/internal/waits"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -58,16 +57,16 @@ func patienceFor(s *v1.Status, p *v1.Problem) time.Duration {
 	switch cause := p.GetCause(); {
 	case cause.GetCode() == reasons.ServiceCheckFails:
 		return wholeWait
-	case subject.Is(cause, reasons.MoveHeld, reasons.StartsWaitForNode, reasons.QueueLeft):
+	case explain.Is(cause, reasons.MoveHeld, reasons.StartsWaitForNode, reasons.QueueLeft):
 		return aMoment
-	case waits.LacksANode(cause) && !checkFails(s, serviceOf(p)):
+	case explain.LacksANode(cause) && !checkFails(s, serviceOf(p)):
 		return aMoment
 	}
 	return nextChecks
 }
 
 func checkFails(s *v1.Status, service string) bool {
-	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
 		return p.GetCause().GetCode() == reasons.ServiceCheckFails && concerns(p, service)
 	})
 }
@@ -78,9 +77,9 @@ func needsOperator(ctx context.Context, s *v1.Status, p *v1.Problem) bool {
 	switch {
 	case !w.GetBlocks(), p.GetCause().GetCode() == reasons.RolloutPaused: // pauseReason has the pause
 		return false
-	case w.GetEndedBy() == waits.ByTime:
+	case w.GetEndedBy() == explain.ByTime:
 		return outlastsWait(ctx, w.GetFreezeEndTime())
-	case w.GetEndedBy() == waits.ByRepair:
+	case w.GetEndedBy() == explain.ByRepair:
 		return !mayRepair(ctx, s, p)
 	}
 	return true
@@ -98,11 +97,11 @@ func mayRepair(ctx context.Context, s *v1.Status, fault *v1.Problem) bool {
 		return true
 	}
 	anyService := dependsOnOthers(s, fault)
-	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
 		if p.GetCause().GetCode() == reasons.MoreReasons {
 			return mayHideWork(s)
 		}
-		goesOn := p.GetWait().GetEndedBy() == waits.ByTime && !outlastsWait(ctx, p.GetWait().GetFreezeEndTime())
+		goesOn := p.GetWait().GetEndedBy() == explain.ByTime && !outlastsWait(ctx, p.GetWait().GetFreezeEndTime())
 		helps := anyService || len(p.GetSubject().GetServices()) == 0 || concerns(p, serviceOf(fault))
 		return goesOn && helps
 	})
@@ -120,7 +119,7 @@ func dependsOnOthers(s *v1.Status, fault *v1.Problem) bool {
 	if serviceOf(fault) == "" || fault.GetCause().GetArgs()["restarts"] != "" {
 		return true
 	}
-	return slices.ContainsFunc(waits.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
 		elsewhere := !slices.Equal(p.GetSubject().GetNodes(), fault.GetSubject().GetNodes())
 		otherDrain := p.GetCause().GetCode() == reasons.DrainsPending && elsewhere
 		pending := otherDrain || p.GetCause().GetCode() == reasons.StartsPending

@@ -11,7 +11,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -85,7 +85,7 @@ func head(frame Frame, look view.Look) []string {
 		lines := []string{p.Bold(" ROSTER") + "  " + p.Dim("waiting for the first status")}
 		return append(withLastError(lines, frame, look), rule(look, ""))
 	}
-	title := p.Banner(look.StateStyle(s.GetState()), harm.Headline(s))
+	title := p.Banner(look.StateStyle(s.GetState()), explain.Headline(s))
 	for _, mode := range view.Modes(s) {
 		title += "  " + p.Warn(mode)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/cmd/internal/view"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -76,7 +76,7 @@ func (c *changeLog) lines(frame Frame) string {
 // Summary returns a status as one line: the state, any freeze or safe mode, the
 // topology, and the ready and wanted number of each service.
 func Summary(s *v1.Status) string {
-	parts := append([]string{harm.Headline(s)}, view.Restraints(s)...)
+	parts := append([]string{explain.Headline(s)}, view.Restraints(s)...)
 	switch topology := s.GetTopology(); {
 	case topology == nil:
 		parts = append(parts, "no topology yet")

@@ -11,9 +11,8 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -97,14 +96,14 @@ func (l Look) effectStyle(effect *v1.Reason) func(string) string {
 	switch {
 	case isHarmless(effect):
 		return l.Paint.Good
-	case harm.Of(effect) > harm.Rank(reasons.EffectMayFail):
+	case explain.Harm(effect) > explain.HarmOfCode(reasons.EffectMayFail):
 		return l.Paint.Bad
 	}
 	return l.Paint.Warn
 }
 
 func isHarmless(effect *v1.Reason) bool {
-	return subject.Is(effect, reasons.EffectNone, reasons.EffectServed)
+	return explain.Is(effect, reasons.EffectNone, reasons.EffectServed)
 }
 
 // effectWords has a few words for each effect.
@@ -187,7 +186,7 @@ func shortCause(look Look, i *v1.Incident) string {
 	}
 	if i.GetOccurrences() > 1 {
 		text = fmt.Sprintf("%d times: %s", i.GetOccurrences(), text)
-	} else if len(i.GetNodes()) == 1 && slices.ContainsFunc(i.GetObstacles(), subject.Flaps) {
+	} else if len(i.GetNodes()) == 1 && slices.ContainsFunc(i.GetObstacles(), explain.Flaps) {
 		text = "again and again: " + text
 	}
 	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {

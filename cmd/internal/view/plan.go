@@ -12,7 +12,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/whatif"
-	"roster/internal/shortage"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -46,7 +46,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 		out.WriteString(look.Paint.Warn("Apply needs "+NeedFlag(need)) + ": " + NeedWhy(plan, need) + ".\n")
 	}
 	if slices.Contains(plan.GetNeeds(), whatif.NeedAllowShortage) {
-		out.WriteString(look.Paint.Note("Next: ") + shortage.Fix(plan) + ".\n")
+		out.WriteString(look.Paint.Note("Next: ") + explain.ShortageFix(plan) + ".\n")
 	}
 	if len(plan.GetUnkept()) > 0 {
 		out.WriteString(look.Paint.Bad("Apply refuses it") + ": it would not keep what it promises.\n")
@@ -183,7 +183,7 @@ func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
 // shortages writes what the current nodes cannot fill, and what the plan waits for.
 func shortages(out *strings.Builder, look Look, plan *v1.Plan) {
 	short := slices.DeleteFunc(slices.Clone(plan.GetShortages()), waiting)
-	for _, c := range shortage.Conflicts(plan) {
+	for _, c := range explain.ShortageConflicts(plan) {
 		why := c.GetReason()
 		same := func(s *v1.Shortage) bool {
 			return why.GetCode() == reasons.PoolsWantTooMany && s.GetReason().GetCode() == reasons.PoolShort && s.GetPool() == why.GetArgs()["pools"]
@@ -230,7 +230,7 @@ func NeedWhy(plan *v1.Plan, need string) string {
 		}
 		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones for some mailboxes", english.Count(plan.GetSummary().GetStops(), "assignment"), whatif.MostStops)
 	case whatif.NeedAllowShortage:
-		return shortage.Cause(plan)
+		return explain.ShortageCause(plan)
 	case whatif.NeedAllowBelowFloor:
 		return "every order of its moves takes a service below its floor"
 	default:

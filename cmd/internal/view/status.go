@@ -10,7 +10,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -65,7 +65,7 @@ func Headline(look Look, s *v1.Status) string {
 }
 
 func headline(look Look, s *v1.Status, remarks []string) []string {
-	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(harm.Headline(s)))}
+	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(explain.Headline(s)))}
 	parts = append(parts, slice.Map(remarks, look.Paint.Warn)...)
 	if topology := s.GetTopology(); topology != nil {
 		parts = append(parts, topologyTitle(topology))

@@ -8,8 +8,8 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -55,7 +55,7 @@ func hasRow(look Look, r *v1.Reason) bool {
 }
 
 func missesFloor(r *v1.Reason) bool {
-	return subject.Is(r, reasons.StopBreaksFloor, reasons.StopUnderFloor)
+	return explain.Is(r, reasons.StopBreaksFloor, reasons.StopUnderFloor)
 }
 
 // allReadyLeft returns one row for each service.

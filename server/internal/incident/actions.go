@@ -8,7 +8,7 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
-	"roster/internal/subject"
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -89,7 +89,7 @@ func minorIf(is bool) importance {
 
 func wasSilent(i *v1.Incident, node string) bool {
 	return slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool {
-		return isSilence(cause) && slices.Contains(subject.Nodes(cause), node)
+		return isSilence(cause) && slices.Contains(explain.Nodes(cause), node)
 	})
 }
 
@@ -120,18 +120,18 @@ func startsFor(i *v1.Incident, e *v1.Event) bool {
 	if e.GetKind() != fsm.EventAssignmentStandIn && e.GetKind() != fsm.EventAssignmentStart {
 		return false
 	}
-	for _, why := range subject.WithDetails(e.GetReason()) {
+	for _, why := range explain.WithDetails(e.GetReason()) {
 		isReplaced := func(node string) bool { return node != e.GetNode() && slices.Contains(i.GetNodes(), node) }
-		if slices.ContainsFunc(subject.Values(why, "node", "nodes", "missing"), isReplaced) {
+		if slices.ContainsFunc(explain.Values(why, "node", "nodes", "missing"), isReplaced) {
 			return true
 		}
 	}
-	return slices.Contains(subject.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
+	return slices.Contains(explain.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
 }
 
 // appendStep adds a step. Services that start or become ready together are one step, at the time of the last.
 func appendStep(all []step, s step) []step {
-	if !subject.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
+	if !explain.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
 		return append(all, s)
 	}
 	for _, earlier := range slices.Backward(all) {

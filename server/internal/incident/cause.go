@@ -8,8 +8,8 @@ import (
 
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/agenttext"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -20,7 +20,7 @@ func withNames(r, other *v1.Reason, lists ...string) *v1.Reason {
 	r = proto.CloneOf(r)
 	for _, list := range lists {
 		if r.GetArgs()[list] != "" {
-			r.Args[list] = reasons.List(problems.Sorted(append(subject.Values(r, list), subject.Values(other, list)...)))
+			r.Args[list] = reasons.List(problems.Sorted(append(explain.Values(r, list), explain.Values(other, list)...)))
 		}
 	}
 	return r
@@ -48,7 +48,7 @@ func addOwnCause(i *v1.Incident, cause *v1.Reason) {
 // explains reports whether another cause may be only a sign of this one. A sick daemon does not explain why
 // a host or a member is not heard.
 func explains(cause, other *v1.Reason) bool {
-	isUnheard := isOfMembers(other) || subject.Is(other, reasons.NodeSuspect)
+	isUnheard := isOfMembers(other) || explain.Is(other, reasons.NodeSuspect)
 	return weight(cause) > weight(other) && (isSilence(cause) || !isUnheard)
 }
 
@@ -74,7 +74,7 @@ func sameCause(a, b *v1.Reason) bool {
 	if agenttext.Fault(diagnosis.Quoted(a), nil) == agenttext.Fault(diagnosis.Quoted(b), nil) {
 		return true
 	}
-	known, nodes := subject.Nodes(a), subject.Nodes(b)
+	known, nodes := explain.Nodes(a), explain.Nodes(b)
 	return len(nodes) == 0 || slices.Contains(known, nodes[0])
 }
 

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -55,7 +54,7 @@ var symptoms = []string{
 
 // isSilence reports whether a cause is a host that is not heard. That is another fault than a sick daemon there.
 func isSilence(cause *v1.Reason) bool {
-	return lacksAgent(cause) || subject.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost,
+	return lacksAgent(cause) || explain.Is(cause, reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.UserHostLost,
 		reasons.MembersSilent, reasons.MemberUnreached)
 }
 
@@ -65,16 +64,16 @@ func lacksAgent(cause *v1.Reason) bool { return cause.GetArgs()["agent_gone"] !=
 // weight is greater for a cause that explains more.
 func weight(cause *v1.Reason) int {
 	switch {
-	case subject.Is(cause, consequences...):
+	case explain.Is(cause, consequences...):
 		return 0
-	case subject.Is(cause, symptoms...), lacksAgent(cause):
+	case explain.Is(cause, symptoms...), lacksAgent(cause):
 		return 1
 	}
 	return 2
 }
 
 func isOfMembers(cause *v1.Reason) bool {
-	return subject.Is(cause, reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached)
+	return explain.Is(cause, reasons.MembersSilent, reasons.MemberSilent, reasons.MemberUnreached)
 }
 
 // patience returns how long a fault must last to be recorded. Agents and members restart, and services
@@ -85,9 +84,9 @@ func (o *origin) patience() time.Duration {
 		return 30 * time.Second
 	case isOfMembers(o.cause):
 		return 15 * time.Second
-	case weight(o.cause) == 0, subject.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
+	case weight(o.cause) == 0, explain.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
 		return 5 * time.Second
-	case o.kind == Fault && subject.Is(o.effect, reasons.EffectNone, reasons.EffectUnknown):
+	case o.kind == Fault && explain.Is(o.effect, reasons.EffectNone, reasons.EffectUnknown):
 		return 5 * time.Second
 	}
 	return 0
@@ -108,7 +107,7 @@ func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
 	o := &origin{
 		kind:       Fault,
 		cause:      stored(f.GetCause()),
-		effect:     stored(harm.Worst(f.GetEffects()...)),
+		effect:     stored(explain.WorstEffect(f.GetEffects()...)),
 		obstacles:  slice.Map(slice.Filter(f.GetActions(), isObstacle), stored),
 		firstStart: startsFirst(s),
 	}
@@ -118,7 +117,7 @@ func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
 		o.effect = effectOfSilence(s, about.GetNodes())
 	}
 	class := o.cause.GetCode() + o.cause.GetArgs()["warning"]
-	if subject.Is(o.cause, serviceFaults...) {
+	if explain.Is(o.cause, serviceFaults...) {
 		class = "node"
 	}
 	for _, node := range about.GetNodes() {
@@ -141,7 +140,7 @@ func startsFirst(s *v1.Status) bool {
 	if isFirstRollout && !slices.ContainsFunc(s.GetNodes(), isDrained) {
 		return true
 	}
-	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool { return subject.Is(p.GetCause(), reasons.FloorNotReached) })
+	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool { return explain.Is(p.GetCause(), reasons.FloorNotReached) })
 }
 
 func isDrained(row *v1.NodeStatus) bool { return row.GetDrained() || row.GetBeingDrained() }
@@ -150,7 +149,7 @@ func isDrained(row *v1.NodeStatus) bool { return row.GetDrained() || row.GetBein
 // such a node as failing without a pause.
 func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
 	for _, cause := range slice.Map(s.GetProblems(), (*v1.Problem).GetCause) {
-		if subject.Flaps(cause) && slices.Contains(nodes, cause.GetArgs()["node"]) {
+		if explain.Flaps(cause) && slices.Contains(nodes, cause.GetArgs()["node"]) {
 			all = append(all, stored(cause))
 		}
 	}
@@ -185,7 +184,7 @@ func isObstacle(action *v1.Reason) bool {
 	case reasons.UserHostLost:
 		return len(action.GetDetails()) > 0
 	}
-	return subject.Flaps(action)
+	return explain.Flaps(action)
 }
 
 // plannedWork returns the running maintenance, and the drains beside it. Their harm to users is a fault.

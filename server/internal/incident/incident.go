@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -135,7 +135,7 @@ func endPeriod(i *v1.Incident, at time.Time) {
 // worse returns the worse of two effects. Of two with one code, it returns one that covers both.
 func worse(a, b *v1.Reason) *v1.Reason {
 	if a.GetCode() != b.GetCode() {
-		return harm.Worst(a, b)
+		return explain.WorstEffect(a, b)
 	}
 	if share(b) > share(a) {
 		return b

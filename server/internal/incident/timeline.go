@@ -6,9 +6,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -129,16 +128,16 @@ func effects(i *v1.Incident) (all []step) {
 	var before *v1.Reason
 	for _, p := range i.GetPeriods() {
 		code := reasons.IncidentEffect
-		if subject.Is(p.GetEffect(), reasons.EffectServed, reasons.EffectBelowFloor) && harm.Of(before) <= harm.Rank(reasons.EffectMayFail) {
+		if explain.Is(p.GetEffect(), reasons.EffectServed, reasons.EffectBelowFloor) && explain.Harm(before) <= explain.HarmOfCode(reasons.EffectMayFail) {
 			code = reasons.IncidentClientsMoved
 		}
-		if subject.Is(before, reasons.EffectServed, reasons.EffectBelowFloor) && before.GetCode() != p.GetEffect().GetCode() {
+		if explain.Is(before, reasons.EffectServed, reasons.EffectBelowFloor) && before.GetCode() != p.GetEffect().GetCode() {
 			code = reasons.IncidentEffect // they have moved already
 		}
-		isNews := p.GetEffect().GetCode() != reasons.EffectNone || harm.Of(before) > harm.Rank(reasons.EffectServed)
+		isNews := p.GetEffect().GetCode() != reasons.EffectNone || explain.Harm(before) > explain.HarmOfCode(reasons.EffectServed)
 		if i.GetKind() == Fault && isNews {
 			s := newStep(p.GetStartTime(), reasons.With(reasons.New(code), p.GetEffect()))
-			if subject.Is(i.GetEffect(), p.GetEffect().GetCode(), before.GetCode()) {
+			if explain.Is(i.GetEffect(), p.GetEffect().GetCode(), before.GetCode()) {
 				s.importance = essential
 			}
 			all = append(all, s)

@@ -7,9 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -43,8 +42,8 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	}
 	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
 
-	getsWorse := isActive(i.Incident) && harm.Of(effect) > harm.Of(lastPeriod(i.Incident).GetEffect())
-	if getsWorse && harm.Of(taken...) >= harm.Of(effect) {
+	getsWorse := isActive(i.Incident) && explain.Harm(effect) > explain.Harm(lastPeriod(i.Incident).GetEffect())
+	if getsWorse && explain.Harm(taken...) >= explain.Harm(effect) {
 		return effect
 	}
 	for _, o := range origins {
@@ -61,19 +60,19 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 // lostHostsHaveNoMember reports whether hosts are down, and status names no member in their findings. A silent
 // member is then another fault.
 func (i *tracked) lostHostsHaveNoMember() bool {
-	lost := slice.Filter(i.faults, func(f fault) bool { return subject.Is(f.cause, reasons.NodeDown) })
+	lost := slice.Filter(i.faults, func(f fault) bool { return explain.Is(f.cause, reasons.NodeDown) })
 	return len(lost) > 0 && !slices.ContainsFunc(lost, func(f fault) bool { return f.node == "" })
 }
 
 // chooseMainCause puts the cause of the worst effect first. Of several, it takes the one with most nodes.
 func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string) {
-	worst := harm.Of(i.GetEffect())
+	worst := explain.Harm(i.GetEffect())
 	for _, o := range origins {
 		first := i.GetCauses()[0]
-		order := cmp.Or(cmp.Compare(harm.Of(o.effect), worst), cmp.Compare(len(nodes[o]), len(subject.Nodes(first))))
+		order := cmp.Or(cmp.Compare(explain.Harm(o.effect), worst), cmp.Compare(len(nodes[o]), len(explain.Nodes(first))))
 		if order > 0 && weight(o.cause) == weight(first) {
 			putFirst(i.Incident, onlyAbout(o.cause, nodes[o]))
-			worst = harm.Of(o.effect)
+			worst = explain.Harm(o.effect)
 		}
 	}
 }
@@ -81,11 +80,11 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 // continuesWith reports whether a fault with one of its keys belongs to an incident. After its node has
 // worked again, a fault of another kind does not. Neither does a host that is lost long after its member.
 func (i *tracked) continuesWith(f fault, now time.Time) bool {
-	isFirstHost := len(i.GetNodes()) == 0 && subject.Is(f.cause, reasons.NodeDown)
+	isFirstHost := len(i.GetNodes()) == 0 && explain.Is(f.cause, reasons.NodeDown)
 	if isFirstHost && now.Sub(i.GetStartTime().AsTime()) >= together {
 		return false
 	}
-	return isActive(i.Incident) || !subject.Is(f.cause, serviceFaults...) || i.hasCauseLike(f.cause)
+	return isActive(i.Incident) || !explain.Is(f.cause, serviceFaults...) || i.hasCauseLike(f.cause)
 }
 
 func (i *tracked) hasCauseLike(cause *v1.Reason) bool {
@@ -102,7 +101,7 @@ func (i *tracked) beganWithItsMember(now time.Time) bool {
 
 // onlyAbout returns a cause without the nodes of other incidents.
 func onlyAbout(cause *v1.Reason, nodes []string) *v1.Reason {
-	if len(nodes) == 0 || len(subject.Values(cause, "nodes")) <= len(nodes) {
+	if len(nodes) == 0 || len(explain.Values(cause, "nodes")) <= len(nodes) {
 		return cause
 	}
 	cause = proto.CloneOf(cause)
@@ -155,7 +154,7 @@ func (t *Tracker) Due(now, keptSince time.Time) (all []*storev1.NoteIncident) {
 
 // hasWorsened reports whether the effect is worse than the newest event says.
 func (i *tracked) hasWorsened() bool {
-	return harm.Of(i.GetEffect()) > harm.Of(i.event.GetIncident().GetEffect())
+	return explain.Harm(i.GetEffect()) > explain.Harm(i.event.GetIncident().GetEffect())
 }
 
 // isDue reports whether an incident needs an event. Its beginning, its end and a worse effect never wait.

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -63,7 +63,7 @@ func (n *night) expect(t *testing.T, want ...string) {
 
 func finding(code, nodes, effect string) *v1.Finding {
 	cause := reasons.New(code, "nodes", nodes)
-	return &v1.Finding{Cause: cause, Subject: subject.Of(cause), Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(effect, "services", "imap")}}
+	return &v1.Finding{Cause: cause, Subject: explain.Subject(cause), Severity: problems.Degraded, Effects: []*v1.Reason{reasons.New(effect, "services", "imap")}}
 }
 
 func down(nodes string) *v1.Finding { return finding(reasons.NodeDown, nodes, reasons.EffectServed) }
@@ -274,7 +274,7 @@ func TestAnOutageAmongOtherFaultsHasItsOwnCauseTimeAndSteps(t *testing.T) {
 	}
 	steps, _ := Timeline(i, n.events)
 	for _, code := range []string{reasons.DaemonFails, reasons.EffectUnserved, reasons.IncidentNoLeader, reasons.EffectServed} {
-		at := slices.IndexFunc(steps, func(s *v1.IncidentStep) bool { return subject.Has(s.GetMessage(), code) })
+		at := slices.IndexFunc(steps, func(s *v1.IncidentStep) bool { return explain.Has(s.GetMessage(), code) })
 		if at < 0 {
 			t.Fatalf("%s is not among %v", code, steps)
 		}

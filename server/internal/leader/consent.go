@@ -16,8 +16,8 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/explain"
 	"roster/internal/health"
-	"roster/internal/shortage"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -101,7 +101,7 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 			return Fault(err)
 		}
 		topology.Lines(c.GetFileName(), source).Mark(plan.GetConflicts())
-		return refuse(problem.Shortage, "%s: %s; %s; to accept the shortage, use --allow-shortage", shortage.Cause(plan),
+		return refuse(problem.Shortage, "%s: %s; %s; to accept the shortage, use --allow-shortage", explain.ShortageCause(plan),
 			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(plan, cluster.Blockers(effective)))
 	case slices.Contains(needs, whatif.NeedAllowStop) && !c.GetAllowStop():
 		return refuse(problem.NeedsAllowStop, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, effective, placed.target))

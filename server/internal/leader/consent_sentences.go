@@ -6,7 +6,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/whatif"
-	"roster/internal/shortage"
+	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -26,7 +26,7 @@ func joinFirst(sentences []string) string {
 // shortageSentence lists the plan's conflicts, or its shortages if it has no conflicts.
 func shortageSentence(file string, plan *v1.Plan) string {
 	var sentences []string
-	for _, c := range shortage.Conflicts(plan) {
+	for _, c := range explain.ShortageConflicts(plan) {
 		rules := slice.Map(c.GetRules(), func(r *v1.Rule) string { return ruleText(file, r) })
 		sentences = append(sentences, fmt.Sprintf("%s (%s)", strings.TrimRight(reasons.Text(c.GetReason()), "."), strings.Join(rules, "; ")))
 	}
@@ -83,7 +83,7 @@ func stopSentence(c *whatif.Cluster, effective *v1.Topology, target *placement.T
 // could fill the empty slots.
 func shortageFix(plan *v1.Plan, drained []string) string {
 	if len(drained) == 0 {
-		return "fix: " + shortage.Fix(plan)
+		return "fix: " + explain.ShortageFix(plan)
 	}
 	call := english.Form(len(drained), "`roster node undrain "+drained[0]+"`", "`roster node undrain` for them")
 	return fmt.Sprintf("the drain of %s leaves these slots empty; fix: run %s, add nodes, or change the pools", english.And(drained), call)

@@ -5,9 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,7 +58,7 @@ func (l List) Findings(plannedWork bool) []*v1.Finding {
 }
 
 func note(r *v1.Reason) *v1.Finding {
-	return &v1.Finding{Cause: r, Severity: Note, Subject: subject.Of(r)}
+	return &v1.Finding{Cause: r, Severity: Note, Subject: explain.Subject(r)}
 }
 
 // groups puts each problem with its cause, and causes that are alike together.
@@ -89,7 +88,7 @@ func (g *group) harm() int {
 	if g.severity == NoQuorum {
 		return math.MaxInt // the other findings may be old, and no command works
 	}
-	return harm.Of(g.effects...)
+	return explain.Harm(g.effects...)
 }
 
 // finding returns the finding of a group. unused is the advice of followers that the finding names, if it
@@ -103,14 +102,14 @@ func (g *group) finding() (f *v1.Finding, unused []*v1.Reason) {
 		Planned:  first.Planned && onlyPlanned(slices.Concat(g.causes, g.followers)),
 	}
 	f.Cause, f.Fix = first.Fix.of(merged(slice.Map(g.causes, (*Problem).shown)), len(g.effects) > 0)
-	f.Subject = subject.Of(f.GetCause())
+	f.Subject = explain.Subject(f.GetCause())
 
 	adding := slice.Filter(g.followers, func(p *Problem) bool { return len(p.Adds.Actions) > 0 || p.Adds.Next != nil })
 	slices.SortStableFunc(adding, func(a, b *Problem) int { return cmp.Compare(a.Adds.Rank, b.Adds.Rank) })
 	var chosen *Problem
 	for _, p := range adding {
 		f.Actions = append(f.Actions, slice.Map(p.Adds.Actions, withoutFix)...)
-		f.Subject.Members = append(f.Subject.Members, subject.Of(p.Cause).GetMembers()...)
+		f.Subject.Members = append(f.Subject.Members, explain.Subject(p.Cause).GetMembers()...)
 		if p.Adds.Next == nil {
 			continue
 		}

@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,7 +28,7 @@ func merged(all []*v1.Reason) *v1.Reason {
 	for _, name := range lists {
 		var names []string
 		for _, one := range all {
-			names = append(names, subject.Values(one, name)...)
+			names = append(names, explain.Values(one, name)...)
 		}
 		r = withArgument(r, name, reasons.List(Sorted(names)))
 	}
@@ -65,19 +64,19 @@ func effectsOf(causes, followers []*Problem) []*v1.Reason {
 	for _, p := range causes {
 		all = append(all, p.Effects...)
 	}
-	covered := Sorted(slices.Concat(slice.Map(all, subject.Services)...))
+	covered := Sorted(slices.Concat(slice.Map(all, explain.Services)...))
 	isOther := func(service string) bool { return !slices.Contains(covered, service) }
 	for _, p := range followers {
 		for _, effect := range p.Effects {
-			if others := slice.Filter(subject.Services(effect), isOther); len(others) > 0 && p.Severity >= Degraded {
+			if others := slice.Filter(explain.Services(effect), isOther); len(others) > 0 && p.Severity >= Degraded {
 				all = append(all, withArgument(effect, "services", reasons.List(others)))
 			}
 		}
 	}
-	if harm.Of(all...) > harm.Rank(reasons.EffectNone) {
+	if explain.Harm(all...) > explain.HarmOfCode(reasons.EffectNone) {
 		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return r.GetCode() == reasons.EffectNone })
 	}
-	slices.SortStableFunc(all, func(a, b *v1.Reason) int { return harm.Of(b) - harm.Of(a) })
+	slices.SortStableFunc(all, func(a, b *v1.Reason) int { return explain.Harm(b) - explain.Harm(a) })
 	return mergedServices(all)
 }
 

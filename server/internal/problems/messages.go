@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/explain"
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,7 +28,7 @@ func (l List) Messages() (all []*v1.Problem) {
 		m := &v1.Problem{
 			Number:      uint32(i + 1),
 			FollowsFrom: uint32(slices.Index(kept, l.from[p]) + 1),
-			Subject:     subject.Of(p.Cause),
+			Subject:     explain.Subject(p.Cause),
 			Severity:    p.Severity,
 			Planned:     p.Planned,
 		}

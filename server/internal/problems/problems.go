@@ -12,7 +12,7 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/internal/harm"
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -130,7 +130,7 @@ func Link(all []*Problem) List {
 	byKey := map[Key]*Problem{}
 	for _, p := range all {
 		for _, key := range p.Keys {
-			if known := byKey[key]; known == nil || harm.Of(p.Effects...) > harm.Of(known.Effects...) {
+			if known := byKey[key]; known == nil || explain.Harm(p.Effects...) > explain.Harm(known.Effects...) {
 				byKey[key] = p
 			}
 		}

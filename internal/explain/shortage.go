@@ -1,6 +1,4 @@
-// Package shortage says why a plan lacks nodes, and what the operator can do. The plan on the screen and
-// the leader's refusal both use it. It reads only codes and arguments. Its functions are pure.
-package shortage
+package explain
 
 import (
 	"cmp"
@@ -8,7 +6,6 @@ import (
 	"strings"
 
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,32 +23,32 @@ var steps = map[string]string{
 	reasons.NoUserGuard:      "repair what `roster status` names",
 }
 
-// Cause says whether there are too few nodes, or whether some are only unavailable.
-func Cause(plan *v1.Plan) string {
+// ShortageCause says whether there are too few nodes, or whether some are only unavailable.
+func ShortageCause(plan *v1.Plan) string {
 	if len(states(plan)) > 0 {
 		return "nodes that this topology needs are not available now"
 	}
 	return "there are too few nodes for this topology"
 }
 
-// Fix returns the next step.
-func Fix(plan *v1.Plan) string {
+// ShortageFix returns the next step.
+func ShortageFix(plan *v1.Plan) string {
 	var all []string
 	for _, r := range states(plan) {
-		node := cmp.Or(append(subject.Nodes(r), "NODE")...) // a shortage only counts its nodes
+		node := cmp.Or(append(Nodes(r), "NODE")...) // a shortage only counts its nodes
 		if step := strings.ReplaceAll(steps[r.GetCode()], "NODE", node); !slices.Contains(all, step) {
 			all = append(all, step)
 		}
 	}
-	if len(all) == 0 || len(Conflicts(plan)) > 0 {
+	if len(all) == 0 || len(ShortageConflicts(plan)) > 0 {
 		all = append(all, "add nodes, or change the pools")
 	}
 	return strings.Join(all, "; ")
 }
 
-// Conflicts returns the conflicts to show: those that stay when all nodes are available. Any other names
+// ShortageConflicts returns the conflicts to show: those that stay when all nodes are available. Any other names
 // only as many unavailable nodes as it needs, so the shortages explain it better.
-func Conflicts(plan *v1.Plan) []*v1.Conflict {
+func ShortageConflicts(plan *v1.Plan) []*v1.Conflict {
 	return slice.Filter(plan.GetConflicts(), func(c *v1.Conflict) bool {
 		return len(statesIn(c)) == 0 || len(plan.GetShortages()) == 0
 	})
@@ -74,7 +71,7 @@ func states(plan *v1.Plan) (all []*v1.Reason) {
 func statesIn(c *v1.Conflict) []*v1.Reason {
 	all := slice.Filter(c.GetReason().GetDetails(), isState)
 	for _, rule := range c.GetRules() {
-		if found := slice.Filter(subject.WithDetails(rule.GetText()), isState); len(found) > 0 {
+		if found := slice.Filter(WithDetails(rule.GetText()), isState); len(found) > 0 {
 			all = append(all, found[0])
 		}
 	}

@@ -1,7 +1,4 @@
-// Package waits says what ends each wait of a status: time, a repair or the operator. Members use it for
-// their answers, and the command line for those of members that send no problems. It is pure, and must
-// not know who waits, or for how long.
-package waits
+package explain
 
 import (
 	"slices"
@@ -10,7 +7,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/slice"
-	"roster/internal/subject"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -61,25 +57,25 @@ func Problems(s *v1.Status) []*v1.Problem {
 	if len(s.GetProblems()) > 0 {
 		return s.GetProblems()
 	}
-	all := slice.Map(s.GetSentences(), func(r *v1.Reason) *v1.Problem { return &v1.Problem{Cause: r, Subject: subject.Of(r)} })
-	Mark(all, s.GetRollout())
+	all := slice.Map(s.GetSentences(), func(r *v1.Reason) *v1.Problem { return &v1.Problem{Cause: r, Subject: Subject(r)} })
+	MarkWaits(all, s.GetRollout())
 	return all
 }
 
-// Mark fills in the field wait of each problem.
-func Mark(all []*v1.Problem, rollout *v1.Rollout) {
+// MarkWaits fills in the field wait of each problem.
+func MarkWaits(all []*v1.Problem, rollout *v1.Rollout) {
 	slowest := ByTime
 	for _, p := range all {
 		if !isAwaited(p.GetCause(), all, rollout) {
 			continue
 		}
-		p.Wait = Of(p.GetCause())
+		p.Wait = Wait(p.GetCause())
 		if p.GetWait().GetBlocks() {
 			slowest = max(slowest, p.GetWait().GetEndedBy())
 		}
 	}
 	for _, p := range all {
-		if p.GetWait() == nil && subject.Is(p.GetCause(), turns...) {
+		if p.GetWait() == nil && Is(p.GetCause(), turns...) {
 			p.Wait = &v1.Wait{EndedBy: slowest}
 		}
 	}
@@ -88,7 +84,7 @@ func Mark(all []*v1.Problem, rollout *v1.Rollout) {
 // isAwaited reports whether anything may wait for a cause. Status also names senders and queues that hold nothing.
 func isAwaited(r *v1.Reason, all []*v1.Problem, rollout *v1.Rollout) bool {
 	onItsNode := func(other *v1.Reason, codes ...string) bool {
-		return subject.Is(other, codes...) && other.GetArgs()["node"] == r.GetArgs()["node"]
+		return Is(other, codes...) && other.GetArgs()["node"] == r.GetArgs()["node"]
 	}
 	messagesAre := func(codes ...string) bool {
 		return slices.ContainsFunc(all, func(p *v1.Problem) bool {
@@ -104,14 +100,14 @@ func isAwaited(r *v1.Reason, all []*v1.Problem, rollout *v1.Rollout) bool {
 	return true
 }
 
-// Of returns what ends the wait for a cause, or nil if the cause alone does not tell.
-func Of(r *v1.Reason) *v1.Wait {
-	heldMove := subject.Is(r, reasons.MoveHeld, reasons.StartsWaitForNode, reasons.UsersMove, reasons.UsersOffline)
+// Wait returns what ends the wait for a cause, or nil if the cause alone does not tell.
+func Wait(r *v1.Reason) *v1.Wait {
+	heldMove := Is(r, reasons.MoveHeld, reasons.StartsWaitForNode, reasons.UsersMove, reasons.UsersOffline)
 	heldMail := r.GetCode() == reasons.QueueLeft && r.GetArgs()["held"] != ""
 	if heldMail || r.GetCode() == reasons.RolloutPaused {
 		return &v1.Wait{EndedBy: ByOperator, Blocks: true}
 	}
-	if heldMove && subject.Has(r, decisions...) {
+	if heldMove && Has(r, decisions...) {
 		return &v1.Wait{EndedBy: ByOperator, Blocks: true}
 	}
 	if goesOn, frozenUntil := workIn(r); goesOn {
@@ -127,9 +123,9 @@ func Of(r *v1.Reason) *v1.Wait {
 // LacksANode reports whether a wait needs another node, and not another result of a check.
 func LacksANode(r *v1.Reason) bool {
 	if r.GetCode() == reasons.FloorBroken {
-		return subject.Has(r, reasons.FloorShort)
+		return Has(r, reasons.FloorShort)
 	}
-	return subject.Is(r, lacks...)
+	return Is(r, lacks...)
 }
 
 func needsRepair(r *v1.Reason) bool {
@@ -139,9 +135,9 @@ func needsRepair(r *v1.Reason) bool {
 	case reasons.VerifyAwaited:
 		return r.GetArgs()["stuck"] != ""
 	case reasons.UsersMove, reasons.UsersOffline:
-		return subject.Has(r, keepUsers...)
+		return Has(r, keepUsers...)
 	}
-	return LacksANode(r) || subject.Is(r, faults...)
+	return LacksANode(r) || Is(r, faults...)
 }
 
 // workIn reports whether a cause has work that no decision forbids. If freezes hold all of that work, it
@@ -151,8 +147,8 @@ func workIn(r *v1.Reason) (found bool, frozenUntil *timestamppb.Timestamp) {
 		return true, nil
 	}
 	var ends []time.Time
-	for _, part := range subject.WithDetails(r) {
-		if subject.Is(part, work...) && !subject.Has(part, decisions...) {
+	for _, part := range WithDetails(r) {
+		if Is(part, work...) && !Has(part, decisions...) {
 			ends = append(ends, freezeEnd(part))
 		}
 	}
@@ -168,7 +164,7 @@ func workIn(r *v1.Reason) (found bool, frozenUntil *timestamppb.Timestamp) {
 
 // freezeEnd returns when the last freeze in a reason ends, or the zero time.
 func freezeEnd(r *v1.Reason) (last time.Time) {
-	for _, part := range subject.WithDetails(r) {
+	for _, part := range WithDetails(r) {
 		if part.GetCode() != reasons.Frozen {
 			continue
 		}

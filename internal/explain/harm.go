@@ -1,6 +1,4 @@
-// Package harm compares effects on users, and gives the first words of a status. It is pure, and must not
-// decide what is wrong.
-package harm
+package explain
 
 import (
 	"slices"
@@ -26,24 +24,24 @@ var effects = []string{
 	reasons.EffectUnserved,
 }
 
-// Rank is greater for a worse effect. It is 0 for any other code.
-func Rank(code string) int { return slices.Index(effects, code) + 1 }
+// HarmOfCode is greater for a worse effect. It is 0 for any other code.
+func HarmOfCode(code string) int { return slices.Index(effects, code) + 1 }
 
-// Of returns the rank of the worst among some effects.
-func Of(all ...*v1.Reason) int { return Rank(Worst(all...).GetCode()) }
+// Harm returns the rank of the worst among some effects.
+func Harm(all ...*v1.Reason) int { return HarmOfCode(WorstEffect(all...).GetCode()) }
 
-// Worst returns the first of the worst effects, or nil.
-func Worst(all ...*v1.Reason) (worst *v1.Reason) {
+// WorstEffect returns the first of the worst effects, or nil.
+func WorstEffect(all ...*v1.Reason) (worst *v1.Reason) {
 	for _, effect := range all {
-		if Rank(effect.GetCode()) > Rank(worst.GetCode()) {
+		if HarmOfCode(effect.GetCode()) > HarmOfCode(worst.GetCode()) {
 			worst = effect
 		}
 	}
 	return worst
 }
 
-// Among reports whether one of some effects has one of the codes.
-func Among(all []*v1.Reason, codes ...string) bool {
+// AnyIs reports whether one of some effects has one of the codes.
+func AnyIs(all []*v1.Reason, codes ...string) bool {
 	return slices.ContainsFunc(all, func(r *v1.Reason) bool { return slices.Contains(codes, r.GetCode()) })
 }
 
@@ -67,6 +65,6 @@ func lacksNodes(s *v1.Status) bool {
 		}
 	}
 	return slices.ContainsFunc(s.GetFindings(), func(f *v1.Finding) bool {
-		return Among(f.GetEffects(), reasons.EffectUnserved, reasons.MailboxesAway)
+		return AnyIs(f.GetEffects(), reasons.EffectUnserved, reasons.MailboxesAway)
 	})
 }

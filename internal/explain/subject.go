@@ -1,5 +1,4 @@
-// Package subject says what a reason is about. It reads codes and arguments, and never a text. It is pure.
-package subject
+package explain
 
 import (
 	"cmp"
@@ -9,8 +8,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Of returns the subject that the arguments of a reason name.
-func Of(r *v1.Reason) *v1.Subject {
+// Subject returns the subject that the arguments of a reason name.
+func Subject(r *v1.Reason) *v1.Subject {
 	args := r.GetArgs()
 	return &v1.Subject{
 		Nodes:    Nodes(r),
