@@ -11,7 +11,6 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/fsm/topology"
-	"roster/internal/thousands"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -72,7 +71,7 @@ func (sh *shell) warnOfNumbers(name string, source []byte) {
 	if _, err := topology.Parse(name, source); err != nil {
 		return // the command reports its faults
 	}
-	for _, text := range reasons.Texts(thousands.Warnings(source)) {
+	for _, text := range reasons.Texts(numberWarnings(source)) {
 		say(sh.err, "Warning: %s: %s.", name, text)
 	}
 }

@@ -1,6 +1,4 @@
-// Package thousands finds the numbers of a YAML file whose point may be meant as a mark between
-// thousands. Such a file is valid, so the result is a warning. The package must not know the keys of files.
-package thousands
+package main
 
 import (
 	"regexp"
@@ -15,14 +13,15 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// twofold matches numbers such as 2.000 and 1.500. A decimal does not need the last zero.
-var twofold = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{2}0$`)
+// ambiguousNumber matches numbers such as 2.000 and 1.500. A decimal does not need the last zero.
+var ambiguousNumber = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{2}0$`)
 
-// Warnings says how each such number is read. strictyaml must have accepted the file, which bounds its size.
-func Warnings(source []byte) (all []*v1.Reason) {
+// numberWarnings says how each number of a YAML file is read whose point may be meant as a mark between
+// thousands. strictyaml must have accepted the file, which bounds its size.
+func numberWarnings(source []byte) (all []*v1.Reason) {
 	text := strings.ReplaceAll(string(strictyaml.UTF8(source)), "\r\n", "\n")
 	for _, t := range lexer.Tokenize(strings.TrimPrefix(text, "\ufeff")) {
-		if t.Type != token.FloatType || !twofold.MatchString(t.Value) {
+		if t.Type != token.FloatType || !ambiguousNumber.MatchString(t.Value) {
 			continue
 		}
 		decimal := strings.TrimSuffix(strings.TrimRight(t.Value, "0"), ".")

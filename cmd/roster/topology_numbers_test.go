@@ -1,4 +1,4 @@
-package thousands
+package main
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ func TestOnlyANumberThatMayMeanThousandsGetsAWarning(t *testing.T) {
 		`version: "2.500" # or 3.000`:                 "",
 	} {
 		var got []string
-		for _, w := range Warnings([]byte(source)) {
+		for _, w := range numberWarnings([]byte(source)) {
 			got = append(got, w.GetArgs()["line"], w.GetArgs()["decimal"], w.GetArgs()["thousands"])
 		}
 		if strings.Join(got, " ") != want {
