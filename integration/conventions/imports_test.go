@@ -166,8 +166,8 @@ func TestImportsRunDownwards(t *testing.T) {
 		}
 		for _, imp := range s.file.Imports {
 			path, _ := strconv.Unquote(imp.Path.Value)
-			if path == "github.com/hashicorp/raft" && !within(s.dir, "server/raftnode") && s.dir != "internal/memraft" {
-				t.Errorf("%s/%s imports hashicorp/raft: only server/raftnode and its network in memory know it", s.dir, s.name)
+			if path == "github.com/hashicorp/raft" && !within(s.dir, "server/raftnode") {
+				t.Errorf("%s/%s imports hashicorp/raft: only server/raftnode knows it", s.dir, s.name)
 			}
 			target, ours := strings.CutPrefix(path, "roster/")
 			if !ours {

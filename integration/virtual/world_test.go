@@ -15,7 +15,6 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
-	"roster/internal/memraft"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
@@ -77,7 +76,8 @@ const checkInterval = 2 * time.Second
 func newWorld(s story.Story, dir string) *world {
 	w := &world{story: s, dir: dir, net: wire.New(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
 	w.issuer = sync.OnceValue(w.newIssuer)
-	w.raft = (*raftnode.Memory)(memraft.New(func(port *raft.InmemTransport) raft.Transport { return raftPort{port, w} }))
+	w.raft = raftnode.NewMemory()
+	w.raft.Wrap = func(port *raft.InmemTransport) raft.Transport { return raftPort{port, w} }
 	w.markers = map[string]*markerStore{}
 	w.busy = map[story.Verb]bool{}
 	w.ctx, w.end = context.WithCancel(context.Background())
