@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

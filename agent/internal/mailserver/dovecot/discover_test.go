@@ -2,11 +2,14 @@ package dovecot
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/agent/internal/mailserver/discover"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 const leftOut = discovertest.LeftOut
@@ -42,7 +45,15 @@ func TestAPortOfDovecotGetsTheServiceThatItsSettingsShow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			discovertest.Want(t, at, ports)
+			discovertest.Want(t, discoveryWith(at), ports)
 		})
+	}
+}
+
+func discoveryWith(at discover.Offers) discovertest.Discover {
+	return func(listener netip.AddrPort, host []string) (*filev1.DaemonConfig, []string) {
+		d := &discover.Daemon{Config: &filev1.DaemonConfig{}, Listens: []netip.AddrPort{listener}}
+		d.AddEndpoints(at, host)
+		return d.Config, d.Notes
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon/command"
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"

@@ -1,10 +1,11 @@
 package postfix
 
 import (
+	"net/netip"
 	"testing"
 
 	"roster/agent/internal/mailserver/discover"
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -103,7 +104,15 @@ func TestAPortOfPostfixGetsTheServiceThatItsSettingsShow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			discovertest.Want(t, at, layout.ports)
+			discovertest.Want(t, discoveryWith(at), layout.ports)
 		})
+	}
+}
+
+func discoveryWith(at discover.Offers) discovertest.Discover {
+	return func(listener netip.AddrPort, host []string) (*filev1.DaemonConfig, []string) {
+		d := &discover.Daemon{Config: &filev1.DaemonConfig{}, Listens: []netip.AddrPort{listener}}
+		d.AddEndpoints(at, host)
+		return d.Config, d.Notes
 	}
 }

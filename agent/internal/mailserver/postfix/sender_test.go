@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 )

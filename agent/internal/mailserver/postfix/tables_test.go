@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"roster/agent/check"
-	"roster/agent/internal/mailserver/discover/discovertest"
+	"roster/integration/rig/discovertest"
 	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"

@@ -1,4 +1,4 @@
-// Package discovertest has what the tests of each mail server's discovery share. Only tests may import it.
+// Package discovertest has what the tests of each mail server's discovery share.
 package discovertest
 
 import (
@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/internal/mailserver/discover"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,8 +30,11 @@ func Write(t *testing.T, dir, name, text string) string {
 	return path
 }
 
-// Want compares the offers of a daemon with the ports.
-func Want(t *testing.T, at discover.Offers, ports []Port) {
+// Discover returns the config and the notes for a daemon with one listener, on a host with some addresses.
+type Discover func(listener netip.AddrPort, host []string) (*filev1.DaemonConfig, []string)
+
+// Want compares what discovery says with the ports.
+func Want(t *testing.T, discover Discover, ports []Port) {
 	t.Helper()
 	for _, p := range ports {
 		listener, want := p[0], p[2]
@@ -40,10 +42,9 @@ func Want(t *testing.T, at discover.Offers, ports []Port) {
 		if err != nil {
 			address = netip.MustParseAddrPort("0.0.0.0:" + listener)
 		}
-		d := &discover.Daemon{Config: &filev1.DaemonConfig{}, Listens: []netip.AddrPort{address}}
-		d.AddEndpoints(at, []string{"192.0.2.1"})
-		got := strings.Join(d.Notes, "; ")
-		for _, s := range d.Config.GetServices() {
+		config, notes := discover(address, []string{"192.0.2.1"})
+		got := strings.Join(notes, "; ")
+		for _, s := range config.GetServices() {
 			e := s.GetEndpoints()[0]
 			got = s.GetName() + map[v1.Tls]string{v1.Tls_TLS_STARTTLS: " starttls", v1.Tls_TLS_IMPLICIT: " implicit"}[e.GetTls()] + []string{"", " v1", " v2"}[e.GetProxyProtocol()]
 		}
