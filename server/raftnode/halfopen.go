@@ -26,9 +26,12 @@ type halfOpenGuard struct {
 
 // call sends a heartbeat or a vote request, which a healthy member answers at once. It
 // retries if the request failed because closeOld closed the connection.
-func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
+//
+// This member has waited for an answer since a given time. After a retry, call returns the time of the
+// retry instead: a wait at a dead connection does not show that the other member is slow.
+func (r halfOpenGuard) call(id raft.ServerID, since time.Time, call func() error) (waitedSince time.Time, _ error) {
 	if r.closeOld == nil {
-		return call() // this transport has no connections
+		return since, call() // this transport has no connections
 	}
 	var late atomic.Bool
 	asked := time.Now()
@@ -42,9 +45,10 @@ func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 		if err == nil || !errors.Is(err, net.ErrClosed) && !late.Swap(false) {
 			break
 		}
+		since = time.Now()
 		err = call()
 	}
-	return err
+	return since, err
 }
 
 // closeOld closes the connections to address that are older than the time made.

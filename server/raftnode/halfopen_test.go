@@ -83,6 +83,8 @@ func TestOneSilentConnectionEndsAllThatAreAsOld(t *testing.T) {
 			return w.RequestPreVote("m", "m", &raft.RequestPreVoteRequest{Term: 1}, &raft.RequestPreVoteResponse{})
 		}
 		answer := func(rpc raft.RPC) { rpc.Respond(&raft.RequestPreVoteResponse{Term: 1, Granted: true}, nil) }
+		var lastWait atomic.Int64
+		w.answered = func(_ raft.ServerID, since time.Time) { lastWait.Store(int64(time.Since(since))) }
 		w.allowVoting()
 
 		// The pool is full of connections.
@@ -106,6 +108,9 @@ func TestOneSilentConnectionEndsAllThatAreAsOld(t *testing.T) {
 		must(t, <-answers)
 		if waited := time.Since(began); waited != time.Second || p.dials != connsPerPeer+1 || len(p.conns) != 1 {
 			t.Errorf("an answer after %s, %d connections were made and %d are left", waited, p.dials, len(p.conns))
+		}
+		if wait := time.Duration(lastWait.Load()); wait != 0 {
+			t.Errorf("the member answered at once, but counts as late by %s; that lengthens the next election", wait)
 		}
 	})
 }

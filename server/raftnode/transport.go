@@ -91,7 +91,7 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 	send := func() error { return w.Transport.AppendEntries(id, target, args, resp) }
 	var err error
 	if heartbeat(args) {
-		err = w.halfOpen.call(id, send)
+		since, err = w.halfOpen.call(id, since, send)
 	} else {
 		err = w.whileBusy(id, send)
 	}

@@ -2,6 +2,7 @@ package raftnode
 
 import (
 	"errors"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -24,10 +25,14 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 	ask := func() error {
 		w.restartWait(id)
 		request := *args
-		return w.askForVote(id, args.Term, &request.RPCHeader, func() (bool, error) {
+		since, err := w.askForVote(id, args.Term, &request.RPCHeader, func() (bool, error) {
 			err := t.RequestPreVote(id, target, &request, resp)
 			return resp.Granted, err
 		})
+		if err == nil {
+			w.answered(id, since)
+		}
+		return err
 	}
 	err := ask()
 	if err == nil && !resp.Granted && resp.Term <= args.Term && w.askAgain() {
@@ -42,20 +47,26 @@ func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerA
 		return errPeersNotQueried
 	}
 	request := *args
-	return w.askForVote(id, args.Term, &request.RPCHeader, func() (bool, error) {
+	// The other member writes a vote to its disk, and goes on with that during a retry. So the whole wait counts.
+	since := w.recordRequest(id, args.Term)
+	_, err := w.askForVote(id, args.Term, &request.RPCHeader, func() (bool, error) {
 		err := w.Transport.RequestVote(id, target, &request, resp)
 		return resp.Granted, err
 	})
+	if err == nil {
+		w.answered(id, since)
+	}
+	return err
 }
 
-// askForVote sends a vote request or a pre-vote request, which has the given header.
+// askForVote sends a vote request or a pre-vote request, which has the given header. It returns since
+// when this member has waited at a connection that works.
 //
 // The library refuses a candidate whose promotion the peer has missed. If only that candidate has the
 // newest entries, every election fails. So askForVote repeats a refused request with the peer's own
 // id. The library uses the id only for that check: it stores a vote by the candidate's address.
-func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, header *raft.RPCHeader, send func() (granted bool, err error)) error {
-	since := w.recordRequest(id, term)
-	err := w.halfOpen.call(id, func() error {
+func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, header *raft.RPCHeader, send func() (granted bool, err error)) (time.Time, error) {
+	since, err := w.halfOpen.call(id, w.recordRequest(id, term), func() error {
 		granted, err := send()
 		if err == nil && !granted {
 			header.ID = []byte(id)
@@ -65,11 +76,10 @@ func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, header 
 	})
 	if err != nil {
 		w.restartWait(id)
-		return err
+		return since, err
 	}
 	w.recordAnswer(id)
-	w.answered(id, since)
-	return nil
+	return since, nil
 }
 
 func (w *ackTrackingTransport) allowVoting() { w.allowOnce.Do(func() { close(w.votingAllowed) }) }
