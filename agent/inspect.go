@@ -14,10 +14,10 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
-	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/measure"
 	"roster/agent/internal/watch/mailcert"
 	"roster/agent/probe"
@@ -50,11 +50,11 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		if err := os.MkdirAll(spec.Dir, 0o700); err != nil {
 			return nil, err
 		}
-		switch d.GetDriver() {
-		case DriverProcess:
+		if d.GetDriver() == DriverProcess {
 			copyRecord(own, spec)
-		case DriverStalwart:
-			copyFile(own, spec, stalwart.InheritedFile)
+		}
+		for _, name := range known.DriverFiles(d) {
+			copyFile(own, spec, name)
 		}
 		copyFile(own, spec, mailcert.RecordFile)
 		copyFile(own, spec, mailcert.TrustFile)

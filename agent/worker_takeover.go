@@ -6,7 +6,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
 	"roster/agent/internal/host/formerunit"
-	"roster/agent/internal/mailserver/stalwart/takeover"
+	"roster/agent/internal/mailserver"
 	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -19,7 +19,7 @@ func (w *worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 	if unit := config.FormerUnit(d); unit != "" {
 		w.formerUnit = formerunit.Named(unit)
 	}
-	w.withoutHeader = takeover.WithoutHeader(spec.Dir)
+	w.withoutHeader = mailserver.WithoutHeader(spec.Dir)
 	w.claimHeader()
 }
 

@@ -32,6 +32,8 @@ type Home struct {
 	Executables, Scripts []string
 	// HeaderOptional and NoHeaderHint are those of probe.Prober.
 	HeaderOptional, NoHeaderHint bool
+	// DriverFiles are the files in a daemon's folder that the server's own driver needs for an observation.
+	DriverFiles []string
 }
 
 // Server is the mail server of one daemon. It lists what can answer for it, such as its driver and the

@@ -45,6 +45,14 @@ func As[T any](d *filev1.DaemonConfig) (T, bool) {
 	return mailserver.As[T](Server(mailserver.Daemon{Config: d}))
 }
 
+// DriverFiles returns the files that a daemon's driver needs for an observation, if its home has that driver.
+func DriverFiles(d *filev1.DaemonConfig) []string {
+	if h := Home(d); h.Name == d.GetDriver() {
+		return h.DriverFiles
+	}
+	return nil
+}
+
 // Discoverers returns the servers that can be discovered, by name.
 func Discoverers() map[string]mailserver.Discoverer {
 	all := make(map[string]mailserver.Discoverer)
