@@ -24,7 +24,6 @@ var ErrBlocked = errors.New("Stalwart takes no mail any more: restart it")
 // container. Foreign adds the check and the counts to that driver, and waits for deliveries
 // before a stop. It changes none of Stalwart's settings, so outbound SMTP is always on.
 type Foreign struct {
-	*partOffer
 	inner daemon.Driver
 	d     *Driver // has no process of its own
 }
@@ -42,7 +41,8 @@ func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sha
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	d := &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}
-	return &Foreign{checkpart.NewOffer(d.checkParts()), inner, d}, nil
+	d.parts = d.checkParts()
+	return &Foreign{inner, d}, nil
 }
 
 // Set passes the set to the inner driver. Before a stop, it waits for deliveries.
@@ -101,6 +101,9 @@ func (f *Foreign) Check(ctx context.Context) error { return f.d.Check(ctx) }
 
 // HealthCheck is like Driver.HealthCheck.
 func (f *Foreign) HealthCheck() check.Config { return f.d.HealthCheck() }
+
+// Parts is like Driver.Parts.
+func (f *Foreign) Parts() []checkpart.Part { return f.d.Parts() }
 
 // Bans is like Driver.Bans.
 func (f *Foreign) Bans(ctx context.Context) (Bans, error) { return f.d.Bans(ctx) }

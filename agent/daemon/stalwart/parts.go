@@ -12,11 +12,11 @@ import (
 	"roster/internal/hearing"
 )
 
-// partOffer passes the parts to Stalwart's home.
-type partOffer = checkpart.Offer
-
 // markerName is the name of what the parts keep in Stalwart.
 const markerName = "roster-check"
+
+// Parts returns the parts of the default check.
+func (d *Driver) Parts() []checkpart.Part { return d.parts }
 
 // checkParts returns the parts that run beside HealthCheck, which only reads. A write that leaves
 // something behind until it expires has a longer interval.

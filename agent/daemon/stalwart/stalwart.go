@@ -61,7 +61,6 @@ const runner = "stalwart"
 
 // Driver runs one Stalwart.
 type Driver struct {
-	*partOffer
 	config *filev1.StalwartConfig
 	// overlap is true if a new process can take over from the old one without an interruption.
 	overlap bool
@@ -75,6 +74,7 @@ type Driver struct {
 	// onePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
 	// and closes them with rules for their URL paths.
 	onePort bool
+	parts   []checkpart.Part
 
 	// sends is true if the process should deliver mail to other servers.
 	sends atomic.Bool
@@ -117,7 +117,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
 	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
-	d.partOffer = checkpart.NewOffer(d.checkParts())
+	d.parts = d.checkParts()
 	facts, err := ReadFacts(c.GetConfig())
 	d.facts, d.version = facts, v015{d}
 	d.overlap = facts.SharedStore && !restart

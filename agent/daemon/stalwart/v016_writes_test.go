@@ -18,7 +18,7 @@ import (
 var writeParts = []string{checkpart.StoreWrite, checkpart.MemoryWrite, checkpart.BlobWrite}
 
 func (n *node) try(driver any, part string, attempt checkpart.Attempt) error {
-	for _, p := range checkpart.OfferedBy(driver) {
+	for _, p := range driver.(interface{ Parts() []checkpart.Part }).Parts() {
 		if p.Name == part {
 			return p.Try(n.Context(), attempt)
 		}

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"roster/agent/daemon"
 	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
@@ -28,13 +29,18 @@ import (
 var Home = mailserver.Home{
 	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{driver.InheritedFile},
 	Describes: func(d *filev1.DaemonConfig) bool { return d.GetStalwart() != nil },
-	New:       func(d mailserver.Daemon) any { return server{checkpart.OfferedBy(d.Driver)} },
+	New:       func(d mailserver.Daemon) any { return server{d.Driver} },
 }
 
-type server struct{ parts []checkpart.Part }
+type server struct{ driver daemon.Driver }
 
-// CheckParts returns the parts of the driver.
-func (s server) CheckParts() []checkpart.Part { return s.parts }
+// CheckParts implements mailserver.Checker. The parts need Stalwart's API, so only its own drivers have them.
+func (s server) CheckParts() []checkpart.Part {
+	if own, has := s.driver.(interface{ Parts() []checkpart.Part }); has {
+		return own.Parts()
+	}
+	return nil
+}
 
 func (server) Runs(program string, _ []string) bool {
 	return filepath.Base(program) == "stalwart" || filepath.Base(program) == "stalwart-mail"
