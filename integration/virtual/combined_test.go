@@ -87,7 +87,7 @@ func (c combined) addTo(cfg *agent.Config) {
 	cfg.Daemons = append(cfg.Daemons, config)
 	cfg.Drivers[combinedName] = c
 	if c[0].h.w.story.Has(story.Deafen) {
-		cfg.Drivers[combinedName] = newSubscribing(c)
+		cfg.Drivers[combinedName] = &subscribing{combined: c}
 	}
 }
 

@@ -10,8 +10,6 @@ import (
 	"roster/agent/daemon"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/internal/health/checkpart"
-	"roster/internal/hearing"
 	"roster/proto/pause"
 )
 
@@ -32,7 +30,7 @@ type subscription struct {
 	cached   string
 	cachedBy int64
 	// record is the agent's file.
-	record hearing.Record
+	record []byte
 }
 
 // deafen makes processes deaf. Those that still run at its end recover.
@@ -53,46 +51,45 @@ func (w *world) deafen(s story.Step) {
 	})
 }
 
-// subscribing is a combined driver with the real part hearing.
+// subscribing is a combined driver for which the agent runs the real part hearing. The agent's package
+// mailserver/simulated describes its methods.
 type subscribing struct {
 	combined
-	part *hearing.Part
+	observe func(*daemon.Observation)
+	repair  func(context.Context)
 }
 
-func newSubscribing(c combined) subscribing {
-	part := &hearing.Part{Node: c[0].h.ID, Times: hearing.UsualTimes}
-	part.Recall(c[0].h.subscription.record)
-	return subscribing{c, part}
+func (s *subscribing) RepairWith(observe func(*daemon.Observation), repair func(context.Context)) {
+	s.observe, s.repair = observe, repair
 }
 
-func (s subscribing) process() subscriber {
-	p := subscriber{d: s.combined[0]}
+func (s *subscribing) Subscriber() any {
+	p := subscriber{d: s.combined[0], all: s.combined}
 	p.d.h.w.locked(func() { p.pid = s.pid() })
 	return p
 }
 
-func (s subscribing) CheckParts() []checkpart.Part {
+func (s *subscribing) LoadRecord() (record []byte) {
 	h := s.combined[0].h
-	try := func(ctx context.Context, attempt checkpart.Attempt) error {
-		defer h.w.locked(func() { h.subscription.record = s.part.Record() })
-		return s.part.Try(ctx, s.process(), attempt)
-	}
-	return append(s.combined.CheckParts(), checkpart.Part{Name: checkpart.Hearing, Try: try, MayNotFit: true})
+	h.w.locked(func() { record = h.subscription.record })
+	return record
 }
 
-func (s subscribing) Observe(ctx context.Context) (daemon.Observation, error) {
+func (s *subscribing) SaveRecord(record []byte) {
+	h := s.combined[0].h
+	h.w.locked(func() { h.subscription.record = record })
+}
+
+func (s *subscribing) Observe(ctx context.Context) (daemon.Observation, error) {
 	o, err := s.combined.Observe(ctx)
-	o.Unfinished = s.part.IsDue(s.process())
-	if n := s.part.Notice(); n != nil {
-		o.Notices = append(o.Notices, daemon.Notice{Notice: n})
-	}
+	s.observe(&o)
 	return o, err
 }
 
-func (s subscribing) Set(ctx context.Context, want daemon.Set) error {
+func (s *subscribing) Set(ctx context.Context, want daemon.Set) error {
 	err := s.combined.Set(ctx, want)
-	if p := s.process(); err == nil && s.part.IsDue(p) {
-		s.part.Replace(ctx, p, func() error { return s.replace(ctx, p) })
+	if err == nil {
+		s.repair(ctx)
 	}
 	return err
 }
@@ -100,19 +97,19 @@ func (s subscribing) Set(ctx context.Context, want daemon.Set) error {
 // replacementTakes is the time until the old process has ended. The ports stay open.
 const replacementTakes = 15 * time.Second
 
-func (s subscribing) replace(ctx context.Context, old subscriber) error {
-	h := old.d.h
-	s.note(judge.Replaces)
-	defer s.note(judge.Replaced)
+func (s subscriber) Replace(ctx context.Context) error {
+	h := s.d.h
+	s.all.note(judge.Replaces)
+	defer s.all.note(judge.Replaced)
 	h.w.log.happens("replaced", h.ID)
 	pause.For(ctx, replacementTakes)
-	return old.do(func(*markerStore) error {
+	return s.do(func(*markerStore) error {
 		var oldEnded chan struct{}
 		ended := make(chan struct{})
-		for _, d := range s.combined {
+		for _, d := range s.all {
 			if d.running {
 				oldEnded = d.ended
-				d.pid, d.ended, d.sessions = old.pid+100, ended, nil
+				d.pid, d.ended, d.sessions = s.pid+100, ended, nil
 			}
 		}
 		close(oldEnded)
@@ -120,9 +117,12 @@ func (s subscribing) replace(ctx context.Context, old subscriber) error {
 	})
 }
 
-// subscriber implements hearing.Process.
+var errStoreLost = errors.New("its store has failed")
+
+// subscriber is the process with the services all. d is the first of them.
 type subscriber struct {
 	d   *mailDaemon
+	all combined
 	pid int64
 }
 
@@ -133,7 +133,7 @@ func (s subscriber) do(call func(*markerStore) error) error {
 		case s.pid == 0 || s.pid != d.h.combined().pid():
 			return errGone
 		case d.lacksStore() || d.suffers(hung):
-			return hearing.ErrStore
+			return errStoreLost
 		}
 		markers := d.h.w.markers
 		markers[d.store()] = cmp.Or(markers[d.store()], new(markerStore))
@@ -142,20 +142,20 @@ func (s subscriber) do(call func(*markerStore) error) error {
 }
 
 func (s subscriber) ID() string { return fmt.Sprint(s.pid) }
-func (subscriber) Kept() string { return "" }
-func (subscriber) Fix() string  { return "run `roster maintenance run`" }
 
-func (s subscriber) View(_ context.Context, first string) (view hearing.View, _ error) {
-	err := s.do(func(store *markerStore) error {
+func (subscriber) LostStore(err error) bool { return errors.Is(err, errStoreLost) }
+
+func (s subscriber) Marker(_ context.Context, first string) (stored, cached string, err error) {
+	err = s.do(func(store *markerStore) error {
 		store.marker = cmp.Or(store.marker, first)
 		own := &s.d.h.subscription
 		if own.cachedBy != s.pid || !s.d.h.has(deaf(s.pid), noSubscription) {
 			own.cached, own.cachedBy = store.marker, s.pid
 		}
-		view = hearing.View{Stored: store.marker, Cached: own.cached}
+		stored, cached = store.marker, own.cached
 		return nil
 	})
-	return view, err
+	return stored, cached, err
 }
 
 func (s subscriber) Change(_ context.Context, text string) error {

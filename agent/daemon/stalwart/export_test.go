@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/process"
-	"roster/internal/hearing"
+	"roster/agent/internal/mailserver/stalwart/hearing"
 )
 
 // Prepare prepares a start, and calls start with the variables of the process.

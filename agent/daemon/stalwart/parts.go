@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"roster/agent/check"
+	"roster/agent/internal/mailserver/stalwart/hearing"
 	"roster/internal/health/checkpart"
-	"roster/internal/hearing"
 )
 
 // markerName is the name of what the parts keep in Stalwart.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/mailserver/stalwart/hearing"
 	"roster/internal/health/checkpart"
-	"roster/internal/hearing"
 )
 
 // turnRole is hearing.Lock. Stalwart refuses a second role with this name.

@@ -7,11 +7,11 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart/hearing"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
-	"roster/internal/hearing"
 )
 
 // startPeer runs a second process on the node's stores. The test changes the marker through it.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"roster/internal/hearing"
+	"roster/agent/internal/mailserver/stalwart/hearing"
 )
 
 // The marker is the description of a group without members or permissions. See package hearing.

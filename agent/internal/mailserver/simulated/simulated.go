@@ -25,6 +25,9 @@ func Server(d mailserver.Daemon, checks map[string]func(context.Context) error) 
 	if driver, has := d.Driver.(userDriver); has {
 		all = append(all, withUsers{driver, d.Spec.Dir})
 	}
+	if driver, has := d.Driver.(hearingDriver); has {
+		all = append(all, newWithHearing(driver, d.Spec.Node))
+	}
 	return all
 }
 

@@ -7,6 +7,6 @@ import (
 )
 
 func TestTheRecordOfEachReleaseIsReadWhole(t *testing.T) {
-	sinceSchema4 := frozen.Schemas(t, "../..")[3:]
+	sinceSchema4 := frozen.Schemas(t, "../../../../..")[3:]
 	frozen.ReadsWhole[Record](t, sinceSchema4, "/var/lib/roster/agent/daemons/calendars/check-place.json")
 }
