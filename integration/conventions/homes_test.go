@@ -10,8 +10,8 @@ import (
 
 const homesFolder = "agent/internal/mailserver/"
 
-// homes are the mail servers that have a preset.
-var homes = []string{"apache", "cyrus", "dovecot", "postfix", "radicale"}
+// homes are the mail servers that Roster knows.
+var homes = []string{"apache", "cyrus", "dovecot", "postfix", "radicale", "stalwart"}
 
 // toolFolders has the only folder that may run each tool.
 var toolFolders = map[string]string{
@@ -19,13 +19,35 @@ var toolFolders = map[string]string{
 	"doveconf": "dovecot/doveconf", "doveadm": "dovecot",
 }
 
-// mayNameHomes are the other files that may import a home.
+// mayNameHomes are the other files and folders that may name or import each home.
 var mayNameHomes = []string{
-	"agent/internal/mailserver/known/known.go", "agent/internal/mailserver/simulated/simulated.go", "agent/daemon/preset/released.go",
+	"agent/internal/mailserver/known/known.go", "agent/internal/mailserver/simulated", "agent/daemon/preset/released.go",
 }
 
-func isInAHome(dir string) bool {
-	return slices.ContainsFunc(homes, func(home string) bool { return within(dir, homesFolder+home) })
+// mayNameStalwart may also name that home, which has a driver of its own.
+var mayNameStalwart = []string{
+	"agent/internal/config/drivers.go", // the table of drivers
+	"agent/daemon/stalwart",            // the driver's released names
+	"agent/setup.go",                   // the command line's way to a takeover
+}
+
+// homeOf returns the home that contains a folder, or "".
+func homeOf(dir string) string {
+	for _, home := range homes {
+		if within(dir, homesFolder+home) {
+			return home
+		}
+	}
+	return ""
+}
+
+// mayName reports whether a file may name or import a home.
+func mayName(file, home string) bool {
+	isIn := func(place string) bool { return within(file, place) }
+	if homeOf(file) != "" || slices.ContainsFunc(mayNameHomes, isIn) {
+		return true
+	}
+	return home == "stalwart" && slices.ContainsFunc(mayNameStalwart, isIn)
 }
 
 func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
@@ -34,7 +56,6 @@ func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
 			continue
 		}
 		file := s.dir + "/" + s.name
-		isOutside := !isInAHome(s.dir) && !slices.Contains(mayNameHomes, file)
 		for node := range ast.Preorder(s.file) {
 			literal, is := node.(*ast.BasicLit)
 			if !is {
@@ -44,8 +65,11 @@ func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
 			if folder, isTool := toolFolders[text]; isTool && !within(s.dir, homesFolder+folder) {
 				t.Errorf("%s runs %s: only %s may", file, text, homesFolder+folder)
 			}
-			namesHome := slices.Contains(homes, text) || isInAHome(strings.TrimPrefix(text, "roster/"))
-			if namesHome && isOutside {
+			named := homeOf(strings.TrimPrefix(text, "roster/"))
+			if slices.Contains(homes, text) {
+				named = text
+			}
+			if named != "" && !mayName(file, named) {
 				t.Errorf("%s names %s: ask an interface of package mailserver", file, text)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/exec"
 	"roster/agent/daemon/process"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/daemon/systemd"
 	"roster/agent/internal/external"
 	"roster/internal/diagnosis"

@@ -1,5 +1,5 @@
-// Package stalwartadmin names what a takeover needs of Stalwart's API. The released package
-// agent/daemon/stalwart sets its variables, and so exports no new name. It must not know configs or units.
+// Package stalwartadmin names what a takeover needs of Stalwart's API. Stalwart's home
+// sets its variables. It must not know configs or units.
 package stalwartadmin
 
 import (

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/stalwartadmin"
 	"roster/internal/mail/background"
 	"roster/internal/slice"
@@ -32,7 +32,7 @@ func takenOver(ctx context.Context, server stalwartadmin.Server, d *filev1.Daemo
 	default:
 		return nil, nil, fmt.Errorf("--take-over needs a Stalwart under a systemd unit, and this one has `driver: %s`\n  fix: leave the flag out", d.GetDriver())
 	}
-	tasks := driver.Tasks(next)
+	tasks := stalwart.Tasks(next)
 	if len(tasks) > 0 && !config.IsSharedStorage(d.GetStorage()) {
 		return nil, nil, errors.New("several nodes can use Stalwart's database, but its `storage` is local\n  fix: give --storage the same name on all of them, such as postgresql-1")
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"roster/agent/daemon/procfs"
-	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
 	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver/discover"
@@ -94,7 +93,7 @@ func hasFurtherGroups(process procfs.ID) bool {
 
 // completeHostname writes the host's full name into a section, if 0.16 would otherwise get a short one.
 func completeHostname(section *filev1.StalwartConfig) error {
-	facts, err := driver.ReadFacts(section.GetConfig())
+	facts, err := stalwart.ReadFacts(section.GetConfig())
 	system, _ := os.Hostname()
 	if err != nil || facts.Series() == "0.15" || strings.Contains(cmp.Or(section.GetHostname(), system), ".") {
 		return err

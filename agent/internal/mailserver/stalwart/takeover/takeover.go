@@ -17,8 +17,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/config"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/stalwartadmin"
 	"roster/internal/host/samehost"
 	"roster/internal/setup"
@@ -123,7 +123,7 @@ func (f file) reachable(d *filev1.DaemonConfig) *filev1.StalwartConfig {
 
 func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwartadmin.Server, error) {
 	server, err := stalwartadmin.Connect(ctx, f.reachable(d), f.claims(d))
-	if errors.Is(err, driver.ErrRefused) {
+	if errors.Is(err, stalwart.ErrRefused) {
 		return nil, fmt.Errorf("the login of %s is refused by Stalwart\n  fix: name an administrator with its domain, such as admin@example.org, and give its password",
 			d.GetStalwart().GetAdmin())
 	}
@@ -135,5 +135,5 @@ func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwartadmi
 
 // markProxied sets `proxy_protocol` at the endpoints of d by Stalwart's saved settings.
 func (f file) markProxied(ctx context.Context, d *filev1.DaemonConfig) error {
-	return driver.MarkProxied(ctx, &filev1.DaemonConfig{Stalwart: f.reachable(d), Services: d.GetServices()}, f.claims(d))
+	return stalwart.MarkProxied(ctx, &filev1.DaemonConfig{Stalwart: f.reachable(d), Services: d.GetServices()}, f.claims(d))
 }

@@ -12,8 +12,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/external"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/loopback"
 )

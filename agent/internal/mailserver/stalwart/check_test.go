@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"

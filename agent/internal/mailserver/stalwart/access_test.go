@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"

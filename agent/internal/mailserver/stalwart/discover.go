@@ -1,6 +1,3 @@
-// Package stalwart is the home of Stalwart; see package mailserver. It has what is needed before a daemon
-// has a driver. All that needs Stalwart's API is in the released package agent/daemon/stalwart, whose
-// drivers implement the other interfaces. The package must not know members or workers.
 package stalwart
 
 import (
@@ -17,7 +14,6 @@ import (
 	"sync"
 
 	"roster/agent/daemon"
-	driver "roster/agent/daemon/stalwart"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
 	"roster/internal/health/checkpart"
@@ -27,7 +23,7 @@ import (
 
 // Home is the entry for the table of mail servers.
 var Home = mailserver.Home{
-	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{driver.InheritedFile},
+	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{InheritedFile},
 	Describes: func(d *filev1.DaemonConfig) bool { return d.GetStalwart() != nil },
 	New:       func(d mailserver.Daemon) any { return server{d.Driver} },
 }
@@ -82,7 +78,7 @@ func addQuestions(d *discover.Daemon) {
 		{Key: "password-file", Text: "Which file has the administrator's password?", Into: &d.Config.Stalwart.PasswordFile},
 	}
 	d.Answered = func(ctx context.Context, services []*v1.ServiceClaim) {
-		if driver.MarkProxied(ctx, d.Config, services) != nil {
+		if MarkProxied(ctx, d.Config, services) != nil {
 			d.Note("if it trusts a proxy, its endpoints need `proxy_protocol: v2`; reading that setting needs 0.16 and a working login")
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	v1 "roster/proto/roster/v1"

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/mailserver/stalwart/hearing"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"

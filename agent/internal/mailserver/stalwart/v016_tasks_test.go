@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"

@@ -1,0 +1,140 @@
+package stalwart
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"roster/agent/check"
+	"roster/agent/daemon"
+	"roster/agent/daemon/procfs"
+	"roster/agent/daemon/sockets"
+	"roster/internal/health/checkpart"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// ErrBlocked means that Stalwart no longer accepts mail.
+var ErrBlocked = errors.New("Stalwart takes no mail any more: restart it")
+
+// Foreign is a Stalwart whose process belongs to another driver, such as a unit or a
+// container. Foreign adds the check and the counts to that driver, and waits for deliveries
+// before a stop. It changes none of Stalwart's settings, so outbound SMTP is always on.
+type Foreign struct {
+	inner daemon.Driver
+	d     *Driver // has no process of its own
+}
+
+var (
+	_ daemon.Driver       = (*Foreign)(nil)
+	_ daemon.SessionEnder = (*Foreign)(nil)
+	_ daemon.SelfStarter  = (*Foreign)(nil)
+)
+
+// Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
+// nodes can deliver the mail in its queue.
+func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sharedStore bool) (*Foreign, error) {
+	if err := checkConfig(spec, c, Facts{}); err != nil {
+		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
+	}
+	d := &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}
+	d.parts = d.checkParts()
+	return &Foreign{inner, d}, nil
+}
+
+// Set passes the set to the inner driver. Before a stop, it waits for deliveries.
+func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
+	all := maps.Clone(want)
+	if !want.Runs() {
+		if o, err := f.inner.Observe(ctx); err == nil && o.Running {
+			if err := f.d.settle(ctx, f.find(o.PID)); err != nil {
+				return err
+			}
+		}
+	} else if serves(f.d.spec.Services, outbound) {
+		all[outbound] = daemon.Open // a change of it must not restart the process
+	}
+	return f.inner.Set(ctx, all)
+}
+
+// Observe returns the inner driver's observation with Stalwart's counts.
+func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
+	o, err := f.inner.Observe(ctx)
+	if o.Queued == nil && f.d.facts.SharedStore {
+		o.Queued = new(uint32)
+	}
+	if f.d.addCut(&o); err == nil && (o.Running || o.Adoptable) {
+		p := f.find(o.PID)
+		o.PID = cmp.Or(o.PID, int64(p.PID))
+		f.d.observeProcess(ctx, p, &o)
+	}
+	return o, err
+}
+
+// find finds Stalwart's process, and remembers it. The main process of a unit may be a
+// script or the client of a container engine. The result is zero if the process is not
+// visible, or if several could be meant.
+func (f *Foreign) find(main int64) serverProcess {
+	if p := f.d.currentProcess(context.Background()); p.PID != 0 {
+		return p
+	}
+	name := filepath.Base(cmp.Or(f.d.config.GetProgram(), "stalwart"))
+	found := slices.DeleteFunc(procfs.All(), func(id procfs.ID) bool { return filepath.Base(id.Program()) != name })
+	listening, _ := sockets.At(sockets.Listening, f.d.spec.Endpoints(nil)) // without the list, the other tests decide
+	if at := slices.IndexFunc(found, func(id procfs.ID) bool { return int64(id.PID) == main || sockets.Held(id.PID, listening) }); at >= 0 {
+		found = found[at : at+1]
+	}
+	var p serverProcess
+	if len(found) == 1 {
+		p.ID = found[0]
+	}
+	f.d.foreign.Store(&p)
+	return p
+}
+
+// Check is like Driver.Check. It also returns ErrBlocked, because Foreign cannot replace
+// such a process.
+func (f *Foreign) Check(ctx context.Context) error { return f.d.Check(ctx) }
+
+// HealthCheck is like Driver.HealthCheck.
+func (f *Foreign) HealthCheck() check.Config { return f.d.HealthCheck() }
+
+// Parts is like Driver.Parts.
+func (f *Foreign) Parts() []checkpart.Part { return f.d.Parts() }
+
+// Bans is like Driver.Bans.
+func (f *Foreign) Bans(ctx context.Context) (Bans, error) { return f.d.Bans(ctx) }
+
+// Inspect is like Driver.Inspect.
+func (f *Foreign) Inspect(ctx context.Context, c *filev1.DaemonCheck) { f.d.Inspect(ctx, c) }
+
+// SharesQueue is like Driver.SharesQueue.
+func (f *Foreign) SharesQueue() bool { return f.d.SharesQueue() }
+
+// CountQueue is like Driver.CountQueue.
+func (f *Foreign) CountQueue(ctx context.Context) (uint32, error) { return f.d.CountQueue(ctx) }
+
+// EndSessions calls the inner driver, if that can end single sessions.
+func (f *Foreign) EndSessions(ctx context.Context, service string, most int) error {
+	if e, ok := f.inner.(daemon.SessionEnder); ok {
+		return e.EndSessions(ctx, service, most)
+	}
+	return errors.ErrUnsupported
+}
+
+// Ended returns the inner driver's channel, or nil if that driver cannot detect the end.
+func (f *Foreign) Ended() <-chan struct{} {
+	if w, ok := f.inner.(daemon.Watcher); ok {
+		return w.Ended()
+	}
+	return nil
+}
+
+// StartsItself implements daemon.SelfStarter, because units and containers may start at boot.
+func (f *Foreign) StartsItself() {}
+
+// Close closes the inner driver.
+func (f *Foreign) Close() error { return f.inner.Close() }
