@@ -8,16 +8,16 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/agent/internal/stalwartadmin"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 )
 
-func (n *node) connect() (server stalwartadmin.Server) {
+func (n *node) connect() (server stalwart.Running) {
 	n.Helper()
 	n.eventually("Stalwart accepts the login", func() (err error) {
-		server, err = stalwartadmin.Connect(n.Context(), n.config, n.spec.Services)
+		server, err = stalwart.Connect(n.Context(), n.config, n.spec.Services)
 		return err
 	})
 	return server
@@ -85,7 +85,7 @@ func leaveBesideANode(t *testing.T, ago time.Duration, wantShards uint32) {
 	for node, at := range map[string]time.Time{n.spec.Node: time.Now(), "mail-2": time.Now().Add(-ago)} {
 		n.manage().create("x:MemoryLookupKeyValue", program.Object{"namespace": "roster-check", "key": node, "value": "push " + at.Format(time.RFC3339Nano)})
 	}
-	stopped, err := stalwartadmin.Leave(t.Context(), n.spec, n.config)
+	stopped, err := stalwart.Leave(t.Context(), n.spec, n.config)
 	if err != nil || !stopped || serving.Alive() || len(n.senders()) > 0 {
 		t.Fatalf("stopped: %v, %v; the serving process runs: %v; senders: %v", stopped, err, serving.Alive(), n.senders())
 	}
@@ -98,7 +98,7 @@ func leaveBesideANode(t *testing.T, ago time.Duration, wantShards uint32) {
 	if shards := n.observe(observer).Push; shards.GetTotal() != wantShards {
 		t.Errorf("the operator's process sends for %v, want %d shards in all", shards, wantShards)
 	}
-	if stopped, err = stalwartadmin.Leave(t.Context(), n.spec, n.config); err != nil || stopped || n.observe(observer).PID != int64(pid) {
+	if stopped, err = stalwart.Leave(t.Context(), n.spec, n.config); err != nil || stopped || n.observe(observer).PID != int64(pid) {
 		t.Errorf("the operator's process was stopped: %v, %v", stopped, err)
 	}
 }
@@ -114,7 +114,7 @@ func TestLeavingOpensThePathThatRosterHadClosed(t *testing.T) {
 	d := n.driver()
 	n.set(d, daemon.Set{"webdav": daemon.Open})
 	n.set(d, daemon.Set{})
-	_, err := stalwartadmin.Leave(t.Context(), n.spec, n.config)
+	_, err := stalwart.Leave(t.Context(), n.spec, n.config)
 	n.must(err)
 	n.byHand("STALWART_HOSTNAME=" + n.config.GetHostname())
 	n.works(d)

@@ -12,8 +12,10 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// leave implements stalwartadmin.Leave. The settings come first, so that their failure ends no session.
-func leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (stopped bool, err error) {
+// Leave undoes the settings that would limit a Stalwart under its own unit, and ends the processes that
+// Roster started. stopped is true if one of them served. No agent may use the daemon's folder meanwhile.
+// The settings come first, so that their failure ends no session.
+func Leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (stopped bool, err error) {
 	d, err := New(spec, c, false)
 	if err != nil {
 		return false, err

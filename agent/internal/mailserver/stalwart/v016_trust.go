@@ -21,7 +21,8 @@ const (
 	trustKey  = "since"
 )
 
-func (s runningServer) PlanTrust(ctx context.Context, balancers, node []netip.Addr) ([]setup.Step, error) {
+// PlanTrust returns the steps that trust the balancers as proxies, and exempt them and the node.
+func (s Running) PlanTrust(ctx context.Context, balancers, node []netip.Addr) ([]setup.Step, error) {
 	if !s.is016 {
 		return nil, errors.New("--trust needs Stalwart 0.16\n  fix: leave it out, and follow docs/mail-servers/stalwart-0.15.md")
 	}
@@ -121,7 +122,8 @@ func (a api) trustEntry(ctx context.Context) (object, error) {
 	return nil, err
 }
 
-func (s runningServer) PredatesTrust(ctx context.Context) (bool, error) {
+// PredatesTrust reports whether the process started before those steps gave Stalwart its first proxy.
+func (s Running) PredatesTrust(ctx context.Context) (bool, error) {
 	if !s.is016 || s.process.PID == 0 {
 		return false, nil
 	}

@@ -13,14 +13,13 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver/stalwart"
-	"roster/agent/internal/stalwartadmin"
 	"roster/internal/mail/background"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
 
 // takenOver returns the entry with which the agent runs a Stalwart and places its tasks, and notes about it.
-func takenOver(ctx context.Context, server stalwartadmin.Server, d *filev1.DaemonConfig) (next *filev1.DaemonConfig, notes []string, err error) {
+func takenOver(ctx context.Context, server stalwart.Running, d *filev1.DaemonConfig) (next *filev1.DaemonConfig, notes []string, err error) {
 	next = proto.CloneOf(d)
 	switch d.GetDriver() {
 	case config.DriverStalwart:

@@ -10,7 +10,7 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/host/hosttool"
-	"roster/agent/internal/stalwartadmin"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/internal/setup"
 )
 
@@ -47,7 +47,7 @@ func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
 func (f file) giveBack(ctx context.Context, instance string) error {
 	section := f.resolved(f.daemon).GetStalwart()
 	spec := daemon.Spec{Name: config.NameOf(f.daemon), Node: f.Content.GetNode(), Dir: f.daemonDir(), Owner: instance, Services: f.claims(f.daemon)}
-	stopped, err := stalwartadmin.Leave(ctx, spec, section)
+	stopped, err := stalwart.Leave(ctx, spec, section)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/stalwartadmin"
+	"roster/agent/internal/mailserver/stalwart"
 )
 
 // NoteProcess implements setup.NoteProcess. Discovery has said so if the login does not work.
@@ -19,7 +19,7 @@ func NoteProcess(ctx context.Context, path string) {
 }
 
 // noteProcess saves the answer of mailserver.WithoutHeader.
-func (f file) noteProcess(ctx context.Context, server stalwartadmin.Server) error {
+func (f file) noteProcess(ctx context.Context, server stalwart.Running) error {
 	if predates, err := server.PredatesTrust(ctx); !predates {
 		return err
 	}

@@ -19,7 +19,6 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver/stalwart"
-	"roster/agent/internal/stalwartadmin"
 	"roster/internal/host/samehost"
 	"roster/internal/setup"
 	filev1 "roster/proto/roster/file/v1"
@@ -89,14 +88,14 @@ func withFlags(d *filev1.DaemonConfig, asked setup.Join) *filev1.DaemonConfig {
 }
 
 // save gives the agent another entry for its Stalwart.
-func (h Host) save(ctx context.Context, f file, server stalwartadmin.Server, next *filev1.DaemonConfig) error {
+func (h Host) save(ctx context.Context, f file, server stalwart.Running, next *filev1.DaemonConfig) error {
 	if err := f.noteProcess(ctx, server); err != nil {
 		return err
 	}
 	return h.withoutAgent(ctx, f, func(string) error { return f.replaceDaemon(next) })
 }
 
-func planTrust(ctx context.Context, server stalwartadmin.Server, allowed []string) ([]setup.Step, error) {
+func planTrust(ctx context.Context, server stalwart.Running, allowed []string) ([]setup.Step, error) {
 	var balancers []netip.Addr
 	for _, text := range allowed {
 		address, err := netip.ParseAddr(text)
@@ -121,14 +120,14 @@ func (f file) reachable(d *filev1.DaemonConfig) *filev1.StalwartConfig {
 	return section
 }
 
-func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwartadmin.Server, error) {
-	server, err := stalwartadmin.Connect(ctx, f.reachable(d), f.claims(d))
+func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwart.Running, error) {
+	server, err := stalwart.Connect(ctx, f.reachable(d), f.claims(d))
 	if errors.Is(err, stalwart.ErrRefused) {
-		return nil, fmt.Errorf("the login of %s is refused by Stalwart\n  fix: name an administrator with its domain, such as admin@example.org, and give its password",
+		return server, fmt.Errorf("the login of %s is refused by Stalwart\n  fix: name an administrator with its domain, such as admin@example.org, and give its password",
 			d.GetStalwart().GetAdmin())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w\n  fix: Stalwart must run, and serve HTTP at a port for JMAP or at 8080; `stalwart.admin` needs the role Admin", err)
+		return server, fmt.Errorf("%w\n  fix: Stalwart must run, and serve HTTP at a port for JMAP or at 8080; `stalwart.admin` needs the role Admin", err)
 	}
 	return server, nil
 }
