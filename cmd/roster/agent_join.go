@@ -11,7 +11,6 @@ import (
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
-	"roster/internal/setup"
 	"roster/proto/reasons"
 )
 
@@ -87,7 +86,7 @@ func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
 	j.sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
 	warnOfMixedUsers(j.sh, j.path)
 	if !j.takeover.given() && len(made.files) > 0 {
-		setup.NoteProcess(ctx, j.path)
+		agent.NoteRunningServer(ctx, j.path)
 	}
 	if err := runSetup(ctx, j.sh, plan); err != nil {
 		return err
@@ -106,7 +105,7 @@ func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
 }
 
 // join writes a missing config, lets the operator confirm further changes, and gets the certificate.
-func (j *agentJoin) join(ctx context.Context, token identity.Token, made *newFiles) (place agent.Place, plan setup.Plan, err error) {
+func (j *agentJoin) join(ctx context.Context, token identity.Token, made *newFiles) (place agent.Place, plan agent.SetupPlan, err error) {
 	if err := j.ensureConfig(ctx, made); err != nil {
 		return place, plan, err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
+	"roster/agent"
 	"roster/cmd/internal/ask"
-	"roster/internal/setup"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -22,7 +22,7 @@ const passwordVariable = "ROSTER_STALWART_PASSWORD"
 
 // takeoverFlags has the flags with which `agent join` changes a running Stalwart.
 type takeoverFlags struct {
-	setup.Join
+	agent.JoinOptions
 	write writeFlags
 }
 
@@ -35,15 +35,15 @@ func (f *takeoverFlags) addTo(cmd *cobra.Command) {
 func (f *takeoverFlags) given() bool { return f.TakeOver || f.Trust }
 
 // agreedPlan returns the changes that the flags ask for, once the operator has confirmed them.
-func (f *takeoverFlags) agreedPlan(ctx context.Context, sh *shell, path string, host *discoverFlags) (setup.Plan, error) {
+func (f *takeoverFlags) agreedPlan(ctx context.Context, sh *shell, path string, host *discoverFlags) (agent.SetupPlan, error) {
 	if !f.given() {
-		return setup.Plan{}, nil
+		return agent.SetupPlan{}, nil
 	}
 	f.Balancers, f.Storage, f.Admin = host.Balancers, *host.answers["storage"], *host.answers["admin"]
 	if file := *host.answers["password-file"]; file != "" {
 		f.PasswordFile, _ = filepath.Abs(file) // without a working folder, the config's file stays
 	}
-	plan, err := setup.PlanJoin(ctx, path, f.Join)
+	plan, err := agent.PlanJoin(ctx, path, f.JoinOptions)
 	if err != nil {
 		return plan, err
 	}
@@ -70,7 +70,7 @@ func savePassword(ctx context.Context, sh *shell, config string, made *newFiles)
 }
 
 // confirmSetup shows a plan, and asks unless it has no steps.
-func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan setup.Plan) error {
+func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan agent.SetupPlan) error {
 	if len(plan.Steps) == 0 {
 		return nil
 	}
@@ -85,7 +85,7 @@ func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan setup.
 }
 
 // runSetup runs the steps of a plan, and prints its advice.
-func runSetup(ctx context.Context, sh *shell, plan setup.Plan) error {
+func runSetup(ctx context.Context, sh *shell, plan agent.SetupPlan) error {
 	// After a lost SSH session, a step must still start the units that it has stopped.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
@@ -117,7 +117,7 @@ unit starts another one. The settings of --trust stay.`,
 	addAgentConfigFlag(cmd, &path)
 	flags.addYesTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		plan, err := setup.PlanGiveBack(path)
+		plan, err := agent.PlanGiveBack(path)
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/setup"
+	"roster/agent/internal/mailserver/stalwart/setup"
 )
 
 // A process reads its trusted proxies only at its start. This entry of a lookup list has the time at which

@@ -11,10 +11,10 @@ import (
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver/stalwart"
-	"roster/internal/setup"
+	"roster/agent/internal/mailserver/stalwart/setup"
 )
 
-// PlanGiveBack implements setup.PlanGiveBack. The plan is empty if the agent does not run Stalwart itself.
+// PlanGiveBack implements agent.PlanGiveBack. The plan is empty if the agent does not run Stalwart itself.
 func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
 	f, err := readFile(path)
 	if err != nil || f.daemon.GetDriver() != config.DriverStalwart {

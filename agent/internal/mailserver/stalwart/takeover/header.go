@@ -7,7 +7,7 @@ import (
 	"roster/agent/internal/mailserver/stalwart"
 )
 
-// NoteProcess implements setup.NoteProcess. Discovery has said so if the login does not work.
+// NoteProcess implements agent.NoteRunningServer. Discovery has said so if the login does not work.
 func NoteProcess(ctx context.Context, path string) {
 	f, err := readFile(path)
 	if err != nil {

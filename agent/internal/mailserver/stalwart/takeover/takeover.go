@@ -19,8 +19,8 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/setup"
 	"roster/internal/host/samehost"
-	"roster/internal/setup"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -30,7 +30,7 @@ type Host struct {
 	OpenFolder func(dir string) (lock *os.File, instance string, err error)
 }
 
-// PlanJoin implements setup.PlanJoin.
+// PlanJoin implements agent.PlanJoin.
 func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan setup.Plan, err error) {
 	f, err := readFile(path)
 	if err != nil {

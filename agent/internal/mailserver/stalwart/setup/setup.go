@@ -1,5 +1,5 @@
-// Package setup describes changes to a host and its mail server, so that the operator can read them before
-// they are made. The agent's packages make the plans, and the command line shows and runs them. It must not
+// Package setup describes changes to a host and its Stalwart, so that the operator can read them before
+// they are made. Package takeover makes the plans, and the command line shows and runs them. It must not
 // know either.
 package setup
 
@@ -32,14 +32,3 @@ type Join struct {
 	Balancers                    []string
 	Storage, Admin, PasswordFile string
 }
-
-// These functions plan for the agent's config at path, and change nothing. Package agent sets them, because
-// an exported function there would have to stay for ever.
-var (
-	PlanJoin     func(ctx context.Context, path string, asked Join) (Plan, error)
-	PlanGiveBack func(path string) (Plan, error)
-)
-
-// NoteProcess is for a join without a plan. It tells the agent if its Stalwart started before another node's
-// plan made it trust a proxy. It does nothing if that cannot be found out.
-var NoteProcess func(ctx context.Context, path string)
