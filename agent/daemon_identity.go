@@ -31,7 +31,7 @@ func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, serv
 	own.Reloader, _ = mailserver.As[mailserver.Reloader](server)
 	own.Guard, _ = mailserver.As[mailserver.ReloadGuard](server)
 	return mailcert.Config{
-		Endpoints: mailcert.Secure(spec.Endpoints(nil)), Probe: prober.Check, Daemon: own,
+		Endpoints: mailcert.Secure(spec.Endpoints(nil)), Chain: prober.Chain, Daemon: own,
 		Reloads: d.GetReloadCertificate(), ProbedWithin: a.cfg.ProbeInterval + 2*probe.Timeout,
 	}
 }
@@ -51,6 +51,7 @@ func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, server mailserver.Se
 	c.MayReload = w.mayReload
 	c.Report = w.putCertificates
 	w.certificates = mailcert.New(c)
+	prober.OnHandshake = w.certificates.Saw
 	if c, sends := senderConfig(d, w.spec, server); sends {
 		c.Report = w.putSender
 		w.sender = sender.New(c)

@@ -111,13 +111,15 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	watch := a.certificateConfig(d, spec, server, prober)
 	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
 	certificates := mailcert.New(watch)
+	prober.OnHandshake = certificates.Saw
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		one.Endpoints = inspectEndpoints(certificates.Observe(ctx), c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
+		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
+	prober.OnHandshake = nil // the checks below must not change the list of certificates
 	certificates.Once(ctx)
 	a.inspectIdentity(ctx, c, spec, server)
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))

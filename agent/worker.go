@@ -150,7 +150,6 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 
 // start starts the goroutines of the daemon. They end with ctx.
 func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
-	ctx = w.watch.certificates.Observe(ctx)
 	for _, s := range w.services {
 		last := s.health.LastProbe()
 		// An observer's new service has no clients to keep, and a pool may take it once it is ready.

@@ -12,6 +12,7 @@ import (
 	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/jsonfile"
+	"roster/agent/probe"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
@@ -24,6 +25,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	if !has {
 		return nil
 	}
+	cfg.Prober.OnHandshake = func(h probe.Handshake) { w.watch.certificates.Saw(h) } // the watch is made later
 	c, err := w.newCheck(cfg, spec)
 	if err != nil {
 		return err

@@ -102,8 +102,8 @@ func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, e
 	if start, _ := s.in.Peek(min(s.in.Buffered(), len(teaser))); string(start) == teaser {
 		s.stop()
 		s.endWith(patient)
-		p.told.Store(address(e), true)
-		defer p.told.Delete(address(e))
+		p.memory().told.Store(address(e), true)
+		defer p.memory().told.Delete(address(e))
 	}
 	if err := s.greet(); err != nil {
 		if refusal, is := errors.AsType[*AnswerError](err); is {

@@ -21,7 +21,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 	"time"
 
 	"roster/internal/diagnosis"
@@ -118,13 +117,13 @@ type Prober struct {
 	ServerName string
 	// Saw gets the server's certificate after each handshake. It may be nil.
 	Saw func(port uint32, leaf *x509.Certificate)
+	// OnHandshake gets each handshake that has succeeded, before its session continues. It may be nil.
+	OnHandshake func(Handshake)
 
-	mu      sync.Mutex
-	records map[string]endpointRecord
-	// fromLoopback has the addresses that are dialled from the loopback address.
-	fromLoopback map[string]bool
-	// told has the addresses whose server has begun a greeting, and lets a check wait for its end.
-	told sync.Map
+	own memory
+	// Chain uses a second Prober. That has a wish, and shares the memory of the first.
+	wish   *wish
+	shared *memory
 }
 
 // Check returns nil if the endpoint's service works. It remembers nothing. Use
@@ -163,15 +162,16 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 // ToldToWait reports whether the endpoint's server has begun its greeting, and a check waits
 // for the rest of it now.
 func (p *Prober) ToldToWait(endpoint *v1.Endpoint) bool {
-	_, told := p.told.Load(address(endpoint))
+	_, told := p.memory().told.Load(address(endpoint))
 	return told
 }
 
 // Forget discards the stored results of all endpoints, including their backoffs. Call it
 // after a restart of the daemon, because the daemon's config may have changed.
 func (p *Prober) Forget() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	clear(p.records)
-	clear(p.fromLoopback)
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.records)
+	clear(m.fromLoopback)
 }

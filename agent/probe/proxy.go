@@ -24,7 +24,8 @@ func (p *Prober) forThisHost(ctx context.Context, e *v1.Endpoint) *v1.Endpoint {
 	}
 	ctx, cancel := context.WithTimeout(ctx, bareWithin)
 	defer cancel()
-	if (&Prober{Dial: p.Dial}).Check(ctx, bare) != nil {
+	trial := &Prober{Dial: p.Dial, OnHandshake: p.OnHandshake, wish: p.wish}
+	if trial.Check(ctx, bare) != nil {
 		return e
 	}
 	p.answered(bare)

@@ -6,10 +6,28 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
 	"time"
 
 	v1 "roster/proto/roster/v1"
 )
+
+// memory is what a Prober has learned.
+type memory struct {
+	mu      sync.Mutex
+	records map[string]endpointRecord
+	// fromLoopback has the addresses that are dialled from the loopback address.
+	fromLoopback map[string]bool
+	// told has the addresses whose server has begun a greeting, and lets a check wait for its end.
+	told sync.Map
+}
+
+func (p *Prober) memory() *memory {
+	if p.shared != nil {
+		return p.shared
+	}
+	return &p.own
+}
 
 // endpointRecord is a Prober's knowledge about one endpoint.
 type endpointRecord struct {
@@ -30,9 +48,10 @@ func key(e *v1.Endpoint) string {
 // backoffError returns the error of a wrong setting if it is too early to connect
 // again.
 func (p *Prober) backoffError(e *v1.Endpoint) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if l := p.records[key(e)]; time.Now().Before(l.until) {
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if l := m.records[key(e)]; time.Now().Before(l.until) {
 		return l.wrong
 	}
 	return nil
@@ -40,16 +59,18 @@ func (p *Prober) backoffError(e *v1.Endpoint) error {
 
 // answeredAsConfigured reports whether the endpoint has answered as configured.
 func (p *Prober) answeredAsConfigured(e *v1.Endpoint) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.records[key(e)].right
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.records[key(e)].right
 }
 
 // answered records that the endpoint has answered as configured.
 func (p *Prober) answered(e *v1.Endpoint) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.put(e, endpointRecord{right: true})
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.put(e, endpointRecord{right: true})
 }
 
 // failed returns err with the service and address added. It also records a
@@ -76,10 +97,11 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 		if errors.Is(err, errNeither) {
 			shortest, longest = banRiskBackoff, 24*time.Hour
 		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		backoff := min(max(2*p.records[key(e)].backoff, shortest), longest)
-		p.put(e, endpointRecord{wrong: err, until: time.Now().Add(backoff), backoff: backoff})
+		m := p.memory()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		backoff := min(max(2*m.records[key(e)].backoff, shortest), longest)
+		m.put(e, endpointRecord{wrong: err, until: time.Now().Add(backoff), backoff: backoff})
 	}
 	return err
 }
@@ -87,20 +109,22 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 // switchSource makes the next connections to an endpoint come from the loopback address, or
 // from the usual one again.
 func (p *Prober) switchSource(e *v1.Endpoint) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.fromLoopback == nil {
-		p.fromLoopback = make(map[string]bool)
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.fromLoopback == nil {
+		m.fromLoopback = make(map[string]bool)
 	}
-	p.fromLoopback[address(e)] = !p.fromLoopback[address(e)]
+	m.fromLoopback[address(e)] = !m.fromLoopback[address(e)]
 }
 
 // source returns the address from which an endpoint is dialled. Nil lets the kernel choose.
 func (p *Prober) source(e *v1.Endpoint) net.Addr {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	switch {
-	case !p.fromLoopback[address(e)]:
+	case !m.fromLoopback[address(e)]:
 		return nil
 	case strings.Contains(e.GetHost(), ":"):
 		return &net.TCPAddr{IP: net.IPv6loopback}
@@ -108,9 +132,9 @@ func (p *Prober) source(e *v1.Endpoint) net.Addr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
 }
 
-func (p *Prober) put(e *v1.Endpoint, l endpointRecord) {
-	if p.records == nil {
-		p.records = make(map[string]endpointRecord)
+func (m *memory) put(e *v1.Endpoint, l endpointRecord) {
+	if m.records == nil {
+		m.records = make(map[string]endpointRecord)
 	}
-	p.records[key(e)] = l
+	m.records[key(e)] = l
 }

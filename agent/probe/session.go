@@ -2,7 +2,6 @@ package probe
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,7 +15,6 @@ import (
 
 	"roster/agent/internal/host/ownconn"
 	"roster/agent/internal/proxyheader"
-	"roster/agent/internal/tlshello"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,7 +32,6 @@ const (
 // if the endpoint says so.
 type Session struct {
 	prober   *Prober
-	observer tlshello.Observer
 	protocol protocol
 	endpoint *v1.Endpoint
 	raw      net.Conn
@@ -59,7 +56,6 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	}
 	ownconn.Note(raw)
 	s := &Session{prober: p, protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
-	s.observer = tlshello.From(ctx)
 	s.endWith(ctx)
 	if err := proxyheader.Write(raw, e.GetProxyProtocol()); err != nil {
 		s.disconnect()
@@ -75,22 +71,16 @@ func (s *Session) endWith(ctx context.Context) {
 	s.stop = context.AfterFunc(ctx, func() { _ = s.raw.SetDeadline(time.Unix(1, 0)) })
 }
 
-// handshake starts TLS. It does not verify certificates. The probe only checks
-// that the port uses its protocol. A mail host's certificate has the name that
-// clients use, and rarely the address that the agent uses.
+// handshake starts TLS.
 func (s *Session) handshake() error {
-	name := cmp.Or(s.prober.ServerName, s.endpoint.GetHost()) // crypto/tls sends no SNI for an address
-	t := tls.Client(s.raw, s.observer.Config(name))
+	t := tls.Client(s.raw, s.prober.tlsConfig(s.endpoint))
 	if err := t.Handshake(); err != nil {
 		if isTimeout(err) || isClosed(err) {
 			return err
 		}
 		return fmt.Errorf("TLS handshake: %w (%w)", ErrAnswer, err)
 	}
-	s.observer.Done(address(s.endpoint), t.ConnectionState())
-	if s.prober.Saw != nil {
-		s.prober.Saw(s.endpoint.GetPort(), t.ConnectionState().PeerCertificates[0])
-	}
+	s.prober.report(s.endpoint, t.ConnectionState())
 	s.conn, s.in = t, bufio.NewReaderSize(t, maxLine)
 	return nil
 }

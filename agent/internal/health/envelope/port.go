@@ -100,7 +100,8 @@ func (p *port) fromLoopback() *probe.Prober {
 	usual := p.cfg.Prober
 	p.loopback = &probe.Prober{
 		Dial:           (&net.Dialer{LocalAddr: source, Timeout: probe.Timeout}).DialContext,
-		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName, Saw: usual.Saw,
+		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName,
+		Saw: usual.Saw, OnHandshake: usual.OnHandshake,
 	}
 	return p.loopback
 }

@@ -137,10 +137,11 @@ func (s site) expect(what string, validity v1.Validity, want findings) {
 	await.Within(s.t, 30*time.Second, 200*time.Millisecond, what, func() error {
 		var all []*v1.MailCertificate
 		w := mailcert.New(mailcert.Config{
-			Endpoints: endpoints, Probe: prober.Check, Daemon: s.daemon(), ProbedWithin: time.Hour,
+			Endpoints: endpoints, Chain: prober.Chain, Daemon: s.daemon(), ProbedWithin: time.Hour,
 			Report: func(is []*v1.MailCertificate) { all = is },
 		})
-		if err := prober.Check(w.Observe(s.t.Context()), s.endpoint); err != nil {
+		prober.OnHandshake = w.Saw
+		if err := prober.Check(s.t.Context(), s.endpoint); err != nil {
 			return err
 		}
 		w.Once(s.t.Context())

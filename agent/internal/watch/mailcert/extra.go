@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"roster/agent/internal/tlshello"
 	"roster/internal/slice"
 )
 
@@ -60,20 +59,20 @@ func (k facts) nextExtra(verdicts []verdict, now time.Time) (_ verdict, found bo
 }
 
 // wishFor returns what a client must ask for to get a certificate.
-func (k facts) wishFor(p pair) *tlshello.Wish {
-	wish := &tlshello.Wish{Name: p.file.sampleName()}
-	for _, other := range chosen(k.files, address(p.endpoint), wish.Name) {
+func (k facts) wishFor(p pair) (name string, key x509.PublicKeyAlgorithm) {
+	name = p.file.sampleName()
+	for _, other := range chosen(k.files, address(p.endpoint), name) {
 		switch {
 		case other == p.file:
 		case len(p.file.chain) > 0:
-			wish.Key = p.file.chain.keyType()
+			key = p.file.chain.keyType()
 		case other.chain.keyType() == x509.ECDSA:
-			wish.Key = x509.RSA
+			key = x509.RSA
 		default:
-			wish.Key = x509.ECDSA
+			key = x509.ECDSA
 		}
 	}
-	return wish
+	return name, key
 }
 
 // shakeHands makes one extra handshake if one is due, and reports whether it did.
@@ -85,9 +84,8 @@ func (w *Watch) shakeHands(ctx context.Context) bool {
 		return false
 	}
 	x := extra{handshake: handshake{place: "served for " + v.file.place, at: time.Now()}, file: v.file}
-	saw := func(h tlshello.Handshake) { x.chain = h.Chain }
-	// Only the probes say whether the service works.
-	_ = w.cfg.Probe(tlshello.With(ctx, tlshello.Observer{Wish: w.facts.wishFor(v.pair), Saw: saw}), v.endpoint)
+	name, key := w.facts.wishFor(v.pair)
+	x.chain = w.cfg.Chain(ctx, v.endpoint, name, key)
 	w.update(func() {
 		if len(x.chain) == 0 {
 			x.failures = w.facts.extra[v.file.place].failures + 1

@@ -12,7 +12,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/internal/tlshello"
 	"roster/integration/rig/testcert"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,19 +41,22 @@ func (d *twoNames) ReloadCertificate(context.Context) error {
 	return nil
 }
 
-func (d *twoNames) probe(ctx context.Context, e *v1.Endpoint) error {
+// probe shows the default certificate to a watch.
+func (d *twoNames) probe(w *Watch) {
 	d.Lock()
 	defer d.Unlock()
-	o, name := tlshello.From(ctx), ""
-	if o.Wish != nil {
-		name = o.Wish.Name
-		d.handshakes++
+	serve(w, 993, d.loaded[""])
+}
+
+func (d *twoNames) chain(_ context.Context, _ *v1.Endpoint, name string, _ x509.PublicKeyAlgorithm) []*x509.Certificate {
+	d.Lock()
+	defer d.Unlock()
+	d.handshakes++
+	if d.silent {
+		return nil
 	}
-	if o.Wish == nil || !d.silent {
-		all, _ := parseChain(d.loaded[name].Certificate)
-		o.Saw(tlshello.Handshake{Address: address(e), Name: name, Chain: all})
-	}
-	return nil
+	all, _ := parseChain(d.loaded[name].Certificate)
+	return all
 }
 
 func TestAReloadNeedsAllFilesAndExtraHandshakesAreRare(t *testing.T) {
@@ -66,7 +68,7 @@ func TestAReloadNeedsAllFilesAndExtraHandshakesAreRare(t *testing.T) {
 		first := files{"": usual(), "other.test": other(-day)}
 		d := &twoNames{dir: t.TempDir(), loaded: first, onDisk: files{}}
 		w := New(Config{
-			Endpoints: []*v1.Endpoint{at(993)}, Probe: d.probe, ProbedWithin: 20 * time.Second, Report: func([]*v1.MailCertificate) {},
+			Endpoints: []*v1.Endpoint{at(993)}, Chain: d.chain, ProbedWithin: 20 * time.Second, Report: func([]*v1.MailCertificate) {},
 			Daemon:  Daemon{Source: d, Reloader: d, Runner: command.Runner{Spec: daemon.Spec{Dir: d.dir}}},
 			Reloads: true, MayReload: func() error { return nil },
 		})
@@ -95,7 +97,7 @@ func TestAReloadNeedsAllFilesAndExtraHandshakesAreRare(t *testing.T) {
 			d.Unlock()
 			start()
 			for range 120 {
-				_ = d.probe(w.Observe(t.Context()), at(993))
+				d.probe(w)
 				time.Sleep(5 * time.Second)
 			}
 			synctest.Wait()

@@ -6,6 +6,7 @@ package mailcert
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"maps"
 	"reflect"
 	"strings"
@@ -13,7 +14,7 @@ import (
 	"time"
 
 	"roster/agent/internal/jsonfile"
-	"roster/agent/internal/tlshello"
+	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/pause"
@@ -30,9 +31,9 @@ const (
 
 // Config describes one daemon.
 type Config struct {
-	// Endpoints is a result of Secure. Probe connects to one of them.
+	// Endpoints is a result of Secure. Chain makes an extra handshake with one of them, like probe.Prober.Chain.
 	Endpoints []*v1.Endpoint
-	Probe     func(context.Context, *v1.Endpoint) error
+	Chain     func(ctx context.Context, e *v1.Endpoint, name string, key x509.PublicKeyAlgorithm) []*x509.Certificate
 	Daemon    Daemon
 	// Reloads is true if a renewal causes a reload. MayReload returns why that must wait, or nil.
 	Reloads   bool
@@ -62,13 +63,9 @@ func New(cfg Config) *Watch {
 	return &Watch{cfg: cfg, facts: k, trust: readTrust(cfg.Daemon.Runner.Spec.Dir)}
 }
 
-// Observe returns the context for the daemon's probes. Each of their handshakes is reported before it
-// returns, so that a service is never ready before its certificate is known.
-func (w *Watch) Observe(ctx context.Context) context.Context {
-	return tlshello.With(ctx, tlshello.Observer{Saw: w.saw})
-}
-
-func (w *Watch) saw(h tlshello.Handshake) {
+// Saw is the OnHandshake of each prober of the daemon. It reports the handshake before it returns, so
+// that a service is never ready before its certificate is known.
+func (w *Watch) Saw(h probe.Handshake) {
 	w.update(func() {
 		if !w.facts.probed[h.Address].chain.equal(h.Chain) {
 			w.facts.forgetExtras()

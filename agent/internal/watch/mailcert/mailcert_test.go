@@ -13,7 +13,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/internal/tlshello"
+	"roster/agent/probe"
 	"roster/integration/rig/testcert"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -35,7 +35,7 @@ func at(port uint32) *v1.Endpoint { return &v1.Endpoint{Host: "127.0.0.1", Port:
 func serve(w *Watch, port uint32, p testcert.Pair) {
 	if p.Leaf != nil {
 		all, _ := parseChain(p.Certificate)
-		w.saw(tlshello.Handshake{Address: address(at(port)), Chain: all})
+		w.Saw(probe.Handshake{Address: address(at(port)), Chain: all})
 	}
 }
 

@@ -88,10 +88,10 @@ func TestACertificateForAnotherNameCountsOnceItWasValid(t *testing.T) {
 		d.loaded["other.test"].Write(d.dir + "/other.test")
 		var got []*v1.MailCertificate
 		w := New(Config{
-			Endpoints: claim.GetEndpoints(), Probe: d.probe, ProbedWithin: time.Hour, Report: func(is []*v1.MailCertificate) { got = is },
+			Endpoints: claim.GetEndpoints(), Chain: d.chain, ProbedWithin: time.Hour, Report: func(is []*v1.MailCertificate) { got = is },
 			Daemon: Daemon{Source: d, Runner: command.Runner{Spec: daemon.Spec{Dir: d.dir}}},
 		})
-		_ = d.probe(w.Observe(t.Context()), at(993))
+		d.probe(w)
 		w.Once(t.Context())
 		w.saveTrust()
 		if OfService(claim, got) != step.want || len(got) != step.listed {
