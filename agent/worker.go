@@ -84,6 +84,7 @@ type worker struct {
 	successor int64
 	// quickCountsUntil is when the driver must count the messages itself again.
 	quickCountsUntil time.Time
+	counts           quickCounts
 	// unseen is true while the driver cannot observe the daemon.
 	unseen bool
 	// emptied is decide.Emptied for the last observation of a running daemon.
@@ -111,6 +112,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.beginTakeover(d, spec)
 	w.builtin = d.GetDriver() == DriverBuiltin
 	watched := w.driver == nil && !w.builtin // the others are parts of the agent's own program
+	spec.KnownSessions, spec.KnownQueue = w.counts.Sessions, w.counts.Queue
 	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.IsPlaced; w.driver == nil {
 		if w.driver, err = config.OpenDriver(d, spec, w.mode); err != nil {
 			return nil, err

@@ -10,7 +10,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/queuecount"
+	"roster/agent/internal/mailserver"
 	"roster/internal/diagnosis"
 	"roster/proto/enum"
 	"roster/proto/pause"
@@ -100,8 +100,8 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		w.idle.update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
 	}
 	w.retry.tried(want)
-	if goal.KeepsQueue {
-		ctx = queuecount.WithKept(ctx)
+	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {
+		guard.AllowQueuedMail(goal.KeepsQueue)
 	}
 	err := w.watch.change(func() error { return w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {

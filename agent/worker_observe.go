@@ -5,10 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/command"
 	"roster/agent/internal/decide"
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/queuecount"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -92,35 +89,6 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 	w.emptied = decide.Emptied(seen)
 	return seen, nil
 }
-
-// quickCountsFor is the number of probe intervals after which the command `queue` runs again. So a fault of
-// it shows before a drain needs it.
-const quickCountsFor = 6
-
-// askDriver observes the daemon. While no change waits for its sessions and messages, it gives the driver
-// counts that cost less.
-func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
-	if open, many := w.meter.clients.Load().Crowd(); many && w.rests() {
-		ctx = command.WithSessions(ctx, open)
-	}
-	counter, has := mailserver.As[mailserver.QuickCounter](w.server)
-	if !has {
-		return w.driver.Observe(ctx)
-	}
-	if w.rests() && time.Now().Before(w.quickCountsUntil) {
-		if messages, known := counter.QuickCount(ctx); known {
-			return w.driver.Observe(queuecount.With(ctx, messages))
-		}
-	}
-	seen, err := w.driver.Observe(ctx)
-	w.quickCountsUntil = time.Time{}
-	if seen.Queued != nil {
-		w.quickCountsUntil = time.Now().Add(quickCountsFor * w.a.cfg.ProbeInterval)
-	}
-	return seen, err
-}
-
-func (w *worker) rests() bool { return w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) }
 
 func (w *worker) assumeUnchanged(err error) daemon.Observation {
 	why := diagnosis.Of(err)

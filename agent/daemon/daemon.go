@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/agent/daemon/sockets"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -146,6 +147,12 @@ type SessionEnder interface {
 	EndSessions(ctx context.Context, service string, most int) error
 }
 
+// QueueGuard is a driver whose Set fails if it has stopped the daemon with mail in its queue.
+type QueueGuard interface {
+	// AllowQueuedMail says whether the next calls of Set may leave mail there. The default is false.
+	AllowQueuedMail(allowed bool)
+}
+
 // SelfStarter is a driver whose daemon may start without the agent, for example
 // at boot. Clients must not reach the daemon while no service is wanted.
 type SelfStarter interface{ StartsItself() }
@@ -200,6 +207,10 @@ type Spec struct {
 	MayStart func(ctx context.Context, replaces bool) error `json:"-"`
 	// Placed reports whether some node has a task assigned; see ServiceClaim.task. It may be nil.
 	Placed func(service string) bool `json:"-"`
+	// KnownSessions and KnownQueue return counts that the agent has already, so that an observation
+	// costs less. If known is false, the driver counts. Both may be nil.
+	KnownSessions func() (open sockets.Sessions, known bool) `json:"-"`
+	KnownQueue    func() (messages uint32, known bool)       `json:"-"`
 }
 
 // IsPlaced reports whether a task must run only where it is wanted.

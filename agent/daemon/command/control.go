@@ -9,7 +9,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/queuecount"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -64,6 +63,8 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 type sessionsKey struct{}
 
 // WithSessions returns a context in which Count uses a list that the caller already has.
+//
+// Deprecated: Use daemon.Spec.KnownSessions.
 func WithSessions(ctx context.Context, open sockets.Sessions) context.Context {
 	return context.WithValue(ctx, sessionsKey{}, open)
 }
@@ -71,6 +72,11 @@ func WithSessions(ctx context.Context, open sockets.Sessions) context.Context {
 func (c Control) sessions(ctx context.Context) (sockets.Sessions, error) {
 	if open, given := ctx.Value(sessionsKey{}).(sockets.Sessions); given {
 		return open, nil
+	}
+	if c.Spec.KnownSessions != nil {
+		if open, known := c.Spec.KnownSessions(); known {
+			return open, nil
+		}
 	}
 	var ports []uint32
 	for _, s := range c.Spec.Services {
@@ -99,8 +105,10 @@ func (c Control) Queued(ctx context.Context, env ...string) (*uint32, error) {
 	if len(c.GetQueue()) == 0 {
 		return nil, nil
 	}
-	if messages, given := queuecount.From(ctx); given {
-		return &messages, nil
+	if c.Spec.KnownQueue != nil {
+		if messages, known := c.Spec.KnownQueue(); known {
+			return &messages, nil
+		}
 	}
 	return c.number(ctx, "queue", c.GetQueue(), env)
 }

@@ -10,14 +10,13 @@ import (
 	"testing"
 	"time"
 
-	filev1 "roster/proto/roster/file/v1"
-	v1 "roster/proto/roster/v1"
-
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestCommandsOfTheConfigAreUsed(t *testing.T) {
@@ -90,10 +89,11 @@ func TestAReplacementBeginsBesideTheOldProcessAndWaitsForItsWork(t *testing.T) {
 	}
 }
 
-func TestAMessageThatWasAcceptedDuringTheStopIsNotLeftBehind(t *testing.T) {
+// acceptsMailAtItsStop returns a daemon that serves, and the file with the length of its queue.
+func acceptsMailAtItsStop(t *testing.T) (_ *process.Driver, queue string) {
 	spec := conformance.Spec(t, "smtp-inbound")
 	spec.Services[0].LocalQueue = true
-	queue := filepath.Join(t.TempDir(), "queue")
+	queue = filepath.Join(t.TempDir(), "queue")
 	c := greeter(spec, "live", "")
 	c.Queue = []string{"cat", queue}
 	c.Stop = []string{"/bin/sh", "-c", "echo 1 > " + queue + "; kill $ROSTER_PID"}
@@ -101,6 +101,20 @@ func TestAMessageThatWasAcceptedDuringTheStopIsNotLeftBehind(t *testing.T) {
 	d := open(t, spec, c)
 	must(t, d.Set(t.Context(), daemon.Set{"smtp-inbound": daemon.Open}))
 	serves(t, d, "smtp-inbound")
+	return d, queue
+}
+
+func TestADaemonStopsWithMailIfThatIsAllowed(t *testing.T) {
+	d, _ := acceptsMailAtItsStop(t)
+	d.AllowQueuedMail(true)
+	must(t, d.Set(t.Context(), daemon.Set{}))
+	if o := observe(t, d); o.Running || o.Crashed {
+		t.Errorf("observed %+v", o)
+	}
+}
+
+func TestAMessageThatWasAcceptedDuringTheStopIsNotLeftBehind(t *testing.T) {
+	d, queue := acceptsMailAtItsStop(t)
 	if err := d.Set(t.Context(), daemon.Set{}); err == nil {
 		t.Error("it is stopped, with a message in its queue")
 	}

@@ -27,6 +27,9 @@ func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sha
 // Set passes the set to the inner driver. Before a stop, it waits for deliveries.
 func (f *Foreign) Set(ctx context.Context, want daemon.Set) error { return f.home.Set(ctx, want) }
 
+// AllowQueuedMail implements daemon.QueueGuard for the inner driver.
+func (f *Foreign) AllowQueuedMail(allowed bool) { f.home.AllowQueuedMail(allowed) }
+
 // Observe is like Driver.Observe.
 func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
 	return f.home.Observe(ctx)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"roster/agent/internal/queuecount"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,11 +30,14 @@ func (d *Driver) stop(ctx context.Context) error {
 	return d.put(record{Serving: last})
 }
 
+// AllowQueuedMail implements daemon.QueueGuard.
+func (d *Driver) AllowQueuedMail(allowed bool) { d.mayLeaveMail.Store(allowed) }
+
 // acceptedLate returns how many messages a stopped daemon has left on this host,
 // although its queue was empty when the stop began. The daemon counts as crashed until
 // they are delivered.
 func (d *Driver) acceptedLate(ctx context.Context) uint32 {
-	if !d.hasLocalQueue() || !d.current().Want.Runs() || queuecount.IsKept(ctx) {
+	if !d.hasLocalQueue() || !d.current().Want.Runs() || d.mayLeaveMail.Load() {
 		return 0
 	}
 	if n, err := d.control.Queued(ctx); err == nil && n != nil {

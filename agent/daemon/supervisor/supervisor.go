@@ -77,6 +77,8 @@ type Driver struct {
 	// nothing.
 	damaged error
 	closed  atomic.Bool
+	// mayLeaveMail is the last argument of AllowQueuedMail.
+	mayLeaveMail atomic.Bool
 
 	mu     sync.Mutex
 	record record
@@ -85,6 +87,7 @@ type Driver struct {
 var (
 	_ daemon.Driver       = (*Driver)(nil)
 	_ daemon.SessionEnder = (*Driver)(nil)
+	_ daemon.QueueGuard   = (*Driver)(nil)
 )
 
 // New returns a driver that continues to manage the daemon of an earlier driver

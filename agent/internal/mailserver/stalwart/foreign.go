@@ -32,6 +32,7 @@ var (
 	_ daemon.Driver       = (*Foreign)(nil)
 	_ daemon.SessionEnder = (*Foreign)(nil)
 	_ daemon.SelfStarter  = (*Foreign)(nil)
+	_ daemon.QueueGuard   = (*Foreign)(nil)
 )
 
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
@@ -58,6 +59,13 @@ func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
 		all[outbound] = daemon.Open // a change of it must not restart the process
 	}
 	return f.inner.Set(ctx, all)
+}
+
+// AllowQueuedMail implements daemon.QueueGuard for the inner driver.
+func (f *Foreign) AllowQueuedMail(allowed bool) {
+	if guard, is := f.inner.(daemon.QueueGuard); is {
+		guard.AllowQueuedMail(allowed)
+	}
 }
 
 // Observe returns the inner driver's observation with Stalwart's counts.
