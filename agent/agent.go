@@ -125,7 +125,7 @@ func New(cfg Config) (*Agent, error) {
 func (a *Agent) linkConfig() link.Config {
 	c := link.Config{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
-		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log,
+		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log, OnState: a.cfg.OnLinkState,
 		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
 		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
 	}

@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/config"
+	"roster/agent/internal/link"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/mailserver/simulated"
@@ -20,6 +21,9 @@ import (
 // DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
 // probe has no clear result. A service that answers is probed twice as often.
 const DefaultProbeInterval = 10 * time.Second
+
+// LinkReported is the state of an agent whose reports reach a leader. See Config.OnLinkState.
+const LinkReported = link.Reported
 
 // Config describes one agent, its node, and the daemons that the node can run.
 type Config struct {
@@ -59,6 +63,10 @@ type Config struct {
 	Version string
 	// Logger is where the agent logs. Default: slog.Default.
 	Logger *slog.Logger
+	// OnLinkState learns whether the agent reaches its cluster, after each answer of a member and after
+	// each failure. The state is one line for people; compare it only with LinkReported. The calls do
+	// not overlap. It may be nil.
+	OnLinkState func(state string)
 
 	// Drivers replaces the agent's own drivers, by daemon name. The agent
 	// closes them when Run ends.

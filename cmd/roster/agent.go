@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/internal/linkstate"
 )
 
 func newAgent(sh *shell) *cobra.Command {
@@ -36,13 +35,13 @@ the error and keeps the old config.`,
 		if err != nil {
 			return err
 		}
-		ctx := linkstate.With(cmd.Context(), unitStatus(os.Getenv("NOTIFY_SOCKET")))
-		return runWithReload(ctx, logger, func() (*agent.Agent, error) {
+		showState := unitStatus(os.Getenv("NOTIFY_SOCKET"))
+		return runWithReload(cmd.Context(), logger, func() (*agent.Agent, error) {
 			config, err := agent.LoadConfig(path)
 			if err != nil {
 				return nil, err
 			}
-			config.Version, config.Logger = buildVersion(), logger
+			config.Version, config.Logger, config.OnLinkState = buildVersion(), logger, showState
 			a, err := agent.New(config)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", path, err)

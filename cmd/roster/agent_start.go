@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/internal/linkstate"
 	"roster/internal/mail/background"
 )
 
@@ -65,8 +64,8 @@ func startAgent(ctx context.Context, sh *shell, act bool) error {
 
 // agentHasReported asks systemd, because an agent's certificate may not read the cluster's status.
 func agentHasReported(ctx context.Context) error {
-	switch state := linkstate.State(agentUnit.property(ctx, "StatusText")); state {
-	case linkstate.Reported:
+	switch state := agentUnit.property(ctx, "StatusText"); state {
+	case agent.LinkReported:
 		return nil
 	case "":
 		return errors.New("the agent is not connected yet")

@@ -11,8 +11,6 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
-
-	"roster/internal/linkstate"
 )
 
 // logFlags has the log settings of the server and the agent.
@@ -58,9 +56,9 @@ func notifyWhenReady(ready <-chan struct{}, logger *slog.Logger) (stop func()) {
 
 // unitStatus returns a listener that shows the agent's state in `systemctl status`. It needs the address of
 // systemd's socket, because notifyWhenReady takes that out of the environment, which daemons inherit.
-func unitStatus(socket string) linkstate.Listener {
-	var shown linkstate.State
-	return func(state linkstate.State) {
+func unitStatus(socket string) func(state string) {
+	var shown string
+	return func(state string) {
 		if socket == "" || state == shown {
 			return
 		}
@@ -70,7 +68,7 @@ func unitStatus(socket string) linkstate.Listener {
 		}
 		defer conn.Close()
 		_ = conn.SetDeadline(time.Now().Add(50 * time.Millisecond)) // a busy systemd must not delay the session
-		if _, err := fmt.Fprint(conn, "STATUS=", strings.ReplaceAll(string(state), "\n", "; ")); err == nil {
+		if _, err := fmt.Fprint(conn, "STATUS=", strings.ReplaceAll(state, "\n", "; ")); err == nil {
 			shown = state
 		}
 	}

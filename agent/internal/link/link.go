@@ -19,7 +19,6 @@ import (
 	"roster/agent/internal/link/setfile"
 	"roster/client"
 	"roster/client/identity"
-	"roster/internal/linkstate"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -49,6 +48,8 @@ type Config struct {
 	// Welcomed and Acknowledged pass on the answers of members.
 	Welcomed     func(*v1.Welcome)
 	Acknowledged func(*v1.HeartbeatAck)
+	// OnState is agent.Config.OnLinkState.
+	OnState func(state string)
 }
 
 func (c Config) observes() bool { return c.Claims.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE }
@@ -121,17 +122,4 @@ func (l *Link) Run(ctx context.Context, instance string, awaitReports func(conte
 	awaitReports(ctx)
 	<-looked // the first heartbeat must not take a member off the node's record
 	l.keepSession(ctx)
-}
-
-// stateAfter returns the state of a link whose member has acknowledged a heartbeat.
-func (l *Link) stateAfter(ack *v1.HeartbeatAck) linkstate.State {
-	if !ack.GetHasLeader() {
-		return linkstate.NoLeader
-	}
-	select {
-	case <-l.cfg.Probed:
-		return linkstate.Reported
-	default:
-		return linkstate.Probing
-	}
 }

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/linkstate"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -182,7 +181,7 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 		case ack := <-s.acked:
 			silence.Reset(s.ackTimeout())
 			s.link.cfg.Acknowledged(ack)
-			linkstate.Tell(ctx, s.link.stateAfter(ack))
+			s.link.tellState(s.link.stateAfter(ack))
 			if err := s.link.membership.update(ack); err != nil {
 				s.link.log.Error("cannot save the list of members", "error", err)
 			}

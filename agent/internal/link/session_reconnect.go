@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/linkstate"
 	"roster/proto/pause"
 )
 
@@ -43,7 +42,7 @@ func (l *Link) keepSession(ctx context.Context) {
 			if s, err = l.connect(ctx, lost); err != nil {
 				failures++
 				failureLog.log(err)
-				linkstate.Tell(ctx, linkstate.Failed(err))
+				l.tellState(failedState(err))
 				pause.For(ctx, pause.Jitter(retryPause(err, failures)))
 				continue
 			}
@@ -54,7 +53,7 @@ func (l *Link) keepSession(ctx context.Context) {
 		var err error
 		if next, err = s.run(ctx); err != nil && ctx.Err() == nil {
 			failureLog.log(err)
-			linkstate.Tell(ctx, linkstate.Failed(err))
+			l.tellState(failedState(err))
 			lost = s.address
 			if failures++; time.Since(began) >= stableSessionAge {
 				failures = 0
