@@ -11,12 +11,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"sync"
 	"time"
 
 	"roster/agent/daemon"
-	"roster/internal/sessionhook"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,7 +39,7 @@ type Driver struct {
 	// startDelay delays the opening of ports after each start.
 	startDelay time.Duration
 	// hook serves sessions in place of the small servers. It may be nil.
-	hook sessionhook.Hook
+	hook func(Session) bool
 }
 
 var (
@@ -71,8 +71,24 @@ func (d *Driver) SetStartDelay(delay time.Duration) {
 	d.startDelay = delay
 }
 
+// Session is one connection of a client.
+type Session struct {
+	Service string
+	Conn    net.Conn
+	// Open ends when the service begins to drain.
+	Open context.Context
+}
+
+// ServeWith lets another server speak the protocols. The driver still opens the ports, and counts and
+// ends the sessions. serve returns when its session ends, or false at once if it does not speak that protocol.
+func (d *Driver) ServeWith(serve func(Session) bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.hook = serve
+}
+
 // Set opens and closes listeners.
-func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
+func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -81,7 +97,6 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	if err := d.spec.CheckSet(want); err != nil {
 		return err
 	}
-	d.hook = sessionhook.From(ctx)
 	if !want.Runs() {
 		d.stop("")
 		return nil

@@ -1,10 +1,6 @@
 package builtin
 
-import (
-	"strings"
-
-	"roster/internal/sessionhook"
-)
+import "strings"
 
 // run speaks the service's protocol until one side ends it.
 func (ses *session) run() {
@@ -15,7 +11,7 @@ func (ses *session) run() {
 		delete(s.sessions, ses)
 		s.d.mu.Unlock()
 	}()
-	if ses.hook != nil && ses.hook(sessionhook.Session{Service: ses.service.name, Conn: ses.conn, Open: ses.open}) {
+	if ses.hook != nil && ses.hook(Session{Service: ses.service.name, Conn: ses.conn, Open: ses.open}) {
 		return
 	}
 	switch ses.service.name {

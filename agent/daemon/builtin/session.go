@@ -10,7 +10,6 @@ import (
 	"time"
 
 	traits "roster/internal/mail/service"
-	"roster/internal/sessionhook"
 )
 
 const (
@@ -30,7 +29,7 @@ type session struct {
 	// open ends when the service begins to drain.
 	open       context.Context
 	beginDrain context.CancelFunc
-	hook       sessionhook.Hook // it may be nil
+	hook       func(Session) bool // it may be nil
 }
 
 func (ses *session) draining() bool { return ses.open.Err() != nil }

@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/cmd/internal/mailbox"
 	"roster/internal/health/checkpart"
-	"roster/internal/sessionhook"
 )
 
 // checkEvery is the pause between two reads of the store, as with Dovecot.
@@ -23,10 +21,6 @@ type mailDaemon struct {
 }
 
 var _ checkpart.Provider = mailDaemon{}
-
-func (d mailDaemon) Set(ctx context.Context, want daemon.Set) error {
-	return d.Driver.Set(sessionhook.With(ctx, d.server.Serve), want)
-}
 
 // CheckParts returns the default check. The agent has no other way to learn of a lost store.
 func (d mailDaemon) CheckParts() []checkpart.Part {

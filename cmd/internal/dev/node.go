@@ -131,6 +131,7 @@ func (c *Cluster) startNode(n *node) error {
 			return err
 		}
 		servers.SetStartDelay(c.options.StartDelay)
+		servers.ServeWith(n.mail.Serve)
 		drivers[d.GetName()] = mailDaemon{Driver: servers, server: n.mail}
 	}
 	a, err := agent.New(agent.Config{

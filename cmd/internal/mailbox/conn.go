@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"roster/internal/sessionhook"
+	"roster/agent/daemon/builtin"
 )
 
 const (
@@ -54,7 +54,7 @@ func (c watchedConn) Close() error {
 }
 
 // serveHTTP answers requests. While the service drains, it closes the connection after the next answer.
-func serveHTTP(session sessionhook.Session, handler http.Handler) {
+func serveHTTP(session builtin.Session, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadTimeout: maxSilence, WriteTimeout: time.Minute, ErrorLog: noLog}
 	stop := context.AfterFunc(session.Open, func() { server.SetKeepAlivesEnabled(false) })
 	defer stop()

@@ -13,7 +13,7 @@ import (
 	"log"
 	"sync/atomic"
 
-	"roster/internal/sessionhook"
+	"roster/agent/daemon/builtin"
 )
 
 // The account for `roster verify`. Its password is not a secret.
@@ -68,8 +68,8 @@ func (s *Server) Inbox() ([]Message, error) {
 	return store.list(), nil
 }
 
-// Serve is a sessionhook.Hook.
-func (s *Server) Serve(session sessionhook.Session) bool {
+// Serve is for builtin.Driver.ServeWith.
+func (s *Server) Serve(session builtin.Session) bool {
 	switch session.Service {
 	case "smtp-inbound", "smtp-outbound", "submission", "lmtp":
 		s.serveSMTP(session)

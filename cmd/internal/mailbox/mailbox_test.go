@@ -16,7 +16,6 @@ import (
 	"roster/agent/daemon/builtin"
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
-	"roster/internal/sessionhook"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -44,7 +43,8 @@ func connect(t *testing.T, server *Server, service string) *client {
 	claim := &v1.ServiceClaim{Name: service, Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: uint32(port)}}}
 	driver, err := builtin.New(daemon.Spec{Services: []*v1.ServiceClaim{claim}})
 	must(t, err)
-	must(t, driver.Set(sessionhook.With(t.Context(), server.Serve), daemon.Set{service: daemon.Open}))
+	driver.ServeWith(server.Serve)
+	must(t, driver.Set(t.Context(), daemon.Set{service: daemon.Open}))
 	conn, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 	must(t, err)
 	t.Cleanup(func() { _, _ = driver.Close(), conn.Close() })

@@ -10,12 +10,12 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
-	"roster/internal/sessionhook"
+	"roster/agent/daemon/builtin"
 )
 
 const maxRecipients = 1000
 
-func (s *Server) serveSMTP(session sessionhook.Session) {
+func (s *Server) serveSMTP(session builtin.Session) {
 	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) {
 		return smtpSession{server: s, Session: session}, nil
 	}))
@@ -28,7 +28,7 @@ func (s *Server) serveSMTP(session sessionhook.Session) {
 }
 
 type smtpSession struct {
-	sessionhook.Session
+	builtin.Session
 	server *Server
 }
 
