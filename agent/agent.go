@@ -77,6 +77,7 @@ type Agent struct {
 
 	// servingInterval is the pause between probes of a service that answers.
 	servingInterval time.Duration
+	ticks           *tick.Clock
 	link            *link.Link
 	held            *link.HeldSet
 	monitor         *monitor.Monitor
@@ -103,6 +104,7 @@ func New(cfg Config) (*Agent, error) {
 		observer: runsAsObserver(),
 
 		servingInterval: servingInterval,
+		ticks:           new(tick.Clock),
 		started:         make(chan struct{}), meters: make(map[string]*meter),
 	}
 	if err := cfg.Tolerated(); err != nil {
@@ -125,7 +127,7 @@ func New(cfg Config) (*Agent, error) {
 func (a *Agent) linkConfig() link.Config {
 	c := link.Config{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
-		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log, OnState: a.cfg.OnLinkState,
+		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log, OnState: a.cfg.OnLinkState, Ticks: a.ticks,
 		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
 		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
 	}
@@ -174,7 +176,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	close(a.started)
 
-	ctx = tick.Start(ctx)
+	a.ticks.Start()
 	var wait sync.WaitGroup
 	wait.Go(func() { answerBalancers(ctx) })
 	wait.Go(func() { a.monitor.Save(ctx, saved) })

@@ -30,7 +30,7 @@ func (a *Agent) usersPlace(d *filev1.DaemonConfig, spec daemon.Spec) users.Confi
 	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
 	return users.Config{
 		Node: a.cfg.Node, Store: d.GetStorage(), DataDir: dir, BootID: a.cfg.bootID(), FenceTimeout: a.cfg.peers.FenceTimeout,
-		RunDir: usergroup.RunDir(dir), Calls: a.callsOfHost(),
+		RunDir: usergroup.RunDir(dir), Calls: a.callsOfHost(), Ticks: a.ticks,
 		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
 	}
 }

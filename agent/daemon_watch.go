@@ -85,7 +85,7 @@ func (w *daemonWatch) beginQueue(d *filev1.DaemonConfig, software daemon.Softwar
 	if !hasLocalQueue(w.spec) {
 		return
 	}
-	c := queue.Config{Runner: runnerOf(d, w.spec), Logger: w.a.log.With("daemon", w.spec.Name)}
+	c := queue.Config{Runner: runnerOf(d, w.spec), Ticks: w.a.ticks, Logger: w.a.log.With("daemon", w.spec.Name)}
 	if watched {
 		c.Flush, c.List, c.Move = d.GetFlushQueue(), d.GetListQueue(), d.GetMoveQueue()
 	}

@@ -9,7 +9,6 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/config"
 	"roster/agent/internal/measure"
-	"roster/agent/internal/tick"
 	"roster/internal/load/metric"
 	"roster/internal/mail/background"
 	traits "roster/internal/mail/service"
@@ -62,8 +61,8 @@ func (m *meter) repeat(ctx context.Context, interval time.Duration, services []s
 		serving := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
 			return m.a.stateOf(name) != v1.ServiceState_SERVICE_STATE_SERVING
 		})
-		if wait = tick.Until(ctx, time.Second); len(serving) > 0 {
-			next := time.Now().Add(tick.Until(ctx, interval))
+		if wait = m.a.ticks.Until(time.Second); len(serving) > 0 {
+			next := time.Now().Add(m.a.ticks.Until(interval))
 			do(serving)
 			wait = max(time.Second, time.Until(next))
 		}

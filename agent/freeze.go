@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/internal/tick"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,7 +50,7 @@ func (a *Agent) refreshFreeze() {
 
 // watchFreeze calls refreshFreeze regularly until ctx ends.
 func (a *Agent) watchFreeze(ctx context.Context) {
-	for tick.Wait(ctx, freezeEvery) {
+	for a.ticks.Wait(ctx, freezeEvery) {
 		a.refreshFreeze()
 	}
 }

@@ -19,7 +19,6 @@ import (
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
-	"roster/agent/internal/tick"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -237,7 +236,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 	var signs hangSigns
 	// A builtin daemon is a part of the agent, so it cannot hang alone.
 	if !w.builtin && slices.ContainsFunc(w.services, (*service).serves) {
-		look = time.After(tick.Until(ctx, lookEvery))
+		look = time.After(w.a.ticks.Until(lookEvery))
 	}
 	for {
 		select {
@@ -251,7 +250,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 			w.end, w.endTime = nil, time.Now()
 			probeNow(w.services)
 		case <-look:
-			look = time.After(tick.Until(ctx, lookEvery))
+			look = time.After(w.a.ticks.Until(lookEvery))
 			if w.a.cfg.Probe != nil || !signs.look(w.process.pid, w.services) {
 				continue
 			}

@@ -12,7 +12,6 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
-	"roster/agent/internal/tick"
 	"roster/agent/internal/worker/sessions"
 	"roster/internal/diagnosis"
 	"roster/proto/pause"
@@ -149,12 +148,12 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	var ender *sessions.Ender
 	var ordered time.Time
 	// Each agent has its own ticks, so the nodes of a store do not check it at the same moment.
-	for wait := tick.Until(ctx, decide.CountEvery); pause.For(ctx, wait); {
+	for wait := w.a.ticks.Until(decide.CountEvery); pause.For(ctx, wait); {
 		goal, _ := w.a.held.GoalOf(w.name)
 		all := w.health.Standings()
 		is := all[slices.Index(w.services, s)]
 		if wait = decide.CountEvery; !decide.EndsSickSessions(goal, is, all, time.Now()) {
-			ender, wait = nil, tick.Until(ctx, decide.CountEvery)
+			ender, wait = nil, w.a.ticks.Until(decide.CountEvery)
 			continue
 		}
 		if ender == nil {

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"roster/agent/internal/tick"
 	"roster/internal/host/samehost"
 	v1 "roster/proto/roster/v1"
 )
@@ -41,7 +40,7 @@ func (h *hostMembers) watch(ctx context.Context, first chan<- struct{}) {
 	}
 	report(h.find(ctx))
 	close(first)
-	for tick.Wait(ctx, hostMembersEvery) {
+	for h.link.cfg.Ticks.Wait(ctx, hostMembersEvery) {
 		report(h.find(ctx))
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"roster/agent/internal/link/setfile"
+	"roster/agent/internal/tick"
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
@@ -40,6 +41,7 @@ type Config struct {
 	// HostMembers replaces the search for the members on this host, if Dial is set.
 	HostMembers []string
 
+	Ticks   *tick.Clock
 	Reports Reports
 	// Probed is closed when Reports has the result of each service's first probe.
 	Probed <-chan struct{}

@@ -9,23 +9,21 @@ import (
 	"roster/proto/pause"
 )
 
-type startKey struct{}
+// Clock has the moment from which the ticks of one agent count. A nil Clock has none.
+type Clock struct{ start time.Time }
 
-// Start returns a context whose ticks count from a random moment in the last second.
-func Start(ctx context.Context) context.Context {
-	return context.WithValue(ctx, startKey{}, time.Now().Add(-pause.Jitter(time.Second)))
-}
+// Start lets the ticks count from a random moment in the last second. Call it before any loop runs.
+func (c *Clock) Start() { c.start = time.Now().Add(-pause.Jitter(time.Second)) }
 
 // Until returns the time until the next multiple of interval. Without Start, it returns interval.
-func Until(ctx context.Context, interval time.Duration) time.Duration {
-	start, has := ctx.Value(startKey{}).(time.Time)
-	if !has {
+func (c *Clock) Until(interval time.Duration) time.Duration {
+	if c == nil || c.start.IsZero() {
 		return interval
 	}
-	return interval - time.Since(start)%interval
+	return interval - time.Since(c.start)%interval
 }
 
 // Wait waits for the next multiple of interval, which may come at once. It returns false if ctx ends first.
-func Wait(ctx context.Context, interval time.Duration) bool {
-	return pause.For(ctx, Until(ctx, interval))
+func (c *Clock) Wait(ctx context.Context, interval time.Duration) bool {
+	return pause.For(ctx, c.Until(interval))
 }

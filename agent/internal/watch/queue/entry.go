@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/internal/tick"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,7 +33,7 @@ func (k *Keeper) keepEntry(ctx context.Context) {
 		if !proto.Equal(is, was) {
 			k.c.ReportEntry(is)
 		}
-		if was = is; !tick.Wait(ctx, entryEvery) {
+		if was = is; !k.c.Ticks.Wait(ctx, entryEvery) {
 			return
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/tick"
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/pause"
@@ -55,6 +56,7 @@ type Config struct {
 	ReportFlow func(*v1.MailFlow)
 	// ReportEntry gets the state of the entry for other nodes' messages, if the daemon has one.
 	ReportEntry func(*v1.QueueHandover)
+	Ticks       *tick.Clock
 	Logger      *slog.Logger
 }
 

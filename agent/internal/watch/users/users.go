@@ -59,6 +59,7 @@ type Config struct {
 	// Report gets each new report. closed says why the server must get no clients, or is nil.
 	// needed is true while the server has users, or other hosts may already pass some to it.
 	Report func(r *v1.UserReport, closed error, needed bool)
+	Ticks  *tick.Clock
 	Logger *slog.Logger
 }
 
@@ -185,7 +186,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 	for _, look := range looks {
 		wait.Go(func() {
-			for look(ctx); tick.Wait(ctx, lookEvery); {
+			for look(ctx); k.cfg.Ticks.Wait(ctx, lookEvery); {
 				look(ctx)
 			}
 		})
@@ -194,7 +195,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		if err := k.catchUp(ctx); ctx.Err() == nil {
 			k.publish(err)
 		}
-		rest := tick.Until(ctx, lookEvery)
+		rest := k.cfg.Ticks.Until(lookEvery)
 		if k.state.Table != nil && k.state.Open != k.state.Owned {
 			rest = closingEvery
 		}
