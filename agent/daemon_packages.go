@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/internal/watch/dpkg"
+	"roster/agent/internal/watch/versions/dpkg"
 )
 
 // beginPackages makes the daemon's starts wait for the package manager. unit may be empty.
