@@ -15,7 +15,7 @@
 //
 //   - worker*.go bring one daemon to its goal. Each step observes, lets package decide choose, and acts.
 //   - probe*.go probe one service.
-//   - daemon*.go watch a daemon's versions, queue, certificates, sending and users.
+//   - watchers.go lists the watchers of a daemon.
 //   - figures*.go measure the load of each daemon, for the heartbeats.
 //   - secrets.go removes secrets from all that leaves the agent.
 package agent
@@ -39,6 +39,8 @@ import (
 	"roster/agent/internal/link"
 	"roster/agent/internal/secrets"
 	"roster/agent/internal/tick"
+	"roster/agent/internal/watch"
+	"roster/agent/internal/watch/users/peerports"
 	"roster/internal/host/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -87,6 +89,7 @@ type Agent struct {
 	freezing        sync.Mutex
 	started         chan struct{}
 	workers         []*worker
+	watchers        []*watch.List // of each worker
 }
 
 // New returns an agent for a valid config. It starts nothing.
@@ -129,7 +132,7 @@ func (a *Agent) linkConfig() link.Config {
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
 		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log, OnState: a.cfg.OnLinkState, Ticks: a.ticks,
 		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
-		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcomeUsers, Acknowledged: a.hear,
+		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcome, Acknowledged: a.hear,
 	}
 	if a.cfg.Host != nil {
 		c.HostMembers = a.cfg.Host.Members
@@ -226,19 +229,21 @@ func (a *Agent) openGate(ctx context.Context) (*gate.Table, error) {
 	return table, nil
 }
 
+// forgetPeerPorts removes the rules of an earlier config with protect_peer_ports.
+func (a *Agent) forgetPeerPorts(ctx context.Context) {
+	if a.cfg.peers.ProtectPorts {
+		return
+	}
+	if err := peerports.Open(a.cfg.Dir).Remove(ctx); err != nil {
+		a.log.Warn("the old rules of protect_peer_ports stay, and refuse new nodes", "error", err)
+	}
+}
+
 // specOf returns the spec for a daemon's driver. The daemon's folder is below dir.
 func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 	name := config.NameOf(d)
 	services := slices.DeleteFunc(slices.Clone(a.claims.GetServices()), func(c *v1.ServiceClaim) bool { return c.GetDaemon() != name })
 	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services}
-}
-
-// hear passes on a member's acknowledgement.
-func (a *Agent) hear(ack *v1.HeartbeatAck) {
-	a.monitor.Hear(ack)
-	for _, w := range a.workers {
-		w.watch.hear(ack)
-	}
 }
 
 // Held returns the epoch and generation of the newest set that the agent has

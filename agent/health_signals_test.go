@@ -182,7 +182,9 @@ func TestMembersKnowSinceWhenASenderIsRefused(t *testing.T) {
 		refused := &v1.Sender{Domains: []string{"example.test"}, Faults: []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_SPF, Name: "example.test"}}}
 		since := time.Now()
 		for range 2 {
-			r.agent.workers[0].watch.putSender(refused)
+			d := r.agent.watchedDaemon(r.cfg.Daemons[0], r.agent.specOf(r.cfg.Daemons[0], "", ""), nil)
+			d.Health.PutReport(func(all *v1.DaemonReport) { all.Sender = refused })
+			d.PutDerivedSignal(health.Sender)
 			if s := health.Reported(r.report(name), health.Sender); s.GetValue() != health.False || !s.GetChangeTime().AsTime().Equal(since) {
 				t.Fatal(r.report(name))
 			}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -19,6 +18,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/measure"
+	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/mailcert"
 	"roster/agent/probe"
 	"roster/internal/health/checkpart"
@@ -100,18 +100,16 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		return nil, err
 	}
 	defer func() { _ = driver.Close() }()
-	server := a.cfg.server(d, spec, driver)
+	in := watch.Inspection{Daemon: a.watchedDaemon(d, spec, driver), MixesUsers: config.MixesUsers(d)}
+	server := in.Server
 	a.watchSecrets(server)
 	seen, err := driver.Observe(ctx)
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, decide.Detail(seen).String()
-	prober := config.NewProber(d)
-	watch := a.certificateConfig(d, spec, server, prober)
-	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
-	certificates := mailcert.New(watch)
-	prober.OnHandshake = certificates.Saw
+	prober := in.Prober
+	prober.OnHandshake = func(h probe.Handshake) { in.Handshakes = append(in.Handshakes, h) }
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
@@ -119,11 +117,13 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
-	prober.OnHandshake = nil // the checks below must not change the list of certificates
-	certificates.Once(ctx)
-	a.inspectIdentity(ctx, c, spec, server)
+	prober.OnHandshake = nil
+	for _, kind := range watchers {
+		if kind.Inspect != nil {
+			kind.Inspect(ctx, in, c)
+		}
+	}
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
-	a.inspectUsers(ctx, c, spec, server)
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
 			c.Notices = append(c.Notices, n.Notice)

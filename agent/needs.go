@@ -66,7 +66,7 @@ func (d *daemonState) put(runs, shouldRun, hasWork, down bool) {
 	d.runs.Store(runs)
 	d.observed.Store(true)
 	for _, other := range d.needs {
-		wake(other.changed)
+		other.Wake()
 	}
 }
 
@@ -108,10 +108,18 @@ func (d *daemonState) awaitNeeds(ctx context.Context) (waited bool) {
 	return waited
 }
 
-// wake puts an element into a channel that has room for one.
-func wake(to chan<- struct{}) {
+// unsafe returns the value of decide.Daemon.Unsafe.
+func (d *daemonState) unsafe() string {
+	if _, block := d.health.Users(); block.Gone {
+		return block.Why.Cause
+	}
+	return ""
+}
+
+// Wake makes the daemon's worker take its next step now.
+func (d *daemonState) Wake() {
 	select {
-	case to <- struct{}{}:
+	case d.changed <- struct{}{}:
 	default:
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"roster/agent/internal/health/envelope"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/watch"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
@@ -18,13 +19,14 @@ import (
 
 // service is the state of one service in its worker.
 type service struct {
-	a      *Agent
-	prober *probe.Prober
-	server mailserver.Server
-	claim  *v1.ServiceClaim
-	name   string
-	health *monitor.Service
-	probes decide.Probes
+	a        *Agent
+	watchers *watch.List
+	prober   *probe.Prober
+	server   mailserver.Server
+	claim    *v1.ServiceClaim
+	name     string
+	health   *monitor.Service
+	probes   decide.Probes
 	// next is when the service is probed again.
 	next time.Time
 	// managed is true if the agent managed a running daemon at the last probe.
@@ -72,7 +74,7 @@ func (s *service) count(r *v1.ServiceReport, seen daemon.Observation) *v1.Servic
 			r.Notices = append(r.Notices, n.Notice)
 		}
 	}
-	r.Notices = append(r.Notices, s.a.userNotices(s.name)...)
+	r.Notices = append(r.Notices, s.watchers.Notices()...)
 	return r
 }
 

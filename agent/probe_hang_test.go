@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/health/monitor"
+	"roster/agent/internal/watch"
 	"roster/agent/probe"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
@@ -109,7 +110,7 @@ func TestASlowDaemonOrOneLostProbeIsNoFailure(t *testing.T) {
 
 // servingService returns a service that serves, with the real prober.
 func servingService(e *v1.Endpoint) *service {
-	s := &service{name: e.GetService(), managed: true, prober: new(probe.Prober), claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
+	s := &service{name: e.GetService(), managed: true, watchers: new(watch.List), prober: new(probe.Prober), claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
 	s.a = &Agent{log: slog.New(slog.DiscardHandler)}
 	s.health = monitor.New([]*v1.ServiceClaim{s.claim}).Service(s.name)
 	s.health.PutProbe(1, &v1.ServiceReport{Service: s.name, State: isServing})

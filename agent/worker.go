@@ -19,6 +19,7 @@ import (
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/watch"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -32,7 +33,7 @@ const (
 	followEndFor = 10 * time.Second
 	// lookAtStoppedEvery is the longest pause while others wait for news of a daemon without work.
 	// The host's sendmail adds to its queue at any time, and the node looks safe to remove until
-	// that is counted. Other nodes may wait until its permit has seen a new program.
+	// that is counted.
 	lookAtStoppedEvery = 2 * time.Second
 	// slowPhase is how long a phase of a step may take without a warning.
 	slowPhase = 30 * time.Second
@@ -54,7 +55,8 @@ type worker struct {
 	server   mailserver.Server
 	prober   *probe.Prober
 	meter    *meter
-	watch    *daemonWatch
+	spec     daemon.Spec
+	watchers *watch.List
 	state    *daemonState
 	health   *monitor.Daemon
 	gate     *monitor.Gatekeeper
@@ -105,34 +107,29 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 		health: a.monitor.Daemon(spec.Name), stepWanted: make(chan func()), unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
 		keptMail: readMark(filepath.Join(spec.Dir, "kept-mail")),
 	}
-	w.watch = &daemonWatch{a: a, spec: spec, health: w.health}
+	w.spec, w.watchers = spec, new(watch.List)
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
 	w.beginTakeover(d, spec)
 	w.builtin = d.GetDriver() == DriverBuiltin
-	watched := w.driver == nil && !w.builtin // the others are parts of the agent's own program
 	spec.KnownSessions, spec.KnownQueue = w.counts.Sessions, w.counts.Queue
-	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.IsPlaced; w.driver == nil {
+	if spec.MayStart, spec.Placed = w.watchers.MayStart, a.held.IsPlaced; w.driver == nil {
 		if w.driver, err = config.OpenDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}
 	}
-	w.server = a.cfg.server(d, spec, w.driver)
+	watched := a.watchedDaemon(d, spec, w.driver)
+	w.server, w.software, w.prober, w.meter = watched.Server, watched.Software, watched.Prober, a.newMeter(d, spec, w.driver)
 	if err := w.openCheck(d, spec); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	if describer, is := w.driver.(daemon.Describer); is {
-		w.software = describer.Software()
-	}
-	if watched {
-		w.watch.begin(d, w.software, w.server)
+	if watched.Separate {
 		a.watchSecrets(w.server)
 	}
-	w.watch.beginQueue(d, w.software, w.server, watched)
-	w.prober, w.meter = config.NewProber(d), a.newMeter(d, spec, w.driver)
-	w.watch.beginIdentity(d, w.server, w.prober)
-	w.watch.beginUsers(d, w.server)
+	w.watchers.Open(watchers, watched)
+	w.prober.OnHandshake = w.watchers.Saw
+	a.watchers = append(a.watchers, w.watchers)
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)
 	}
@@ -140,7 +137,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	w.gate.Gate, _ = w.driver.(gate.Refuser)
 	w.gate.Goal = func() (decide.Goal, context.Context) { return a.held.GoalOf(w.name) }
 	for _, c := range spec.Services {
-		w.services = append(w.services, &service{a: a, prober: w.prober, server: w.server, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
+		w.services = append(w.services, &service{a: a, watchers: w.watchers, prober: w.prober, server: w.server, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
 	}
 	if err := w.openParts(d, spec); err != nil {
 		_ = w.driver.Close()
@@ -163,13 +160,10 @@ func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 		w.meter.run,
 		w.health.RunChecks,
 		w.gate.Run,
-		w.watch.run,
-		w.watch.runCertificates,
-		w.watch.runSender,
-		w.watch.runUsers,
 	} {
 		wait.Go(func() { run(ctx) })
 	}
+	w.watchers.Start(ctx, wait)
 }
 
 // run calls step repeatedly until ctx ends.
@@ -185,10 +179,10 @@ func (w *worker) run(ctx context.Context) {
 		if afterStep != nil {
 			afterStep()
 		}
-		if goal.WantsNothing() && hasLocalQueue(w.watch.spec) || w.watch.permit != nil && !w.process.runs {
+		if goal.WantsNothing() && watch.HasLocalQueue(w.spec) {
 			pause = min(pause, lookAtStoppedEvery)
 		}
-		if w.watch.packages.Began() && !w.process.runs {
+		if w.watchers.WatchesStopped() && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
 		if w.idle != nil && w.idle.get().AwaitsStart(time.Now()) {

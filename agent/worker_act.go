@@ -41,12 +41,12 @@ func (w *worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, pla
 	return w.report(ctx, goal, d, plan.Choices)
 }
 
-// announceDaemon tells the members, the queue's keeper and the other workers what the daemon does.
+// announceDaemon tells the members, the watchers and the other workers what the daemon does.
 func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 	if w.process.runs {
 		w.a.link.ClaimMode(w.name, d.ChangeMode())
 	}
-	w.watch.tellQueue(d, all)
+	w.watchers.Follow(d, all)
 	shouldRun := all.Set().Runs()
 	fails := d.Seen.Crashed || shouldRun && w.retry.Why != "" && !w.retry.portTaken
 	w.state.put(w.process.runs, shouldRun, all.HasWork(), fails && !w.process.runs)
@@ -103,7 +103,8 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {
 		guard.AllowQueuedMail(goal.KeepsQueue)
 	}
-	err := w.watch.change(func() error { return w.driver.Set(ctx, want) })
+	var err error
+	w.watchers.WrapChange(func() { err = w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {
 		return
 	}

@@ -12,7 +12,6 @@ import (
 	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/jsonfile"
-	"roster/agent/probe"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
@@ -25,7 +24,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	if !has {
 		return nil
 	}
-	cfg.Prober.OnHandshake = func(h probe.Handshake) { w.watch.certificates.Saw(h) } // the watch is made later
+	cfg.Prober.OnHandshake = w.watchers.Saw
 	c, err := w.newCheck(cfg, spec)
 	if err != nil {
 		return err

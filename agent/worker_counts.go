@@ -67,4 +67,4 @@ func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 	return seen, err
 }
 
-func (w *worker) rests() bool { return w.goal.Rests(w.watch.spec.Names(), w.a.stateOf) }
+func (w *worker) rests() bool { return w.goal.Rests(w.spec.Names(), w.a.stateOf) }

@@ -40,13 +40,9 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 		}
 		w.trackIdle(seen)
 		w.trackDrains(ctx, seen)
-		if w.watch.look(ctx, seen) && w.retry.Why != "" {
-			w.retry.reset() // the start was refused for lack of a permit
-		}
-		if w.watch.installed(ctx) {
+		if w.watchers.Observe(ctx, &seen, w.retry.Attempt) {
 			w.retry.reset()
 		}
-		seen.AddStartFault(w.watch.otherSeries)
 	}
 	d := decide.Daemon{
 		Goal: goal, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,

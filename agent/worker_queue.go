@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"roster/agent/internal/decide"
+	"roster/agent/internal/watch"
 )
 
 // withKeptQueue adds the facts about a queue that a maintenance leaves on the disk.
 func (w *worker) withKeptQueue(ctx context.Context, d decide.Daemon) decide.Daemon {
-	if !hasLocalQueue(w.watch.spec) {
+	if !watch.HasLocalQueue(w.spec) {
 		return d
 	}
 	d.KeptMail = w.keptMail.set
@@ -17,7 +18,7 @@ func (w *worker) withKeptQueue(ctx context.Context, d decide.Daemon) decide.Daem
 	if err := w.keptMail.put(d.KeptMail); err != nil {
 		w.a.log.Warn("cannot save whether the daemon has kept mail", "daemon", w.name, "error", err)
 	}
-	delivers := w.watch.queue != nil && d.MayStopWithMail() && w.watch.queue.Delivers(ctx)
+	delivers := d.MayStopWithMail() && w.watchers.Delivers(ctx)
 	if !delivers {
 		w.deliversSince = time.Time{}
 	} else if w.deliversSince.IsZero() {

@@ -210,7 +210,7 @@ func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) err
 
 // endpointsOf returns every address at which a process of the daemon serves s.
 func (w *worker) endpointsOf(s *service, pid int64) []*v1.Endpoint {
-	return w.sessionView().Endpoints(w.watch.spec.Services, slices.Index(w.services, s), pid)
+	return w.sessionView().Endpoints(w.spec.Services, slices.Index(w.services, s), pid)
 }
 
 func (w *worker) sessionView() mailserver.SessionView {

@@ -120,5 +120,5 @@ func (w *worker) startOf(seen daemon.Observation) decide.Start {
 	if w.a.cfg.Host != nil { // a simulated process is not in the kernel's table
 		return decide.Start{Time: seen.Started}
 	}
-	return startOfProcess(w.watch.spec, seen.PID)
+	return startOfProcess(w.spec, seen.PID)
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"roster/agent/daemon/gate"
-	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
+	"roster/agent/internal/watch/mailcert"
 	"roster/internal/diagnosis"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
@@ -104,7 +104,7 @@ func gateWorks() error {
 // an `apply` command reloads it.
 func (c Config) checkReloads(modes map[string]ChosenMode) error {
 	for _, d := range c.Daemons {
-		guard, mayCut := known.As[mailserver.ReloadGuard](d)
+		guard, mayCut := known.As[mailcert.ReloadGuard](d)
 		if !mayCut || modes[NameOf(d)].ChangeMode != v1.ChangeMode_CHANGE_MODE_LIVE {
 			continue
 		}

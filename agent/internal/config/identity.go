@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
+	"roster/agent/internal/watch/mailcert"
 	traits "roster/internal/mail/service"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
@@ -23,7 +23,7 @@ func (c *checker) certificate(d *filev1.DaemonConfig, at strictyaml.Path) {
 	if d.GetCertificateName() != "" {
 		c.named(at.To("certificate_name"), naming.Domain, d.GetCertificateName())
 	}
-	_, reloads := known.As[mailserver.Reloader](d)
+	_, reloads := known.As[mailcert.Reloader](d)
 	reloads = reloads || SoftwareName(d) != "" // its driver reloads it
 	hasTLS := slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool {
 		return slices.ContainsFunc(s.GetEndpoints(), func(e *filev1.EndpointConfig) bool { return e.GetTls() > v1.Tls_TLS_NONE })

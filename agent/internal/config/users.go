@@ -6,17 +6,14 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
+	"roster/agent/internal/watch/users"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
-
-// FencedNode stands for the node in the command `fence`.
-const FencedNode = "{node}"
 
 // Peers has the keys `fence_test`, `fence_timeout` and `protect_peer_ports`.
 type Peers struct {
@@ -26,7 +23,7 @@ type Peers struct {
 }
 
 func sharesUsers(d *filev1.DaemonConfig) bool {
-	_, can := known.As[mailserver.UserKeeper](d)
+	_, can := known.As[users.Provider](d)
 	return can && IsSharedStorage(d.GetStorage())
 }
 
@@ -45,7 +42,7 @@ func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
 
 // namesNode reports whether a command has a program, and an argument with the node.
 func namesNode(argv []string) bool {
-	return argv[0] != "" && slices.ContainsFunc(argv[1:], func(word string) bool { return strings.Contains(word, FencedNode) })
+	return argv[0] != "" && slices.ContainsFunc(argv[1:], func(word string) bool { return strings.Contains(word, users.FencedNode) })
 }
 
 // fence checks `fence` and the keys that belong to it.

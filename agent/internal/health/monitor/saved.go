@@ -3,11 +3,11 @@ package monitor
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"roster/agent/internal/health/report"
 	"roster/agent/internal/jsonfile"
-	"roster/agent/internal/watch/mailcert"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -70,7 +70,8 @@ func (s *Service) recall(was Saved) {
 	if was.Refused {
 		s.lastRefused = time.Now()
 	}
-	if len(mailcert.Ports(s.claim.GetEndpoints())) > 0 {
+	hasTLS := func(e *v1.Endpoint) bool { return e.GetTls() > v1.Tls_TLS_NONE }
+	if slices.ContainsFunc(s.claim.GetEndpoints(), hasTLS) {
 		s.certificate = was.Certificate
 	}
 	maps.Copy(s.earlier, was.Signals)

@@ -15,7 +15,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Certificates implements mailserver.CertificateSource.
+// Certificates implements mailcert.Source.
 func (s *Server) Certificates(ctx context.Context, e *v1.Endpoint) ([]mailcert.Files, error) {
 	written, err := s.conf().Written(ctx)
 	if err != nil {
@@ -72,12 +72,12 @@ func certificatesIn(blocks []*doveconf.Section) (all []mailcert.Files) {
 	return all
 }
 
-// ReloadCertificate implements mailserver.Reloader.
+// ReloadCertificate implements mailcert.Reloader.
 func (s *Server) ReloadCertificate(ctx context.Context) error {
 	return s.daemon.Runner().Run(ctx, s.Tool("doveadm", "reload"))
 }
 
-// ReloadCuts implements mailserver.ReloadGuard.
+// ReloadCuts implements mailcert.ReloadGuard.
 func (s *Server) ReloadCuts(ctx context.Context) (fix string, _ error) {
 	is, err := s.conf().Named(ctx, "shutdown_clients")
 	if err != nil || is.Get("shutdown_clients") == "no" {
@@ -86,5 +86,5 @@ func (s *Server) ReloadCuts(ctx context.Context) (fix string, _ error) {
 	return "set `shutdown_clients = no` in Dovecot's config", nil
 }
 
-// LastReload implements mailserver.ReloadClock. The process config starts only with the next client.
+// LastReload implements versions.ReloadClock. The process config starts only with the next client.
 func (*Server) LastReload(master procfs.ID) time.Time { return versions.ChildStart(master, "log") }

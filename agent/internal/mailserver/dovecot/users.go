@@ -15,7 +15,7 @@ import (
 // adviseReload is the code of a notice.
 const adviseReload = "RELOAD_REPAIRS"
 
-// Users implements mailserver.UserKeeper.
+// Users implements users.Provider.
 func (s *Server) Users(c users.Config) users.Config {
 	if s.daemon.KeepsUsers {
 		c.Server, c.Ports = groups.New(s.groupsConfig(c)), groups.PeerPorts()
@@ -23,7 +23,7 @@ func (s *Server) Users(c users.Config) users.Config {
 	return c
 }
 
-// InspectUsers implements mailserver.UserInspector.
+// InspectUsers implements users.Inspector.
 func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1.DaemonCheck) {
 	cfg := s.groupsConfig(c)
 	cfg.ReadOnly = true

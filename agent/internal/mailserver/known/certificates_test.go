@@ -116,8 +116,8 @@ func (s site) startPostfix(main, options string) {
 func (s site) daemon() mailcert.Daemon {
 	of := mailserver.Daemon{Config: s.config, Spec: daemon.Spec{Dir: s.dir}}
 	d := mailcert.Daemon{Config: s.config, Runner: of.Runner()}
-	d.Source, _ = mailserver.As[mailserver.CertificateSource](Server(of))
-	d.Reloader, _ = mailserver.As[mailserver.Reloader](Server(of))
+	d.Source, _ = mailserver.As[mailcert.Source](Server(of))
+	d.Reloader, _ = mailserver.As[mailcert.Reloader](Server(of))
 	return d
 }
 

@@ -7,6 +7,11 @@ import (
 
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
+	"roster/agent/internal/watch/mailcert"
+	"roster/agent/internal/watch/queue"
+	"roster/agent/internal/watch/sender"
+	"roster/agent/internal/watch/users"
+	"roster/agent/internal/watch/versions"
 )
 
 func has[T any](s mailserver.Server) error {
@@ -19,15 +24,15 @@ func has[T any](s mailserver.Server) error {
 // The interfaces are optional, so a changed signature would turn a feature off without an error.
 func TestEachServerHasItsInterfaces(t *testing.T) {
 	wanted := map[string][]func(mailserver.Server) error{
-		"apache":   {has[mailserver.ReloadClock]},
+		"apache":   {has[versions.ReloadClock]},
 		"stalwart": {has[discover.ByNetwork]},
 		"dovecot": {
-			has[mailserver.Completer], has[mailserver.SocketOwner], has[mailserver.UserKeeper], has[mailserver.UserInspector], has[mailserver.SecretHolder],
-			has[mailserver.CertificateSource], has[mailserver.Reloader], has[mailserver.ReloadGuard], has[mailserver.ReloadClock],
+			has[mailserver.Completer], has[mailserver.SocketOwner], has[users.Provider], has[users.Inspector], has[mailserver.SecretHolder],
+			has[mailcert.Source], has[mailcert.Reloader], has[mailcert.ReloadGuard], has[versions.ReloadClock],
 		},
 		"postfix": {
-			has[mailserver.Completer], has[mailserver.Dependent], has[mailserver.QueueKeeper], has[mailserver.Sender], has[mailserver.SecretHolder],
-			has[mailserver.CertificateSource], has[mailserver.Reloader], has[mailserver.ReloadClock], has[discover.Instances],
+			has[mailserver.Completer], has[mailserver.Dependent], has[queue.Provider], has[sender.Teller], has[mailserver.SecretHolder],
+			has[mailcert.Source], has[mailcert.Reloader], has[versions.ReloadClock], has[discover.Instances],
 		},
 	}
 	for _, home := range Homes() {

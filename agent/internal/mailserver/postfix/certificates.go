@@ -15,7 +15,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Certificates implements mailserver.CertificateSource.
+// Certificates implements mailcert.Source.
 func (s *Server) Certificates(ctx context.Context, e *v1.Endpoint) ([]mailcert.Files, error) {
 	port, err := s.conf().At(ctx, e.GetHost(), e.GetPort())
 	if err != nil {
@@ -78,10 +78,10 @@ func namedCertificates(table string) (all []mailcert.Files) {
 	return all
 }
 
-// ReloadCertificate implements mailserver.Reloader.
+// ReloadCertificate implements mailcert.Reloader.
 func (s *Server) ReloadCertificate(ctx context.Context) error {
 	return s.daemon.Runner().Run(ctx, []string{"postfix", "-c", s.conf().Folder(), "reload"})
 }
 
-// LastReload implements mailserver.ReloadClock.
+// LastReload implements versions.ReloadClock.
 func (*Server) LastReload(master procfs.ID) time.Time { return versions.ChildStart(master, "qmgr") }

@@ -55,7 +55,7 @@ func New(d mailserver.Daemon) *Server {
 	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: memo.New[bool]()}
 }
 
-// Queue implements mailserver.QueueKeeper.
+// Queue implements queue.Provider.
 func (s *Server) Queue(c queue.Config) queue.Config {
 	c.Sampler = &deliveries.Sampler{Runner: c.Runner, Conf: s.conf()}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)

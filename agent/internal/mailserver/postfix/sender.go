@@ -12,7 +12,7 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// Sender implements mailserver.Sender. It reads the settings of the default transport.
+// Sender implements sender.Teller. It reads the settings of the default transport.
 func (s *Server) Sender(ctx context.Context) (*filev1.SenderConfig, error) {
 	main, err := s.conf().Main(ctx)
 	if err != nil {

@@ -1,4 +1,4 @@
-package agent
+package users
 
 import (
 	"context"
@@ -10,13 +10,15 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/internal/config"
-	"roster/agent/internal/watch/users"
+	"roster/agent/internal/watch"
 	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 )
+
+// FencedNode stands for the node in the command `fence`.
+const FencedNode = "{node}"
 
 const (
 	// adviseFenceTested is the code of a notice.
@@ -26,14 +28,14 @@ const (
 )
 
 // runForNode runs `fence` or `fence_test`, and returns its output as one line.
-func runForNode(ctx context.Context, c users.Config, spec daemon.Spec, words []string, node string) (string, error) {
-	argv := slice.Map(words, func(word string) string { return strings.ReplaceAll(word, config.FencedNode, node) })
+func runForNode(ctx context.Context, c Config, spec daemon.Spec, words []string, node string) (string, error) {
+	argv := slice.Map(words, func(word string) string { return strings.ReplaceAll(word, FencedNode, node) })
 	output, err := command.Runner{Spec: spec, Within: c.FenceLimit()}.Output(ctx, argv) // Run would write to the daemon's log
 	return errtext.Line(strings.Join(strings.Fields(output), " "), longestFenceOutput), err
 }
 
 // fenceCommand returns the function that runs such a command for a keeper, or nil without a command.
-func fenceCommand(c users.Config, spec daemon.Spec, words []string) func(context.Context, string) error {
+func fenceCommand(c Config, spec daemon.Spec, words []string) func(context.Context, string) error {
 	if len(words) == 0 {
 		return nil
 	}
@@ -53,22 +55,22 @@ func fenceCommand(c users.Config, spec daemon.Spec, words []string) func(context
 }
 
 // inspectFence runs the test of the fence for each of some nodes.
-func (a *Agent) inspectFence(ctx context.Context, c *filev1.DaemonCheck, place users.Config, spec daemon.Spec, nodes []string) {
+func inspectFence(ctx context.Context, d watch.Daemon, c *filev1.DaemonCheck, place Config, nodes []string) {
 	switch {
-	case len(a.cfg.Fence) == 0:
+	case len(d.Host.Fence) == 0:
 		return
-	case len(a.cfg.peers.FenceTest) == 0:
-		advise(c, reasons.FenceUntested, "Its fence is untested; fix: add `fence_test` to the agent's config")
+	case len(d.Host.FenceTest) == 0:
+		watch.Advise(c, reasons.FenceUntested, "Its fence is untested; fix: add `fence_test` to the agent's config")
 		return
 	case len(nodes) == 0:
-		advise(c, reasons.FenceUntested, "Its fence is untested, since the agent has not heard of another node of its store.")
+		watch.Advise(c, reasons.FenceUntested, "Its fence is untested, since the agent has not heard of another node of its store.")
 		return
 	}
 	faults := make([]string, len(nodes))
 	var wait sync.WaitGroup
 	for i, node := range nodes {
 		wait.Go(func() {
-			output, err := runForNode(ctx, place, spec, a.cfg.peers.FenceTest, node)
+			output, err := runForNode(ctx, place, d.Spec, d.Host.FenceTest, node)
 			if err == nil {
 				return
 			}
@@ -82,6 +84,6 @@ func (a *Agent) inspectFence(ctx context.Context, c *filev1.DaemonCheck, place u
 	faults = slice.Filter(faults, func(fault string) bool { return fault != "" })
 	c.Faults = append(c.Faults, faults...)
 	if len(faults) == 0 {
-		advise(c, adviseFenceTested, "Its fence passes its test for "+strings.Join(nodes, ", ")+".")
+		watch.Advise(c, adviseFenceTested, "Its fence passes its test for "+strings.Join(nodes, ", ")+".")
 	}
 }

@@ -1,4 +1,4 @@
-package agent
+package users
 
 import (
 	"log/slog"
@@ -6,12 +6,11 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/watch/users"
 )
 
 func TestOnlyTheLogHasTheOutputAndTheArgumentsOfAFence(t *testing.T) {
 	var log strings.Builder
-	c := users.Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}
+	c := Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}
 	err := fenceCommand(c, daemon.Spec{Dir: t.TempDir()}, []string{"sh", "-c", "echo hunter2; exit 7"})(t.Context(), "mail-2")
 	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "7") {
 		t.Errorf("members get %v", err)

@@ -1,0 +1,69 @@
+package agent
+
+import (
+	"roster/agent/daemon"
+	"roster/agent/internal/config"
+	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/known"
+	"roster/agent/internal/watch"
+	"roster/agent/internal/watch/mailcert"
+	"roster/agent/internal/watch/queue"
+	"roster/agent/internal/watch/sender"
+	"roster/agent/internal/watch/users"
+	"roster/agent/internal/watch/versions"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// watchers has every kind of watcher. Their order is that of the findings of `roster agent check`.
+var watchers = []watch.Kind{
+	versions.Kind,
+	queue.Kind,
+	mailcert.Kind,
+	sender.Kind,
+	users.Kind,
+}
+
+// watchedDaemon returns what the watchers of a daemon are made from. driver is the one inside any gate.
+func (a *Agent) watchedDaemon(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) watch.Daemon {
+	is := watch.Daemon{
+		Config: d, Spec: spec, Home: known.Home(d), Server: a.cfg.server(d, spec, driver), Prober: config.NewProber(d),
+		Builtin: d.GetDriver() == DriverBuiltin, LocalStore: d.GetStorage() == config.LocalStorage,
+		KeepsUsers: config.KeepsUsers(a.cfg.settings(), d),
+		Health:     a.monitor.Daemon(spec.Name), Wake: a.daemons[spec.Name].Wake, Host: a.watchedHost(),
+	}
+	is.Separate = a.cfg.Drivers[spec.Name] == nil && !is.Builtin
+	if describer, can := driver.(daemon.Describer); can {
+		is.Software = describer.Software()
+	}
+	is.WritesConfig = len(config.Commands(d)["apply"]) > 0 || is.Software.Own
+	if config.IsSharedStorage(d.GetStorage()) {
+		is.SharedStore = d.GetStorage()
+	}
+	return is
+}
+
+func (a *Agent) watchedHost() watch.Host {
+	return watch.Host{
+		Node: a.cfg.Node, Dir: a.cfg.Dir, BootID: a.cfg.bootID(), Claims: a.claims, ProbeInterval: a.cfg.ProbeInterval,
+		Fence: a.cfg.Fence, FenceTest: a.cfg.peers.FenceTest, FenceTimeout: a.cfg.peers.FenceTimeout,
+		ProtectPeerPorts: a.cfg.peers.ProtectPorts,
+		Callers:          func() []mailserver.Caller { return known.Callers(a.cfg.Daemons) },
+		Held:             a.held, Monitor: a.monitor, AwaitFirstProbes: a.awaitFirstProbes, Ticks: a.ticks, Log: a.log,
+	}
+}
+
+// welcome passes on the first answer of a member in a session.
+func (a *Agent) welcome(welcome *v1.Welcome) {
+	for _, list := range a.watchers {
+		list.Welcome(welcome)
+	}
+}
+
+// hear passes on a member's acknowledgement. The monitor gets it first.
+func (a *Agent) hear(ack *v1.HeartbeatAck) {
+	a.monitor.Hear(ack)
+	for _, list := range a.watchers {
+		list.Hear(ack)
+	}
+}
