@@ -19,7 +19,7 @@ import (
 	"roster/fsm"
 	"roster/integration/rig/leak"
 	"roster/integration/rig/loopback"
-	"roster/integration/virtual/wire"
+	"roster/integration/rig/wire"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )

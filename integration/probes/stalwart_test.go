@@ -20,7 +20,7 @@ import (
 	"roster/agent/probe"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/require"
-	"roster/integration/virtual/wire"
+	"roster/integration/rig/wire"
 	v1 "roster/proto/roster/v1"
 )
 

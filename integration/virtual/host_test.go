@@ -14,9 +14,9 @@ import (
 	"roster/agent"
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/integration/rig/wire"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/integration/virtual/wire"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/wire"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
-	"roster/integration/virtual/wire"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server"

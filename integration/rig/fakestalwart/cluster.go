@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"roster/integration/virtual/wire"
+	"roster/integration/rig/wire"
 )
 
 // Cluster runs processes in memory, each on a host of a network in memory. It uses no
