@@ -3,7 +3,7 @@ package agent
 import (
 	"testing"
 
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }

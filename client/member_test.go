@@ -17,12 +17,12 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // fake is a member whose answers come from the test.
 type fake struct {

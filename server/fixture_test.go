@@ -17,14 +17,14 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/fsm"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/wire"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // group is a cluster of real members, with real ports, disks and elections.
 type group struct {

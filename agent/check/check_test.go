@@ -14,11 +14,10 @@ import (
 
 	"roster/agent/check"
 	"roster/integration/rig/await"
-	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // run starts a check in virtual time. It runs until the test ends.
 func run(t *testing.T, cfg check.Config) *check.Check {

@@ -13,11 +13,11 @@ import (
 
 	"roster/agent/probe"
 	"roster/client/identity"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // step is a line that the server sends, or one that it expects.
 type step struct{ say, hear string }

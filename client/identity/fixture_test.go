@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // handshake is the result of one handshake in echo. echo is a TLS listener that sends
 // one byte on each connection.

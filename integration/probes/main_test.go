@@ -5,7 +5,7 @@ package probes_test
 import (
 	"testing"
 
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }

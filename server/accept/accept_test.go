@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/leak"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // port is a listener on loopback, with the connections that it accepted.
 type port struct {

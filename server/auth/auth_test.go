@@ -29,14 +29,13 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/integration/rig/await"
-	"roster/integration/rig/leak"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/problem"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // nodes is a NodeService that answers with the caller's identity.
 type nodes struct {

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // patience is how long a test waits for a condition.
 const patience = 30 * time.Second

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
@@ -23,7 +23,7 @@ import (
 	"roster/server/internal/fixture"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // testCluster is a hub with the real state machine, in virtual time.
 type testCluster struct {

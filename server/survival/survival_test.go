@@ -11,14 +11,14 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/planner"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 const file = "name: o\npools:\n  - {name: imap, services: [imap], count: 2}\n"
 

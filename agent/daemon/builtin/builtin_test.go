@@ -15,11 +15,10 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/probe"
 	"roster/integration/rig/await"
-	"roster/integration/rig/leak"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 func TestKeepsTheContract(t *testing.T) {
 	conformance.Run(t, func(t *testing.T, spec daemon.Spec) conformance.Subject {

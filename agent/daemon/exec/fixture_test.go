@@ -11,7 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/exec"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 	conformance.Agent(func(spec daemon.Spec, variant string) (daemon.Driver, error) {
 		return exec.New(spec, scripts(spec, variant))
 	})
-	leak.Main(m)
+	await.NoLeaks(m)
 }
 
 // control is an example of an operator's script. It is written to the daemon's

@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"roster/agent/daemon/conformance"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
 // The test binary also serves as a mail server, depending on the environment.
 func TestMain(m *testing.M) {
 	conformance.Greeter()
-	leak.Main(m)
+	await.NoLeaks(m)
 }

@@ -10,7 +10,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	conformance.Agent(func(spec daemon.Spec, variant string) (daemon.Driver, error) {
 		return process.New(spec, greeter(spec, variant, ""))
 	})
-	leak.Main(m)
+	await.NoLeaks(m)
 }
 
 func TestKeepsTheContract(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/systemd"
 	"roster/integration/rig/await"
-	"roster/integration/rig/leak"
 	"roster/integration/rig/require"
 	host "roster/integration/rig/systemd"
 	filev1 "roster/proto/roster/file/v1"
@@ -28,7 +27,7 @@ func TestMain(m *testing.M) {
 	conformance.Agent(func(spec daemon.Spec, variant string) (daemon.Driver, error) {
 		return systemd.New(spec, unitsOf(variant, os.Getenv("TEST_TEMPLATE")))
 	})
-	leak.Main(m)
+	await.NoLeaks(m)
 }
 
 func TestKeepsTheContractUnderSystemd(t *testing.T) {

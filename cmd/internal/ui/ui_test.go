@@ -11,10 +11,10 @@ import (
 
 	"google.golang.org/grpc"
 
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // noMember is a cluster that never answers.
 type noMember struct{ grpc.ClientConnInterface }

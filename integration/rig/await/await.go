@@ -1,5 +1,6 @@
 // Package await waits for conditions in tests of real processes and sockets. It checks
-// a condition again and again, until it holds or the time is over.
+// a condition again and again, until it holds or the time is over. It also waits for the
+// end of all goroutines after the last test of a package.
 //
 // The package owns the only loop of this kind. It must not know the conditions. Tests
 // in virtual time do not need it. Only the test's own goroutine may call Within and True.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 func TestAnswers(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {

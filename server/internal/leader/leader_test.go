@@ -9,13 +9,13 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/record"
-	"roster/integration/rig/leak"
+	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/internal/fixture"
 )
 
-func TestMain(m *testing.M) { leak.Main(m) }
+func TestMain(m *testing.M) { await.NoLeaks(m) }
 
 // harness is the loop with the real state machine, but without Raft. Agents apply their
 // sets when the test calls obey.
