@@ -16,6 +16,7 @@ import (
 	"roster/client"
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/load"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
 	"roster/proto/reasons"
@@ -80,7 +81,7 @@ func measure(t *testing.T, size size, profile string) []Figure {
 	}
 	firstTerm := term(t, addresses)
 	began := time.Now()
-	fleet := NewFleet(addresses, size.nodes, Network{})
+	fleet := load.NewFleet(addresses, size.nodes, load.Network{})
 	defer fleet.Close()
 	_, connected := awaitSets(t, fleet, 0, size.nodes)
 	await.Within(t, 2*time.Minute, size.rest(), "every node is registered", func() error {
@@ -144,7 +145,7 @@ func idle(t *testing.T, c *cluster.Cluster, length time.Duration) []Figure {
 
 // awaitSets waits until every agent has a set with this many assignments. It returns when
 // the first and the last agent received theirs.
-func awaitSets(t *testing.T, fleet *Fleet, assignments, agents int) (first, last time.Time) {
+func awaitSets(t *testing.T, fleet *load.Fleet, assignments, agents int) (first, last time.Time) {
 	t.Helper()
 	cluster.Until(t, 2*time.Minute, "every agent holds its set", func() error {
 		var n int
@@ -172,7 +173,7 @@ func getStatus(t *testing.T, addresses []string, stale bool) (*v1.Status, error)
 
 // fanOut adds services to every node's set, one in each round. It does not measure the
 // first round.
-func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure {
+func fanOut(t *testing.T, addresses []string, fleet *load.Fleet, size size) []Figure {
 	t.Helper()
 	conn, err := client.New(client.Config{Members: addresses})
 	if err != nil {
@@ -183,7 +184,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 	for round := 1; round <= 1+size.rounds; round++ {
 		name := fmt.Sprintf("round-%d", round)
 		source := fmt.Sprintf("name: %s\npools:\n  - {name: all, services: [%s], all: true}\npolicy: {max_moving: 100%%}\n",
-			name, strings.Join(services[:round], ", "))
+			name, strings.Join(load.FleetServices[:round], ", "))
 		pause.For(t.Context(), size.rest())
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		began := time.Now()
@@ -219,7 +220,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 func writes(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Figure {
 	t.Helper()
 	var figures []Figure
-	load := func(key, what string, to []string, clients, batch int) {
+	measure := func(key, what string, to []string, clients, batch int) {
 		w, err := Write(to, clients, batch, size.nodes, size.length)
 		if err != nil {
 			t.Fatal(err)
@@ -235,10 +236,10 @@ func writes(t *testing.T, c *cluster.Cluster, addresses []string, size size) []F
 	}
 	leader := []string{c.Leader(time.Minute).Address}
 	for _, clients := range size.clients {
-		load(fmt.Sprint("writes-", clients), fmt.Sprintf("label updates, %d clients, to the leader", clients), leader, clients, 1)
+		measure(fmt.Sprint("writes-", clients), fmt.Sprintf("label updates, %d clients, to the leader", clients), leader, clients, 1)
 	}
-	load("any", fmt.Sprintf("label updates, %d clients, to any member", size.clients[len(size.clients)-1]), addresses, size.clients[len(size.clients)-1], 1)
-	load("batches", fmt.Sprintf("changes, %d in one request, %d clients", size.changesPerBatch, size.batchClients), leader, size.batchClients, size.changesPerBatch)
+	measure("any", fmt.Sprintf("label updates, %d clients, to any member", size.clients[len(size.clients)-1]), addresses, size.clients[len(size.clients)-1], 1)
+	measure("batches", fmt.Sprintf("changes, %d in one request, %d clients", size.changesPerBatch, size.batchClients), leader, size.batchClients, size.changesPerBatch)
 	return figures
 }
 

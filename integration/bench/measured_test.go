@@ -11,6 +11,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/load"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
 )
@@ -72,7 +73,7 @@ func TestBenchFiguresOf5000Agents(t *testing.T) {
 	for _, m := range c.Members {
 		addresses = append(addresses, m.Address)
 	}
-	fleet := NewFleet(addresses, nodes, Network{})
+	fleet := load.NewFleet(addresses, nodes, load.Network{})
 	defer fleet.Close()
 	awaitSets(t, fleet, 0, nodes)
 	t.Log("all agents are connected")

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/client"
-	"roster/integration/bench"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/load"
 	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,7 +42,7 @@ func TestHostsAreBusy(t *testing.T) {
 		t.Fatal(err)
 	}
 	busy(t, programs)
-	fleet := bench.NewFleet(members, nodes, bench.Network{})
+	fleet := load.NewFleet(members, nodes, load.Network{})
 	defer fleet.Close()
 	up := func() error {
 		s, err := status()

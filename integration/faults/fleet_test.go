@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"roster/client/identity"
-	"roster/integration/bench"
+	"roster/integration/rig/load"
 )
 
 // fleetVariable has the configuration of a process that only runs a fleet of agents.
@@ -50,7 +50,7 @@ func runFleet(text string) {
 	if err == nil {
 		var ca *identity.Authority
 		if ca, err = identity.LoadAuthority(config.Authority); err == nil {
-			bench.NewFleet(config.Members, config.Agents, bench.Network{TLS: agentTLS(ca), Sources: config.Sources})
+			load.NewFleet(config.Members, config.Agents, load.Network{TLS: agentTLS(ca), Sources: config.Sources})
 			select {}
 		}
 	}

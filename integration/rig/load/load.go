@@ -1,7 +1,7 @@
 // Package load sends calls to a cluster while a test breaks it: writes with request ids
 // through the Go client, and linearizable reads through every member. At the end it
 // checks the answers that the clients got. It owns its clients and their history. It
-// must not know what the test breaks.
+// must not know what the test breaks. A Fleet adds the load of many agents.
 //
 // Each node's label `count` has one writer, which sets it to 1, 2, 3 and so on. A
 // Load belongs to one test; its methods may be called from several goroutines.
@@ -19,6 +19,7 @@ import (
 
 	"roster/client"
 	"roster/integration/rig/await"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,9 +32,9 @@ const (
 	endBound = 2 * time.Minute
 	// repeatEvery is how often a writer repeats an old request: after each fifth write.
 	repeatEvery = 5
-	// pause is the time between two calls of a client. Members and load share the same
+	// rest is the time between two calls of a client. Members and load share the same
 	// processors.
-	pause = 5 * time.Millisecond
+	rest = 5 * time.Millisecond
 
 	label = "count"
 )
@@ -118,7 +119,7 @@ func (l *Load) write(ctx, calls context.Context, api *client.Client, r *register
 			}
 		}
 		before, index = request, answer.GetIndex()
-		sleep(ctx, pause)
+		pause.For(ctx, rest)
 	}
 }
 
@@ -132,7 +133,7 @@ func (r *register) send(ctx context.Context, nodes v1.NodeServiceClient, request
 			return answer, true
 		}
 		r.failed(err)
-		sleep(ctx, pause)
+		pause.For(ctx, rest)
 	}
 	return nil, false
 }
@@ -151,7 +152,7 @@ func (l *Load) read(ctx context.Context, api *client.Client, number int) {
 		} else if ctx.Err() == nil {
 			r.failed(err)
 		}
-		sleep(ctx, pause)
+		pause.For(ctx, rest)
 	}
 }
 
@@ -177,7 +178,7 @@ func (l *Load) Reaches(more int) {
 	for _, r := range l.registers {
 		targets = append(targets, r.acknowledged()+more)
 	}
-	await.Within(l.t, endBound, pause, "writes are acknowledged", func() error {
+	await.Within(l.t, endBound, rest, "writes are acknowledged", func() error {
 		for i, r := range l.registers {
 			if now := r.acknowledged(); now < targets[i] {
 				return fmt.Errorf("%s: %d of %d; the last failed call: %v", r.node, now, targets[i], r.lastError()) //nolint:errorlint // it may be nil
@@ -204,13 +205,4 @@ func (l *Load) End() Verdict {
 		all = all.And(r.verify(final))
 	}
 	return all
-}
-
-func sleep(ctx context.Context, length time.Duration) {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

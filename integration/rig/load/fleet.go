@@ -1,4 +1,4 @@
-package bench
+package load
 
 import (
 	"context"
@@ -21,9 +21,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// services are the services that every node claims. Each round of the fan-out adds one
-// of them to every node's set.
-var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound", "submission", "pop3", "managesieve", "lmtp"}
+// FleetServices are the services that every node of a Fleet claims.
+var FleetServices = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound", "submission", "pop3", "managesieve", "lmtp"}
 
 // startTime is how long the services of an agent take to start. Without it, the agents'
 // reports would delay the sets that are still on their way to other agents.
@@ -164,7 +163,7 @@ func (a *agent) dialOptions() []grpc.DialOption {
 
 func (a *agent) claims() *v1.NodeClaims {
 	claims := &v1.NodeClaims{Region: "a", Zone: "a1"}
-	for i, s := range services {
+	for i, s := range FleetServices {
 		claims.Services = append(claims.Services, &v1.ServiceClaim{
 			Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Driver: "none",
 			Endpoints: []*v1.Endpoint{{Service: s, Node: a.id, Host: "127.0.0.1", Port: uint32(1000 + i), Tls: v1.Tls_TLS_NONE}},
@@ -262,7 +261,7 @@ func heartbeat(sequence uint64, set *v1.AssignmentSet) *v1.Heartbeat {
 		wanted[assignment.GetService()] = assignment.GetWanted() == v1.Wanted_WANTED_SERVING
 	}
 	beat := &v1.Heartbeat{Sequence: sequence, Epoch: set.GetEpoch(), Generation: set.GetGeneration()}
-	for _, s := range services {
+	for _, s := range FleetServices {
 		state := v1.ServiceState_SERVICE_STATE_STOPPED
 		if wanted[s] {
 			state = v1.ServiceState_SERVICE_STATE_SERVING
