@@ -1,6 +1,10 @@
 package guides
 
-import "strings"
+import (
+	"strings"
+
+	"roster/integration/rig/manual"
+)
 
 // daemons lists the main processes of a host's mail servers.
 const daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
@@ -9,7 +13,7 @@ const daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|s
 var dovecotAndPostfix = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
 	{page: "mail-servers/postfix.md", language: "sh", then: func(s *site) {
 		s.open("587", s.nodes...)
-		s.follow(Block{Where: "each node", Text: daemons + " >before"})
+		s.follow(manual.GuideBlock{Where: "each node", Text: daemons + " >before"})
 	}},
 	{page: adoption},
 	{page: adoption, section: "1."},
@@ -18,7 +22,7 @@ var dovecotAndPostfix = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, ste
 	{page: adoption, section: "4."},
 	{page: adoption, section: "5.", then: func(s *site) {
 		s.healthy()
-		s.follow(Block{Where: "each node", Text: daemons + " | diff before -"})
+		s.follow(manual.GuideBlock{Where: "each node", Text: daemons + " | diff before -"})
 	}},
 }}
 
@@ -32,7 +36,7 @@ var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "ma
 	{page: "mail-servers/cyrus.md", language: "sh", on: "mail-3"},
 	{page: "mail-servers/postfix.md", language: "sh", on: "mail-1 and mail-5"},
 	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-1", then: func(s *site) {
-		for _, b := range BlocksOf(s.t, "mail-servers/postfix.md") {
+		for _, b := range manual.Guide(s.t, "mail-servers/postfix.md") {
 			if b.Section != "" && b.Language == "sh" {
 				s.sh("mail-5", strings.ReplaceAll(b.Text, "postfix@postfix-out", "postfix@out"), "")
 			}

@@ -1,3 +1,5 @@
+// Package guides follows the guides of the manual on fresh hosts. It takes every command
+// and file from the pages, by the rules of manual.GuideBlock. It must not know how Roster works inside.
 package guides
 
 import (
@@ -9,10 +11,13 @@ import (
 	"strings"
 	"testing"
 
+	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 )
+
+const docs = "../../docs"
 
 const (
 	install     = "start/install.md"
@@ -36,7 +41,7 @@ type step struct {
 	then func(*site)
 }
 
-func (s step) has(b Block) bool {
+func (s step) has(b manual.GuideBlock) bool {
 	return b.Page == s.page && strings.HasPrefix(b.Section, s.section) && (b.Section == "") == (s.section == "") &&
 		(s.language == "" || s.language == b.Language)
 }
@@ -183,7 +188,7 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 			s := boot(t, network, dir, g)
 			s.changes = changes
 			for _, step := range g.steps {
-				for _, b := range BlocksOf(t, step.page) {
+				for _, b := range manual.Guide(t, step.page) {
 					if step.has(b) {
 						b.Where = cmp.Or(step.on, b.Where)
 						s.follow(b)
@@ -240,8 +245,8 @@ func pages(t *testing.T) []string {
 
 // Package users follows the guide for Dovecot's failover, but with a member of its own.
 func TestTheFailoverGuideStartsMembersWithTestedCommands(t *testing.T) {
-	tested := BlocksOf(t, adoption)
-	for i, b := range BlocksOf(t, "mail-servers/dovecot-failover.md")[:3] {
+	tested := manual.Guide(t, adoption)
+	for i, b := range manual.Guide(t, "mail-servers/dovecot-failover.md")[:3] {
 		if want := tested[i]; b.Text != want.Text || b.Output != want.Output {
 			t.Errorf("got %+v, want %+v", b, want)
 		}
@@ -255,12 +260,12 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 		steps = append(steps, g.steps...)
 	}
 	for _, step := range steps {
-		if !slices.ContainsFunc(BlocksOf(t, step.page), step.has) {
+		if !slices.ContainsFunc(manual.Guide(t, step.page), step.has) {
 			t.Errorf("%s has no block in a section %q", step.page, step.section)
 		}
 	}
 	for _, page := range pages(t) {
-		for _, b := range BlocksOf(t, page) {
+		for _, b := range manual.Guide(t, page) {
 			if page == daily && b.Section == "Test messages" {
 				continue // package stalwart follows it, with the real program
 			}

@@ -88,7 +88,7 @@ var (
 )
 
 // follow does what a block says, on each of its hosts.
-func (s *site) follow(b Block) {
+func (s *site) follow(b manual.GuideBlock) {
 	s.t.Helper()
 	hosts := strings.Split(b.Where, " and ")
 	if b.Where == "each node" {
@@ -127,7 +127,7 @@ func (s *site) follow(b Block) {
 
 // sees compares the output of a block with the page. A reader is slower than this test, so a
 // command that only reads is repeated until it matches.
-func (s *site) sees(host string, b Block, out string) {
+func (s *site) sees(host string, b manual.GuideBlock, out string) {
 	s.t.Helper()
 	err := manual.CompareOutput(b.Output, out)
 	if err != nil && onlyReads.MatchString(b.Text) {

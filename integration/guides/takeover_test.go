@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/manual"
 )
 
 const (
@@ -87,7 +88,7 @@ func takeover() guide {
 
 // commandsOf counts what the numbered steps let a reader type, on all hosts together.
 func commandsOf(t *testing.T) (count int) {
-	for _, b := range BlocksOf(t, running) {
+	for _, b := range manual.Guide(t, running) {
 		if !regexp.MustCompile(`^\d\.`).MatchString(b.Section) {
 			continue
 		}
@@ -114,7 +115,7 @@ var trustSettings = regexp.MustCompile(`(?s),\s*"proxyTrustedNetworks":\{.*?\}|\
 
 // startUnderUnits starts Stalwart with its default listeners and limits, under a unit like its installer's.
 func (s *site) startUnderUnits() {
-	for _, b := range BlocksOf(s.t, stalwart) {
+	for _, b := range manual.Guide(s.t, stalwart) {
 		if strings.HasPrefix(b.Section, "3.") {
 			b.Text = trustSettings.ReplaceAllString(b.Text, "")
 			s.follow(b)

@@ -8,10 +8,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"roster/integration/guides"
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
 )
@@ -140,7 +140,7 @@ func (p *Platform) turnUsersOn() {
 		checked, _ := p.Hosts[0].check()
 		return allHave(wayOut, plan.String(), checked)
 	})
-	for _, block := range guides.BlocksOf(p.t, "mail-servers/dovecot-failover.md") {
+	for _, block := range manual.Guide(p.t, "mail-servers/dovecot-failover.md") {
 		if block.Section != "If Postfix asks quota-status" {
 			continue
 		}

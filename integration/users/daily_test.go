@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/guides"
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
 )
@@ -41,9 +41,9 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 func (s *site) followDaily(section string) {
 	s.t.Helper()
 	local := strings.NewReplacer("chgrp vmail", "chgrp nogroup", "vmail", "nobody", "ann@example.org", accounts.User(0))
-	for _, b := range guides.BlocksOf(s.t, "mail-servers/dovecot-daily-work.md") {
+	for _, b := range manual.Guide(s.t, "mail-servers/dovecot-daily-work.md") {
 		if b.Text = local.Replace(b.Text); b.Section == section {
-			(&reader{site: s, rest: []guides.Block{b}}).followTo("")
+			(&reader{site: s, rest: []manual.GuideBlock{b}}).followTo("")
 		}
 	}
 }

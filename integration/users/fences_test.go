@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/guides"
+	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
 )
 
@@ -63,7 +63,7 @@ func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
 		h.write("/root/"+name, text)
 	}
 	h.sh("chmod +x chassis; systemd-run --unit board ipmi_sim -n -c /root/board -f /root/commands -s /root")
-	for _, b := range guides.BlocksOf(t, page) {
+	for _, b := range manual.Guide(t, page) {
 		if b.File == "/etc/roster/fence" {
 			h.write(b.File, b.Text)
 		} else if strings.Contains(b.Text, "IPMI-PASSWORD") {
@@ -82,7 +82,7 @@ func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
 	h.fails(fence + "mail-2")
 
 	const hypervisor = "qemu+ssh://root@kvm.example.org/system"
-	b := guides.BlocksOf(t, "mail-servers/dovecot-fences.md")[0]
+	b := manual.Guide(t, "mail-servers/dovecot-fences.md")[0]
 	if !strings.Contains(b.Text, hypervisor) {
 		t.Fatalf("the script names another hypervisor:\n%s", b.Text)
 	}

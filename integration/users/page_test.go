@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"roster/integration/guides"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -48,9 +47,9 @@ func followPage(s *site, root string) {
 	power := s.powerSwitch(fenceAgent)
 	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
-	r := &reader{site: s, rest: guides.BlocksOf(s.t, page)}
+	r := &reader{site: s, rest: manual.Guide(s.t, page)}
 	// The site has its member already. Package platform follows the part on quota.
-	r.rest = slices.DeleteFunc(r.rest, func(b guides.Block) bool {
+	r.rest = slices.DeleteFunc(r.rest, func(b manual.GuideBlock) bool {
 		return b.Section == "Start the members" || b.Section == "If Postfix asks quota-status"
 	})
 	s.start(s.nodes[0].address)
@@ -108,7 +107,7 @@ func followPage(s *site, root string) {
 // reader follows the page from its top.
 type reader struct {
 	*site
-	rest  []guides.Block
+	rest  []manual.GuideBlock
 	token string
 	// lost is the host that is off. newAddresses are those that the nodes have come to trust.
 	lost         *host
@@ -131,10 +130,10 @@ func (r *reader) trustNewHosts() {
 }
 
 // firstSteps prepares a new host, and returns the blocks of steps 1 to 3 for it.
-func (r *reader) firstSteps(h *host) []guides.Block {
+func (r *reader) firstSteps(h *host) []manual.GuideBlock {
 	r.token = r.Token("agent")
 	h.installSwitch(fenceAgent)
-	return slices.DeleteFunc(guides.BlocksOf(r.t, page), func(b guides.Block) bool {
+	return slices.DeleteFunc(manual.Guide(r.t, page), func(b manual.GuideBlock) bool {
 		return b.Where != "each node" || !strings.ContainsAny(b.Section[:1], "123")
 	})
 }
@@ -189,7 +188,7 @@ func (r *reader) followTo(text string) {
 	r.t.Fatalf("the page has no further block with %q", text)
 }
 
-func (r *reader) follow(h *host, b guides.Block) {
+func (r *reader) follow(h *host, b manual.GuideBlock) {
 	r.t.Helper()
 	text := strings.NewReplacer("TOKEN", r.token, "--host 10.0.0.11", "--host "+h.address,
 		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",

@@ -1,14 +1,4 @@
-// Package guides follows the guides of the manual on fresh hosts. It takes every command
-// and file from the pages, and reads from their prose what a reader reads there:
-//
-//   - The last hosts in bold, such as **mail-1** or **each node**, say where a block belongs.
-//   - A block of sh is typed there.
-//   - A block after "You should see" is the output of the block before it, on its first host.
-//   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
-//     After "into `PATH`", a command has written it, and the file must have its values.
-//
-// The package owns these rules, and must not know how Roster works inside.
-package guides
+package manual
 
 import (
 	"os"
@@ -18,10 +8,17 @@ import (
 	"testing"
 )
 
+// docs is the folder of the pages, as a suite sees it.
 const docs = "../../docs"
 
-// Block is a fenced block of a page.
-type Block struct {
+// GuideBlock is a fenced block of a guide, with what a reader learns from the prose before it:
+//
+//   - The last hosts in bold, such as **mail-1** or **each node**, say where a block belongs.
+//   - A block of sh is typed there.
+//   - A block after "You should see" is the output of the block before it, on its first host.
+//   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
+//     After "into `PATH`", a command has written it, and the file must have its values.
+type GuideBlock struct {
 	Page, Section string
 	Language      string
 	Text          string
@@ -39,8 +36,8 @@ var (
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )
 
-// BlocksOf returns the blocks of a page, in their order.
-func BlocksOf(t *testing.T, page string) (all []Block) {
+// Guide returns the blocks of a page below docs, in their order.
+func Guide(t *testing.T, page string) (all []GuideBlock) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(docs, page))
 	if err != nil {
@@ -56,7 +53,7 @@ func BlocksOf(t *testing.T, page string) (all []Block) {
 		if m := lastMatch(hostsInProse, prose); m != nil {
 			where = m[1]
 		}
-		b := Block{Page: page, Section: section, Where: where, PerNode: strings.Contains(prose, "once for each node")}
+		b := GuideBlock{Page: page, Section: section, Where: where, PerNode: strings.Contains(prose, "once for each node")}
 		b.Language, b.Text, _ = strings.Cut(parts[i], "\n")
 		if b.Language == "text" && strings.Contains(prose, "You should see") {
 			all[len(all)-1].Output = b.Text
