@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
@@ -18,7 +19,7 @@ func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
 	if !inside {
 		return
 	}
-	c, servers := cluster.New(t, cluster.Options{Host: netns.Hub}), prepare(t, knot)
+	c, servers := cluster.New(t, cluster.Options{Host: netns.Hub}), nameserver.Prepare(t, nameserver.Knot)
 	servers.Open(c.Members[2], 2) // the leader has no DNS port
 	addresses, versions := network.Addresses(3), []string{"0.1.0", "0.2.0"}
 	for i, address := range addresses {
@@ -31,8 +32,8 @@ func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
 	}
 	c.CLI("topology", "apply", "--yes", "-f", c.File("regions.yaml", threeRegions)).OK(t)
 	c.Settled(bound, "regions")
-	servers.start([3]string{primaryHost(0), primaryHost(1), primaryHost(2)})
-	leads(t, Secondary, "imap", addresses...)
+	servers.Serve([3]string{nameserver.PrimaryHost(0), nameserver.PrimaryHost(1), nameserver.PrimaryHost(2)})
+	leads(t, nameserver.Secondary, "imap", addresses...)
 	dropTransfers := func(verb string) {
 		if out, err := exec.Command("iptables", verb, "INPUT", "-p", "tcp", "--dport", "5300", "-j", "DROP").CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
@@ -43,7 +44,7 @@ func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
 		dropTransfers("-A")
 		c.CLI("node", "drain", fmt.Sprint("node-", i), "--allow-stop").OK(t)
 		c.Until(bound, "status names the secondary", func(s *cluster.Status) error { // that takes longer than drain_delay
-			if !s.Sentences.Include(reasons.DNSSecondaryBehind, Secondary) {
+			if !s.Sentences.Include(reasons.DNSSecondaryBehind, nameserver.Secondary) {
 				return fmt.Errorf("it says %v", s.Sentences)
 			}
 			return nil
@@ -51,7 +52,7 @@ func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
 		dropTransfers("-D")
 		c.CLI("node", "drain", fmt.Sprint("node-", i), "--allow-stop", "--wait").OK(t)
 		t.Logf("the drain of an agent of %s took %v", version, time.Since(began))
-		leads(t, Resolver, "imap", addresses[i+1:]...)
+		leads(t, nameserver.Resolver, "imap", addresses[i+1:]...)
 		if failed := stop(); len(failed) > 0 {
 			t.Errorf("%s: %d operations failed", version, len(failed))
 		}

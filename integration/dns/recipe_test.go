@@ -16,6 +16,7 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
@@ -48,7 +49,7 @@ type regions struct {
 }
 
 func startRegions(t *testing.T, network *netns.Network, recipe string) (r regions) {
-	servers, options := prepare(t, recipe), cluster.Options{}
+	servers, options := nameserver.Prepare(t, recipe), cluster.Options{}
 	var nodes []cluster.Node
 	for i, region := range []string{"eu", "us", "ap"} {
 		host := network.Host()
@@ -56,7 +57,7 @@ func startRegions(t *testing.T, network *netns.Network, recipe string) (r region
 			r.eu = host
 		}
 		options.Places = append(options.Places, cluster.Place{Host: host.Address, Within: func(argv ...string) []string {
-			return host.Argv(append(argv, servers.flags(host.Address+":5300")...)...)
+			return host.Argv(append(argv, servers.Flags(host.Address+":5300")...)...)
 		}})
 		nodes = append(nodes, cluster.Node{
 			ID: region, Region: region, Zone: region + "1", Host: host.Address, Within: host.Argv, Services: []cluster.Service{{Name: "imap", Port: imapPort}},
@@ -66,14 +67,14 @@ func startRegions(t *testing.T, network *netns.Network, recipe string) (r region
 	r.StartAgents(bound, nodes...)
 	r.CLI("topology", "apply", "--yes", "-f", r.File("regions.yaml", threeRegions)).OK(t)
 	r.Settled(bound, "regions")
-	servers.start(r.addresses)
-	leads(t, Secondary, "imap.eu", r.eu.Address)
+	servers.Serve(r.addresses)
+	leads(t, nameserver.Secondary, "imap.eu", r.eu.Address)
 	return r
 }
 
 func (r regions) servesFixedRecords(t *testing.T) {
 	for name, kind := range map[string]uint16{"_acme-challenge.imap.": miekg.TypeTXT, "": miekg.TypeCAA, "_143._tcp.imap.": miekg.TypeTLSA} {
-		if records, err := ask(Resolver, name+Zone+".", kind); err != nil || records[len(records)-1].Header().Rrtype != kind {
+		if records, err := nameserver.Ask(nameserver.Resolver, name+nameserver.Zone+".", kind); err != nil || records[len(records)-1].Header().Rrtype != kind {
 			t.Errorf("%s: %v, %v", name, records, err)
 		}
 	}
@@ -92,8 +93,8 @@ func (r regions) loseEU(t *testing.T) time.Duration {
 	r.eu.Run("nft", "table inet lost { chain i { type filter hook input priority 0; policy drop; }; chain o { type filter hook output priority 0; policy drop; }; }")
 	others := slices.Sorted(slices.Values(r.addresses[1:]))
 	member := leads(t, r.addresses[1]+":5300", "imap.eu", others...)
-	secondary := leads(t, Secondary, "imap.eu", others...)
-	leads(t, Resolver, "imap.eu", others...)
+	secondary := leads(t, nameserver.Secondary, "imap.eu", others...)
+	leads(t, nameserver.Resolver, "imap.eu", others...)
 	pause.For(t.Context(), ttl) // a later failure counts too
 	failed := stop()
 	if len(failed) == 0 {
@@ -131,7 +132,7 @@ func operate(t *testing.T, name string) (stop func() []time.Time) {
 // greets resolves a name, and reads the greeting at its first address.
 func greets(name string) error {
 	const patience = 5 * time.Second
-	addresses, err := Lookup(Resolver, name)
+	addresses, err := nameserver.Lookup(nameserver.Resolver, name)
 	if err != nil {
 		return err
 	}
@@ -152,14 +153,14 @@ func TestEachRecipeFollowsTheZoneWithoutItsFirstPrimary(t *testing.T) {
 	if !inside {
 		return
 	}
-	for _, recipe := range []string{bind, knot, nsd} {
+	for _, recipe := range []string{nameserver.BIND, nameserver.Knot, nameserver.NSD} {
 		t.Run(recipe, func(t *testing.T) {
 			r := startRegions(t, network, recipe)
 			r.servesFixedRecords(t)
 			r.loseEU(t)
 			stop := operate(t, "imap.us")
 			r.CLI("node", "drain", "us", "--allow-stop", "--wait").OK(t)
-			leads(t, Resolver, "imap.us", r.addresses[2])
+			leads(t, nameserver.Resolver, "imap.us", r.addresses[2])
 			if failed := stop(); len(failed) > 0 {
 				t.Errorf("%d operations failed in a drain", len(failed))
 			}
@@ -180,7 +181,7 @@ func TestTheTimeOfALostRegion(t *testing.T) {
 	if !inside {
 		return
 	}
-	for _, recipe := range []string{bind, knot, nsd} {
+	for _, recipe := range []string{nameserver.BIND, nameserver.Knot, nameserver.NSD} {
 		var times []time.Duration
 		for range 3 {
 			if !t.Run(recipe, func(t *testing.T) { times = append(times, startRegions(t, network, recipe).loseEU(t)) }) {

@@ -1,3 +1,4 @@
+// Package dns checks what clients get from real name servers, while nodes, regions and members fail.
 package dns
 
 import (
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
@@ -32,7 +34,7 @@ func leads(t *testing.T, server, name string, want ...string) time.Duration {
 	t.Helper()
 	began := time.Now()
 	cluster.Until(t, bound, fmt.Sprintf("%s leads to %v", name, want), func() error {
-		have, err := Lookup(server, name)
+		have, err := nameserver.Lookup(server, name)
 		if slices.Sort(have); err == nil && !slices.Equal(have, want) {
 			err = fmt.Errorf("it leads to %v", have)
 		}
@@ -46,14 +48,14 @@ func askAllTheTime(t *testing.T, names ...string) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		answers := 0
-		for last, _ := Serial(Secondary); pause.For(t.Context(), 50*time.Millisecond); answers += 2 * len(names) {
-			serial, err := Serial(Secondary)
+		for last, _ := nameserver.Serial(nameserver.Secondary); pause.For(t.Context(), 50*time.Millisecond); answers += 2 * len(names) {
+			serial, err := nameserver.Serial(nameserver.Secondary)
 			if err == nil && serial-last >= 1<<31 {
 				err = fmt.Errorf("the serial went from %d to %d", last, serial)
 			}
 			for _, name := range names {
-				_, cached := Lookup(Resolver, name)
-				_, direct := Lookup(Secondary, name)
+				_, cached := nameserver.Lookup(nameserver.Resolver, name)
+				_, direct := nameserver.Lookup(nameserver.Secondary, name)
 				err = errors.Join(err, cached, direct)
 			}
 			if last = serial; err != nil {
@@ -73,7 +75,7 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 		return
 	}
 	c := cluster.New(t, cluster.Options{Host: netns.Hub})
-	servers := Start(t, c)
+	servers := nameserver.Start(t, c)
 	addresses := network.Addresses(7)
 	var nodes []cluster.Node
 	for i, region := range []string{"eu", "eu", "eu", "us", "us", "ap", "ap"} {
@@ -86,8 +88,8 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 	}
 	apply("")
 	c.Settled(bound, "regions")
-	leads(t, Secondary, "imap", addresses...)
-	leads(t, Resolver, "imap.eu", addresses[:3]...)
+	leads(t, nameserver.Secondary, "imap", addresses...)
+	leads(t, nameserver.Resolver, "imap.eu", addresses[:3]...)
 	askAllTheTime(t, "imap", "imap.eu", "imap.us")
 	snapshot := filepath.Join(c.Dir, "roster.snapshot")
 	c.CLI("member", "snapshot", "save", snapshot).OK(t)
@@ -95,19 +97,19 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 	for _, a := range agents[:3] {
 		a.Kill()
 	}
-	t.Logf("a region is lost: its name leads elsewhere after %v; the target is 13s", leads(t, Resolver, "imap.eu", addresses[3:]...))
+	t.Logf("a region is lost: its name leads elsewhere after %v; the target is 13s", leads(t, nameserver.Resolver, "imap.eu", addresses[3:]...))
 	for _, a := range agents[:3] {
 		a.Start()
 	}
-	t.Logf("it starts again: its name leads there after %v", leads(t, Resolver, "imap.eu", addresses[:3]...))
+	t.Logf("it starts again: its name leads there after %v", leads(t, nameserver.Resolver, "imap.eu", addresses[:3]...))
 
 	apply(", balancers: {us: [192.0.2.1]}")
-	t.Logf("a change reaches the secondary after %v", leads(t, Secondary, "imap.us", "192.0.2.1"))
+	t.Logf("a change reaches the secondary after %v", leads(t, nameserver.Secondary, "imap.us", "192.0.2.1"))
 	var serial uint32
 	cluster.Until(t, bound, "all servers have one serial", func() (err error) {
-		serial, err = Serial(Secondary)
+		serial, err = nameserver.Serial(nameserver.Secondary)
 		for i := range c.Members {
-			if own, failed := Serial(Primary(i)); failed != nil || own != serial {
+			if own, failed := nameserver.Serial(nameserver.Primary(i)); failed != nil || own != serial {
 				err = errors.Join(failed, fmt.Errorf("member %d has %d, the secondary %d", i, own, serial))
 			}
 		}
@@ -120,13 +122,13 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 	for _, m := range c.Members {
 		m.Kill()
 	}
-	leads(t, Resolver, "imap.us", "192.0.2.1")
-	leads(t, Resolver, "imap.ap", addresses[5:]...) // the cache has never had this name
+	leads(t, nameserver.Resolver, "imap.us", "192.0.2.1")
+	leads(t, nameserver.Resolver, "imap.ap", addresses[5:]...) // the cache has never had this name
 
 	// One member has no quorum, so it cannot apply its log.
 	c.Members[1].Start()
-	leads(t, Primary(1), "imap.us", "192.0.2.1")
-	if own, err := Serial(Primary(1)); err != nil || own-serial >= 1<<31 {
+	leads(t, nameserver.Primary(1), "imap.us", "192.0.2.1")
+	if own, err := nameserver.Serial(nameserver.Primary(1)); err != nil || own-serial >= 1<<31 {
 		t.Errorf("after a restart the serial is %d, before %d: %v", own, serial, err)
 	}
 	c.Members[1].Kill()
@@ -134,13 +136,13 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 	restored := c.NewMember(c.Members[0].Name, c.Members[0])
 	cluster.Run(t, append([]string{"member", "restore", "--from", snapshot}, restored.Place()...)...).OK(t)
 	servers.Open(restored, 0)
-	t.Logf("an older state is restored: the secondary has its zone after %v", leads(t, Secondary, "imap.us", addresses[3:5]...))
+	t.Logf("an older state is restored: the secondary has its zone after %v", leads(t, nameserver.Secondary, "imap.us", addresses[3:5]...))
 }
 
 // accepted reports whether BIND accepts a zone file. It looks up no name.
 func accepted(t *testing.T, text string) bool {
 	t.Helper()
-	cmd := exec.Command("named-checkzone", "-i", "local", "-k", "fail", Zone)
+	cmd := exec.Command("named-checkzone", "-i", "local", "-k", "fail", nameserver.Zone)
 	cmd.Stdin = strings.NewReader(text)
 	out, err := cmd.CombinedOutput()
 	t.Logf("named-checkzone: %s", out)

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/integration/dns"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
@@ -34,14 +34,14 @@ func changeBehindDNS(t *testing.T, nodes int, walk ...string) {
 		return
 	}
 	s := newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE})
-	dns.Start(t, s.Cluster)
+	nameserver.Start(t, s.Cluster)
 	s.adjust = func(preset *v1.Topology) {
 		preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 100}, DrainDelay: durationpb.New(10 * time.Second)}
-		preset.Dns = &v1.Dns{Zone: dns.Zone, Ttl: durationpb.New(5 * time.Second), NameServers: []string{"ns1.example.org"}}
+		preset.Dns = &v1.Dns{Zone: nameserver.Zone, Ttl: durationpb.New(5 * time.Second), NameServers: []string{"ns1.example.org"}}
 	}
 	// A client tries only the first address, so each wrong one fails some operation.
 	frontHost = func(service string) string {
-		addresses, err := dns.Lookup(dns.Resolver, service)
+		addresses, err := nameserver.Lookup(nameserver.Resolver, service)
 		if err != nil {
 			t.Error(err)
 			return netns.Hub
@@ -58,7 +58,7 @@ func changeBehindDNS(t *testing.T, nodes int, walk ...string) {
 			}
 			slices.Sort(want)
 			cluster.Until(t, bound, "the secondary has the nodes of "+service, func() error {
-				have, err := dns.Lookup(dns.Secondary, service)
+				have, err := nameserver.Lookup(nameserver.Secondary, service)
 				if slices.Sort(have); err == nil && !slices.Equal(have, want) {
 					err = fmt.Errorf("it has %v, not %v", have, want)
 				}

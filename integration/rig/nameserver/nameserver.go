@@ -1,7 +1,7 @@
-// Package dns puts name servers between a cluster and its clients: members are the hidden primary,
+// Package nameserver puts name servers between a cluster and its clients: members are the hidden primary,
 // the secondary runs a recipe of the manual, and Unbound is the clients' cache. It must run inside
-// netns.Enter, so that no packet leaves the test. Its tests check what clients get.
-package dns
+// netns.Enter, so that no packet leaves the test.
+package nameserver
 
 import (
 	"fmt"
@@ -30,9 +30,10 @@ const (
 )
 
 // Primary returns the DNS address of the member with this index.
-func Primary(member int) string { return primaryHost(member) + ":5300" }
+func Primary(member int) string { return PrimaryHost(member) + ":5300" }
 
-func primaryHost(member int) string { return fmt.Sprint("127.0.0.", 11+member) }
+// PrimaryHost returns the IP address in Primary.
+func PrimaryHost(member int) string { return fmt.Sprint("127.0.0.", 11+member) }
 
 // Servers are the name servers of a test.
 type Servers struct {
@@ -62,16 +63,17 @@ remote-control:
 // Start starts BIND and Unbound, and restarts the members with a DNS port.
 func Start(t *testing.T, c *cluster.Cluster) *Servers {
 	t.Helper()
-	s := prepare(t, bind)
+	s := Prepare(t, BIND)
 	for i, m := range c.Members {
 		s.Open(m, i)
 	}
 	c.Leader(time.Minute)
-	s.start([3]string{primaryHost(0), primaryHost(1), primaryHost(2)})
+	s.Serve([3]string{PrimaryHost(0), PrimaryHost(1), PrimaryHost(2)})
 	return s
 }
 
-func prepare(t *testing.T, recipe string) *Servers {
+// Prepare makes the key of the zone for a recipe, and starts nothing.
+func Prepare(t *testing.T, recipe string) *Servers {
 	t.Helper()
 	require.NameServers(t)
 	key, err := exec.Command("tsig-keygen", "roster").Output()
@@ -86,7 +88,7 @@ func prepare(t *testing.T, recipe string) *Servers {
 // Open starts or restarts a member with the DNS address of this index.
 func (s *Servers) Open(m *cluster.Member, index int) {
 	s.t.Helper()
-	m.Replace(cluster.Binary(s.t), s.flags(Primary(index))...)
+	m.Replace(cluster.Binary(s.t), s.Flags(Primary(index))...)
 }
 
 func (s *Servers) file(name, text string) string {
@@ -123,8 +125,8 @@ func (s *Servers) run(address, program string, arguments ...string) {
 	})
 }
 
-// ask returns the records of an answer. An answer without records is an error.
-func ask(server, name string, kind uint16) ([]miekg.RR, error) {
+// Ask returns the records of an answer. An answer without records is an error.
+func Ask(server, name string, kind uint16) ([]miekg.RR, error) {
 	client := miekg.Client{Timeout: 30 * time.Second}
 	reply, _, err := client.Exchange(new(miekg.Msg).SetQuestion(name, kind), server)
 	if err != nil {
@@ -138,7 +140,7 @@ func ask(server, name string, kind uint16) ([]miekg.RR, error) {
 
 // Lookup returns the IPv4 addresses of a name below the zone, in the order of the answer.
 func Lookup(server, name string) (addresses []string, _ error) {
-	records, err := ask(server, name+"."+Zone+".", miekg.TypeA)
+	records, err := Ask(server, name+"."+Zone+".", miekg.TypeA)
 	for _, r := range records {
 		addresses = append(addresses, miekg.Field(r, 1))
 	}
@@ -147,7 +149,7 @@ func Lookup(server, name string) (addresses []string, _ error) {
 
 // Serial returns the serial of the zone on a server.
 func Serial(server string) (uint32, error) {
-	records, err := ask(server, Zone+".", miekg.TypeSOA)
+	records, err := Ask(server, Zone+".", miekg.TypeSOA)
 	if err != nil {
 		return 0, err
 	}

@@ -1,4 +1,4 @@
-package dns
+package nameserver
 
 import (
 	"fmt"
@@ -13,9 +13,9 @@ import (
 
 // The headings of the recipes.
 const (
-	bind = "BIND"
-	knot = "Knot"
-	nsd  = "NSD"
+	BIND = "BIND"
+	Knot = "Knot"
+	NSD  = "NSD"
 )
 
 // relay is the address of the Knot that gets the zone for BIND.
@@ -54,28 +54,28 @@ remote-control:
 `
 )
 
-// flags returns the flags of a member with a DNS address.
-func (s *Servers) flags(address string) []string {
+// Flags returns the flags of a member with a DNS address.
+func (s *Servers) Flags(address string) []string {
 	notify := Secondary
-	if s.recipe == bind {
+	if s.recipe == BIND {
 		notify += "," + relay
 	}
 	return []string{"--dns-listen", address, "--dns-tsig-key", filepath.Join(s.dir, "roster.key"), "--dns-notify", notify}
 }
 
-// start runs the recipe for the members on these hosts, and the resolver.
-func (s *Servers) start(members [3]string) {
+// Serve runs the recipe for the members on these hosts, and the resolver.
+func (s *Servers) Serve(members [3]string) {
 	s.t.Helper()
 	here := strings.NewReplacer("10.0.0.53", netns.Hub, "10.0.0.1", members[0], "10.1.0.1", members[1], "10.2.0.1", members[2],
 		"SECRET", s.secret, "DIR", s.dir, "/var/lib/nsd", s.dir).Replace
 	switch s.recipe {
-	case knot:
-		s.run(Secondary, "knotd", "-c", s.file("knot.conf", here(knotConf+s.block(knot))))
-	case nsd:
-		s.run(Secondary, "nsd", "-d", "-c", s.file("nsd.conf", here(nsdConf+s.block(nsd))))
-	case bind:
-		s.run(relay, "knotd", "-c", s.file("knot.conf", here(knotConf+strings.Replace(s.block(knot), "@53\n", "@5300\n", 1))))
-		s.run(Secondary, "named", "-g", "-4", "-n", "1", "-c", s.file("named.conf", here(namedConf+s.block(bind))))
+	case Knot:
+		s.run(Secondary, "knotd", "-c", s.file("knot.conf", here(knotConf+s.block(Knot))))
+	case NSD:
+		s.run(Secondary, "nsd", "-d", "-c", s.file("nsd.conf", here(nsdConf+s.block(NSD))))
+	case BIND:
+		s.run(relay, "knotd", "-c", s.file("knot.conf", here(knotConf+strings.Replace(s.block(Knot), "@53\n", "@5300\n", 1))))
+		s.run(Secondary, "named", "-g", "-4", "-n", "1", "-c", s.file("named.conf", here(namedConf+s.block(BIND))))
 	}
 	s.run(Resolver, "unbound", "-d", "-c", s.file("unbound.conf", fmt.Sprintf(unboundConf, s.dir, netns.Hub, Zone)))
 }
