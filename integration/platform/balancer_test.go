@@ -6,35 +6,36 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
 
 // againstBalancer is a firewall on a host that treats the balancer's packets to some ports in one way.
-func againstBalancer(ports, verdict string) Fault {
+func againstBalancer(ports, verdict string) platform.Fault {
 	const rules = `nft "table ip between { chain in { type filter hook input priority 0; ip saddr $BALANCER tcp dport { %s } %s; }; }"`
-	return Commands(fmt.Sprintf(rules, ports, verdict), "nft delete table ip between")
+	return platform.Commands(fmt.Sprintf(rules, ports, verdict), "nft delete table ip between")
 }
 
-func (p *Platform) awaitUnusable(values ...string) {
-	p.t.Helper()
+func (p *fixture) awaitUnusable(values ...string) {
+	p.T.Helper()
 	began := time.Now()
-	p.Until(Bound, "status names what the balancer cannot use", func(s *cluster.Status) error {
+	p.Until(platform.Bound, "status names what the balancer cannot use", func(s *cluster.Status) error {
 		if s.State == "ok" || !s.Sentences.Include(reasons.BalancerCannotUse, values...) {
 			return fmt.Errorf("%s: %s", s.State, s.Sentences)
 		}
-		p.t.Logf("after %v: %s", time.Since(began).Round(time.Second), s.Sentences)
+		p.T.Logf("after %v: %s", time.Since(began).Round(time.Second), s.Sentences)
 		return nil
 	})
 	if closed := p.Closed(); len(closed) > 0 {
-		p.t.Errorf("the balancer's view has closed %v", closed)
+		p.T.Errorf("the balancer's view has closed %v", closed)
 	}
 }
 
 func TestStatusSaysWhichNodesTheBalancerCannotUse(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{})
+	p := start(t, platform.Options{})
 	if p == nil {
 		return
 	}
@@ -45,7 +46,7 @@ func TestStatusSaysWhichNodesTheBalancerCannotUse(t *testing.T) {
 	repair := againstBalancer("143, 993", "drop")(first)
 	p.awaitUnusable("imap", first.Name)
 	repair()
-	cluster.Until(t, Bound, "status is OK beside a disabled server", p.StatusOK)
+	cluster.Until(t, platform.Bound, "status is OK beside a disabled server", p.StatusOK)
 
 	for _, h := range p.Hosts {
 		againstBalancer("25", "reject")(h)

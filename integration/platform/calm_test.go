@@ -11,6 +11,7 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/outage"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
@@ -19,7 +20,7 @@ var banned = regexp.MustCompile(`\] Ban (\S+)`)
 // ROSTER_CALM sets another time, and keeps all processors busy.
 func TestABusyPlatformWithGreylistingAndFail2banStaysCalm(t *testing.T) {
 	require.Soak(t)
-	p := Start(t, Options{Greylisting: true, Fail2ban: true})
+	p := start(t, platform.Options{Greylisting: true, Fail2ban: true})
 	if p == nil {
 		return
 	}
@@ -60,23 +61,23 @@ func TestABusyPlatformWithGreylistingAndFail2banStaysCalm(t *testing.T) {
 }
 
 // usualWork does one operation. Users come again, so that their mail passes the greylisting.
-func (p *Platform) usualWork(number int) error {
+func (p *fixture) usualWork(number int) error {
 	c := p.Client()
 	works := []func(user string) error{c.Save, c.Receive, c.Send}
 	return works[number%len(works)](accounts.User(number % 100))
 }
 
 // useOldPassword logs in often enough for a ban, which shows that fail2ban works.
-func useOldPassword(c Client) {
+func useOldPassword(c platform.Client) {
 	for range 6 {
 		_, _ = c.Login("ann@"+accounts.Domain, "old") // it fails
 	}
 }
 
-func onlyTheOldPasswordIsBanned(t *testing.T, h *Host) {
+func onlyTheOldPasswordIsBanned(t *testing.T, h *platform.Host) {
 	log := h.Log("fail2ban")
 	bans := banned.FindAllStringSubmatch(log, -1)
-	if len(bans) != 1 || bans[0][1] != h.p.Backend.Net.Address {
+	if len(bans) != 1 || bans[0][1] != h.Platform.Backend.Net.Address {
 		t.Errorf("%s has banned %v", h.Name, bans)
 	}
 	t.Logf("fail2ban on %s ignored %d failures of the host itself", h.Name, strings.Count(log, "by ignoreself"))

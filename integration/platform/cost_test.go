@@ -11,6 +11,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/outage"
+	"roster/integration/rig/platform"
 	"roster/proto/pause"
 )
 
@@ -27,7 +28,7 @@ func TestBenchIdleAgent(t *testing.T) {
 	for _, sessions := range sizes {
 		for _, agent := range []string{"acts", "0.3.0", "observes"} {
 			t.Run(fmt.Sprint(sessions, "-", agent), func(t *testing.T) {
-				p := New(t, Options{Hosts: 1})
+				p := boot(t, platform.Options{Hosts: 1})
 				if p == nil {
 					return
 				}
@@ -36,22 +37,22 @@ func TestBenchIdleAgent(t *testing.T) {
 					h.Agent.Program = os.Getenv("ROSTER_BENCH_RELEASE")
 				}
 				processes := min(sessions/2, must(strconv.Atoi(os.Getenv("ROSTER_BENCH_ROOM"))))
-				h.crowd(sessions, processes)
+				crowd(h, sessions, processes)
 				p.Adopt()
 				if agent != "observes" {
 					p.Serve()
 				}
-				p.UntilLoad(Bound, "the agent counts the sessions", func(l *cluster.Load) error {
+				p.UntilLoad(platform.Bound, "the agent counts the sessions", func(l *cluster.Load) error {
 					return l.Within("imap", "sessions", float64(sessions), float64(sessions+5))
 				})
 				t.Logf("%s, with %d sessions and %d processes:\n%s", agent, sessions, processes, measureCost(t, h))
-				p.UntilLoad(Bound, "the agent knows Dovecot's processor time", func(l *cluster.Load) error { return l.Within("imap", "cpu", 0, 100) })
+				p.UntilLoad(platform.Bound, "the agent knows Dovecot's processor time", func(l *cluster.Load) error { return l.Within("imap", "cpu", 0, 100) })
 			})
 		}
 	}
 }
 
-func measureCost(t *testing.T, h *Host) string {
+func measureCost(t *testing.T, h *platform.Host) string {
 	seconds := must(strconv.Atoi(cmp.Or(os.Getenv("ROSTER_BENCH_SECONDS"), "60")))
 	pause.For(t.Context(), 10*time.Second) // the agent finishes its start
 	before := costSoFar(t, h)
@@ -75,8 +76,8 @@ type cost struct {
 	kibibytes                  int
 }
 
-func costSoFar(t *testing.T, h *Host) cost {
-	root := "/proc/" + h.first + "/root"
+func costSoFar(t *testing.T, h *platform.Host) cost {
+	root := h.Path("")
 	agent := numberAfter(t, root+"/run/agent.pid", "")
 	all := readProcesses(root + "/proc")
 	return cost{

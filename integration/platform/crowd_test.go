@@ -12,18 +12,19 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 )
 
 // crowd restarts a host's Dovecot with quiet sessions. They are real connections to its port. Their
 // processes are children of Dovecot, but run `cat`, which needs far less memory.
-func (h *Host) crowd(sessions, processes int) {
+func crowd(h *platform.Host, sessions, processes int) {
 	h.Sh("doveadm stop")
 	cmd := h.Command("env", fmt.Sprintf("ROSTER_CROWD=%d %d", sessions, processes), "setsid", must(os.Executable()), "-test.run=^TestCrowd$")
 	cmd.Stdout = os.Stdout
 	input := must(cmd.StdinPipe()) // all children end with it
-	h.p.must(cmd.Start())
-	h.p.t.Cleanup(func() { _ = input.Close() })
-	cluster.Until(h.p.t, 5*time.Minute, "Dovecot runs", func() error { return h.Command("test", "-e", "/run/dovecot/master.pid").Run() })
+	h.Platform.Must(cmd.Start())
+	h.Platform.T.Cleanup(func() { _ = input.Close() })
+	cluster.Until(h.Platform.T, 5*time.Minute, "Dovecot runs", func() error { return h.Command("test", "-e", "/run/dovecot/master.pid").Run() })
 }
 
 // roomForProcesses leaves half of the pids and of the free memory to others.

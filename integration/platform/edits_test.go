@@ -6,10 +6,11 @@ import (
 	"strings"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/internal/users/usergroup"
 )
 
-func (h *Host) check() (string, error) { return h.Try(`"$ROSTER" agent check -o json`) }
+func agentCheck(h *platform.Host) (string, error) { return h.Try(`"$ROSTER" agent check -o json`) }
 
 // allHave returns the first text that lacks a word, as an error.
 func allHave(word string, texts ...string) error {
@@ -21,16 +22,16 @@ func allHave(word string, texts ...string) error {
 	return nil
 }
 
-func (p *Platform) awaitNotice(code string) {
-	p.t.Helper()
-	cluster.Until(p.t, Bound, "status names "+code, func() error { return allHave(code, p.CLI("status", "-o", "json").Stdout) })
+func (p *fixture) awaitNotice(code string) {
+	p.T.Helper()
+	cluster.Until(p.T, platform.Bound, "status names "+code, func() error { return allHave(code, p.CLI("status", "-o", "json").Stdout) })
 }
 
 // tryEdits shows that the command and status pass on what the agent's own tests show for each reload.
-func (p *Platform) tryEdits() {
+func (p *fixture) tryEdits() {
 	const stops, gap, fails = usergroup.WarnReloadStops, usergroup.WarnReloadAddsGap, usergroup.WarnReloadFails
 	p.turnUsersOn()
-	h, t := p.Hosts[0], p.t
+	h, t := p.Hosts[0], p.T
 	add := func(lines string) string { return fmt.Sprintf("printf %q >>dovecot.conf", lines+"\n") }
 	pid := h.Sh("cat /run/dovecot/master.pid; cp /etc/dovecot/{dovecot,local}.conf /run")
 	for _, edit := range []struct{ command, warning string }{
@@ -46,7 +47,7 @@ func (p *Platform) tryEdits() {
 		{add("namespace all {\ntype = public\nprefix = all.\n}"), stops},
 	} {
 		h.Sh("cd /etc/dovecot; " + edit.command)
-		out, err := h.check()
+		out, err := agentCheck(h)
 		if (err == nil) != (edit.warning == "") || !strings.Contains(out, edit.warning) {
 			t.Errorf("after %s, want %q: %v\n%s", edit.command, edit.warning, err, out)
 		}
@@ -63,15 +64,15 @@ func (p *Platform) tryEdits() {
 	h.Sh(`postconf -M 'lda/unix=lda unix - n n - - pipe user=vmail argv=/usr/lib/dovecot/dovecot-lda -d ${recipient}'
 		postconf 'transport_maps=inline:{old.test=lda}'`)
 	p.awaitNotice(usergroup.WarnDoubt)
-	cluster.Until(t, Bound, "status is OK with a doubt", p.StatusOK)
-	_, err := h.check()
-	p.must(err)
+	cluster.Until(t, platform.Bound, "status is OK with a doubt", p.StatusOK)
+	_, err := agentCheck(h)
+	p.Must(err)
 	h.Sh("postconf virtual_transport=lda")
 	p.awaitNotice(usergroup.WarnGap)
-	if _, err := h.check(); err == nil || p.StatusOK() == nil {
+	if _, err := agentCheck(h); err == nil || p.StatusOK() == nil {
 		t.Error("agent check or status accepts dovecot-lda")
 	}
-	p.must(p.ClientOf(h.Net.Address).Save(ann))
+	p.Must(p.ClientOf(h.Net.Address).Save(ann))
 	if h.Sh("cat /run/dovecot/master.pid") != pid {
 		t.Error("Dovecot was stopped")
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
@@ -25,7 +26,7 @@ func TestRosterAgreesWithClientsOnEachFault(t *testing.T) {
 	for _, r := range table {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			if p := Start(t, r.options); p != nil {
+			if p := start(t, r.options); p != nil {
 				r.compare(t, p, p.Hosts[0])
 			}
 		})
@@ -35,7 +36,7 @@ func TestRosterAgreesWithClientsOnEachFault(t *testing.T) {
 func TestRosterAgreesWithClientsOnThreeFaults(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, withLDAP)
+	p := start(t, withLDAP)
 	if p == nil {
 		return
 	}
@@ -49,20 +50,20 @@ func TestRosterAgreesWithClientsOnThreeFaults(t *testing.T) {
 type trial struct {
 	row
 	t *testing.T
-	p *Platform
+	p *fixture
 	// broken are the hosts whose clients must fail.
-	broken  []*Host
-	clients map[*Host]*clients
+	broken  []*platform.Host
+	clients map[*platform.Host]*clients
 	began   time.Time
 }
 
 // compare causes the fault, compares clients with Roster, and repairs it.
-func (r row) compare(t *testing.T, p *Platform, first *Host) {
-	await.Within(t, Bound, time.Second, r.name+": all works before the fault", p.allWorks)
+func (r row) compare(t *testing.T, p *fixture, first *platform.Host) {
+	await.Within(t, platform.Bound, time.Second, r.name+": all works before the fault", p.allWorks)
 	reader := p.NextUser()
-	p.must(p.Client().Save(reader))
+	p.Must(p.Client().Save(reader))
 
-	tr := trial{row: r, t: t, p: p, broken: r.breaks(p, first), clients: map[*Host]*clients{}}
+	tr := trial{row: r, t: t, p: p, broken: r.breaks(p, first), clients: map[*platform.Host]*clients{}}
 	var repairs []func()
 	for _, h := range p.Hosts {
 		if h == first || r.on == eachHost {
@@ -88,22 +89,22 @@ func (r row) compare(t *testing.T, p *Platform, first *Host) {
 		h.Sh("postqueue -f") // Postfix would wait five minutes
 	}
 	repaired := time.Now()
-	await.Within(t, Bound, time.Second, r.name+": all works after the repair", p.allWorks)
+	await.Within(t, platform.Bound, time.Second, r.name+": all works after the repair", p.allWorks)
 	t.Logf("%s: all works %.0f s after the repair", r.name, time.Since(repaired).Seconds())
 }
 
-func (r row) breaks(p *Platform, first *Host) []*Host {
+func (r row) breaks(p *fixture, first *platform.Host) []*platform.Host {
 	switch {
 	case r.want == harmless:
 		return nil
 	case r.on == oneHost:
-		return []*Host{first}
+		return []*platform.Host{first}
 	}
 	return p.Hosts
 }
 
 // clientOf runs the client of a host that Roster may close on that host. So it fails by the fault, not by the gate.
-func (tr trial) clientOf(h *Host) Client {
+func (tr trial) clientOf(h *platform.Host) platform.Client {
 	c := tr.p.ClientOf(h.Net.Address)
 	if slices.Contains(tr.broken, h) && tr.want != unseen && !tr.onlyRemote {
 		return c.From(h)
@@ -137,7 +138,7 @@ func (tr trial) judge() {
 // until waits for a condition. Meanwhile, each host that is not broken must stay open, and serve its clients.
 func (tr trial) until(what string, condition func() error) {
 	tr.t.Helper()
-	await.Within(tr.t, Bound, time.Second, tr.name+": "+what, func() error {
+	await.Within(tr.t, platform.Bound, time.Second, tr.name+": "+what, func() error {
 		closed := tr.p.Closed()
 		for h, c := range tr.clients {
 			serves := c.failure() == nil && closed[h.Name] == nil
@@ -161,18 +162,18 @@ func unless(holds bool, text string) error {
 	return errors.New(text)
 }
 
-func (p *Platform) noneClosed() error {
+func (p *fixture) noneClosed() error {
 	closed := p.Closed()
 	return unless(len(closed) == 0, fmt.Sprint("closed: ", closed))
 }
 
 // balancedClientsWork waits until the balancer leaves out what Roster has closed, and then tries enough clients for all nodes.
-func (p *Platform) balancedClientsWork() error {
+func (p *fixture) balancedClientsWork() error {
 	closed := p.Closed()
 	if len(closed) == 0 {
 		return errors.New("no node is closed")
 	}
-	for _, service := range Services() {
+	for _, service := range platform.Services() {
 		open := slices.DeleteFunc(p.Names(), func(node string) bool { return slices.Contains(closed[node], service) })
 		if err := p.Balancer.Sends(service, open...); err != nil {
 			return fmt.Errorf("the balancer of %s: %w", service, err)
@@ -186,7 +187,7 @@ func (p *Platform) balancedClientsWork() error {
 	return nil
 }
 
-func (p *Platform) allWorks() error {
+func (p *fixture) allWorks() error {
 	if err := p.noneClosed(); err != nil {
 		return errors.Join(err, p.StatusOK())
 	}
@@ -206,7 +207,7 @@ type clients struct {
 	last error
 }
 
-func startClients(t *testing.T, client Client) *clients {
+func startClients(t *testing.T, client platform.Client) *clients {
 	stopped := make(chan struct{})
 	c := &clients{stop: sync.OnceFunc(func() { close(stopped) })}
 	t.Cleanup(c.stop)
@@ -223,7 +224,7 @@ func startClients(t *testing.T, client Client) *clients {
 	return c
 }
 
-func (c *clients) work(client Client) {
+func (c *clients) work(client platform.Client) {
 	if err := client.Work(); err != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()

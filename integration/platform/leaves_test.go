@@ -7,19 +7,20 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
 
 // stalls returns why mail does not leave, by the nodes that status names.
-func (p *Platform) stalls() map[string]string {
+func (p *fixture) stalls() map[string]string {
 	var status struct {
 		Sentences []struct {
 			Code string
 			Args map[string]string
 		}
 	}
-	p.must(p.JSON(&status, "status"))
+	p.Must(p.JSON(&status, "status"))
 	found := map[string]string{}
 	for _, s := range status.Sentences {
 		if s.Code == reasons.MailStalls {
@@ -31,42 +32,42 @@ func (p *Platform) stalls() map[string]string {
 
 // sendUntil gives each host local and remote mail until status names exactly these stalls. The second
 // host also gets mail for a dead domain, and must never be named.
-func (p *Platform) sendUntil(what string, want map[string]string) {
+func (p *fixture) sendUntil(what string, want map[string]string) {
 	began := time.Now()
-	await.Within(p.t, Bound, 3*time.Second, what, func() error {
+	await.Within(p.T, platform.Bound, 3*time.Second, what, func() error {
 		for _, h := range p.Hosts {
-			h.Sh("echo hello | sendmail " + Far + " " + p.NextUser())
+			h.Sh("echo hello | sendmail " + platform.Far + " " + p.NextUser())
 		}
-		p.Hosts[1].Sh("echo hello | sendmail " + Unreachable)
+		p.Hosts[1].Sh("echo hello | sendmail " + platform.Unreachable)
 		got := p.stalls()
 		if got[p.Hosts[1].Name] != "" {
-			p.t.Fatalf("%s: %v", what, p.StatusOK())
+			p.T.Fatalf("%s: %v", what, p.StatusOK())
 		}
 		if !maps.Equal(got, want) {
 			return fmt.Errorf("status names %v", got)
 		}
 		return nil
 	})
-	p.t.Logf("%s: after %.0f s: %v", what, time.Since(began).Seconds(), p.StatusOK())
+	p.T.Logf("%s: after %.0f s: %v", what, time.Since(began).Seconds(), p.StatusOK())
 }
 
 func TestStatusNamesAHostWhoseMailDoesNotLeave(t *testing.T) {
 	require.Slow(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{})
+	p := start(t, platform.Options{})
 	if p == nil {
 		return
 	}
 	h := p.Hosts[0]
 	for _, c := range []struct {
 		name, why string
-		fault     Fault
+		fault     platform.Fault
 	}{
-		{"firewall", "peer_delivers", Refused(ReceiverPort)},
-		{"defer_transports", "peer_delivers", Commands("postconf defer_transports=smtp; postfix reload", "postconf -X defer_transports")},
-		{"LMTP socket", "on_host", Missing(Queue + "/private/dovecot-lmtp")},
-		{"queue manager", "untried", Hangs("qmgr")},
-		{"pickup", "not_picked_up", Hangs("pickup")},
+		{"firewall", "peer_delivers", platform.Refused(platform.ReceiverPort)},
+		{"defer_transports", "peer_delivers", platform.Commands("postconf defer_transports=smtp; postfix reload", "postconf -X defer_transports")},
+		{"LMTP socket", "on_host", platform.Missing(platform.Queue + "/private/dovecot-lmtp")},
+		{"queue manager", "untried", platform.Hangs("qmgr")},
+		{"pickup", "not_picked_up", platform.Hangs("pickup")},
 	} {
 		repair := c.fault(h)
 		p.sendUntil(c.name, map[string]string{h.Name: c.why})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
@@ -18,35 +19,35 @@ func TestAMaintenanceThatBreaksHostsStopsAtTheFirst(t *testing.T) {
 	for name, change := range map[string]string{
 		"wrong-ldap-port":    ldapPort("398"),
 		"milter-is-dead":     `kill -KILL "$(cat /run/opendkim.pid)"`,
-		"store-is-read-only": "mount -o bind,ro " + Store + " " + Store,
+		"store-is-read-only": "mount -o bind,ro " + platform.Store + " " + platform.Store,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if p := Start(t, withLDAP); p != nil {
+			if p := start(t, withLDAP); p != nil {
 				rollOut(t, p, change)
 			}
 		})
 	}
 }
 
-func rollOut(t *testing.T, p *Platform, change string) {
-	await.Within(t, Bound, time.Second, "all works before the maintenance", p.allWorks)
+func rollOut(t *testing.T, p *fixture, change string) {
+	await.Within(t, platform.Bound, time.Second, "all works before the maintenance", p.allWorks)
 	changed, began := filepath.Join(p.Shared, "changed"), time.Now()
 	work := fmt.Sprintf(`echo "$NAME" >>%s; %s`, changed, change)
 	run := p.Background("maintenance", "maintenance", "run", "--yes", "--bake", "35s", "--", p.SSH(), "{node}", work)
 	// A bake may wait five minutes for a service.
-	await.True(t, 5*time.Minute+Bound, "the maintenance ends", func() bool { return !run.Running() })
+	await.True(t, 5*time.Minute+platform.Bound, "the maintenance ends", func() bool { return !run.Running() })
 	t.Logf("after %.0f s:\n%s", time.Since(began).Seconds(), run.Output())
 
 	text, err := os.ReadFile(changed)
-	p.must(err)
+	p.Must(err)
 	if hosts := strings.Fields(string(text)); len(hosts) != 1 || run.ExitCode() == 0 {
 		t.Errorf("the maintenance has changed %v, and exits with %d", hosts, run.ExitCode())
 	}
 	status, err := p.Status()
-	p.must(err)
+	p.Must(err)
 	if !status.Sentences.Include(reasons.MaintenanceStopped) {
 		t.Errorf("status is %s: %s", status.State, status.Sentences)
 	}
-	await.Within(t, Bound, time.Second, "the balancer's clients work", p.balancedClientsWork)
+	await.Within(t, platform.Bound, time.Second, "the balancer's clients work", p.balancedClientsWork)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
@@ -15,20 +16,20 @@ import (
 func TestAnMXWhoseDovecotLostItsStoreGetsNoClients(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{})
+	p := start(t, platform.Options{})
 	if p == nil {
 		return
 	}
 	file := p.File("mx.yaml", "name: mx\npolicy: {drain_delay: 2s, max_moving: 100%}\npools: [{name: mail, all: true, services: [smtp-inbound, smtp-outbound]}]\n")
 	p.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
-	p.Settled(Bound, "mx")
+	p.Settled(platform.Bound, "mx")
 	healthy, sick := p.Hosts[0], p.Hosts[1]
 	takesMail(t, sick, true)
 
-	repair := StoreUnmounted(sick)
+	repair := platform.StoreUnmounted(sick)
 	takesMail(t, sick, false)
 	takesMail(t, healthy, true)
-	p.Until(Bound, "status names the node", func(status *cluster.Status) error {
+	p.Until(platform.Bound, "status names the node", func(status *cluster.Status) error {
 		if !status.Sentences.Include(reasons.GetsNoClients, sick.Name, "smtp-inbound") || status.State == "ok" {
 			return fmt.Errorf("the state is %s: %s", status.State, status.Sentences)
 		}
@@ -38,9 +39,9 @@ func TestAnMXWhoseDovecotLostItsStoreGetsNoClients(t *testing.T) {
 	takesMail(t, sick, true)
 }
 
-func takesMail(t *testing.T, h *Host, want bool) {
+func takesMail(t *testing.T, h *platform.Host, want bool) {
 	t.Helper()
-	cluster.Until(t, Bound, "the gate and the answer for balancers agree", func() error {
+	cluster.Until(t, platform.Bound, "the gate and the answer for balancers agree", func() error {
 		answer, err := http.Get("http://" + h.Net.Address + ":7410/ready/smtp-inbound")
 		if err != nil {
 			return err

@@ -11,9 +11,11 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/platform"
 )
 
 const (
@@ -22,8 +24,11 @@ const (
 	imapPort, pop3Port, sievePort, relayPort, submissionPort, mxPort = "143", "110", "4190", "1587", "587", "25"
 )
 
+// visitor uses all ways into the servers of one host.
+type visitor struct{ *platform.Host }
+
 // answers runs each operation for each kind of account through a host.
-func (h *Host) answers() map[string]string {
+func (h visitor) answers() map[string]string {
 	got := make(map[string]string)
 	var lock sync.Mutex
 	turns := make(chan struct{}, 6) // more new processes at once can make a probe time out on a busy machine
@@ -42,15 +47,15 @@ func (h *Host) answers() map[string]string {
 		clients.Wait()
 	}
 	got["Sieve"] = h.filter(accounts.User(1))
-	got["submission"] = fmt.Sprint(h.p.ClientOf(h.Net.Address).Send(ann))
+	got["submission"] = fmt.Sprint(h.Platform.ClientOf(h.Net.Address).Send(ann))
 	for _, user := range []string{ann, accounts.Locked, deniedUser} {
-		got["delivery "+user] = fmt.Sprint(h.p.ClientOf(h.Net.Address).Receive(user))
+		got["delivery "+user] = fmt.Sprint(h.Platform.ClientOf(h.Net.Address).Receive(user))
 	}
 	return got
 }
 
 // operations is the list of all ways into Dovecot.
-func (h *Host) operations(user string) map[string]func() string {
+func (h visitor) operations(user string) map[string]func() string {
 	all := map[string]func() string{
 		"wrong password": func() string { return h.talk(imapPort).login("PLAIN", "\x00"+user+"\x00wrong").code() },
 		"master user":    func() string { return h.talk(imapPort).login("PLAIN", user+"\x00boss\x00"+accounts.Password).code() },
@@ -71,12 +76,12 @@ func (h *Host) operations(user string) map[string]func() string {
 	return all
 }
 
-func (h *Host) offer(user string, size int) string {
-	return h.talk(mxPort).say(fmt.Sprintf("MAIL FROM:<%s> SIZE=%d", Far, size), "RCPT TO:<"+user+">").text()
+func (h visitor) offer(user string, size int) string {
+	return h.talk(mxPort).say(fmt.Sprintf("MAIL FROM:<%s> SIZE=%d", platform.Far, size), "RCPT TO:<"+user+">").text()
 }
 
 // askPolicy asks the service that Postfix uses.
-func (h *Host) askPolicy(user string) string {
+func (h visitor) askPolicy(user string) string {
 	restrictions, _ := h.Try("postconf -h smtpd_recipient_restrictions") // without it, the socket is missing
 	_, socket, _ := strings.Cut(strings.TrimSpace(restrictions), "unix:")
 	d := h.socket("/var/spool/postfix/" + socket)
@@ -86,13 +91,13 @@ func (h *Host) askPolicy(user string) string {
 	return d.say("").text()
 }
 
-func (h *Host) doveadm(user string) string {
+func (h visitor) doveadm(user string) string {
 	out, err := h.Command("doveadm", "mailbox", "list", "-u", user, "INBOX").Output()
 	return fmt.Sprint(string(out), err)
 }
 
-func (h *Host) doveadmByHTTP(user string) string {
-	client := http.Client{Timeout: Bound, Transport: &http.Transport{DisableKeepAlives: true}}
+func (h visitor) doveadmByHTTP(user string) string {
+	client := http.Client{Timeout: platform.Bound, Transport: &http.Transport{DisableKeepAlives: true}}
 	command := fmt.Sprintf(`[["mailboxList", {"user": %q, "mailboxMask": ["INBOX"]}, "a"]]`, user)
 	answer, err := client.Post("http://doveadm:"+accounts.Password+"@"+h.Net.Address+":8080/doveadm/v1", "application/json", strings.NewReader(command))
 	if err != nil {
@@ -103,14 +108,17 @@ func (h *Host) doveadmByHTTP(user string) string {
 	return fmt.Sprint(string(text), err)
 }
 
+// scripts counts the scripts that filter has stored.
+var scripts atomic.Int64
+
 // filter stores a new script, and sends a message that it must sort.
-func (h *Host) filter(user string) string {
-	m := h.p.NewMessage(Far, user)
-	folder := fmt.Sprint("sorted", h.p.messages.Load())
+func (h visitor) filter(user string) string {
+	m := h.Platform.NewMessage(platform.Far, user)
+	folder := fmt.Sprint("sorted", scripts.Add(1))
 	script := fmt.Sprintf(`require ["fileinto", "mailbox"]; fileinto :create %q;`, folder)
 	put := fmt.Sprintf("PUTSCRIPT %q {%d+}\r\n%s", folder, len(script), script)
 	stored := h.talk(sievePort).as(user).say(put, fmt.Sprintf("SETACTIVE %q", folder)).code()
-	return fmt.Sprint(stored, h.p.ClientOf(h.Net.Address).HandIn(m), h.p.AwaitStored(m, user, "."+folder))
+	return fmt.Sprint(stored, h.Platform.ClientOf(h.Net.Address).HandIn(m), h.Platform.AwaitStored(m, user, "."+folder))
 }
 
 // dialogue is a session of any protocol. After an error, it does nothing.
@@ -133,15 +141,15 @@ var (
 
 func begin(conn net.Conn, err error) *dialogue {
 	if err == nil {
-		err = conn.SetDeadline(time.Now().Add(Bound))
+		err = conn.SetDeadline(time.Now().Add(platform.Bound))
 	}
 	return &dialogue{conn: conn, lines: bufio.NewReader(conn), err: err}
 }
 
-func (h *Host) socket(path string) *dialogue { return begin(net.Dial("unix", h.path(path))) }
+func (h visitor) socket(path string) *dialogue { return begin(net.Dial("unix", h.Path(path))) }
 
 // talk connects to a port, and starts TLS.
-func (h *Host) talk(port string) *dialogue {
+func (h visitor) talk(port string) *dialogue {
 	before, after := []string{"", "EHLO mx.far.test", "STARTTLS"}, []string{"EHLO mx.far.test"}
 	switch port {
 	case imapPort:
@@ -151,10 +159,10 @@ func (h *Host) talk(port string) *dialogue {
 	case sievePort:
 		before, after = []string{"", "STARTTLS"}, []string{""}
 	}
-	client := h.p.ClientOf(h.Net.Address)
-	d := begin(client.dial(port)).say(before...)
+	client := h.Platform.ClientOf(h.Net.Address)
+	d := begin(client.Dial(port)).say(before...)
 	if d.err == nil {
-		d = begin(tls.Client(d.conn, client.verifying()), nil)
+		d = begin(tls.Client(d.conn, client.Verifying()), nil)
 	}
 	d.port = port
 	return d.say(after...)

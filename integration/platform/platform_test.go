@@ -1,3 +1,5 @@
+// Package platform compares what clients and Roster make of faults and planned work, on the mail
+// hosts of integration/rig/platform.
 package platform
 
 import (
@@ -7,10 +9,31 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }
+
+// fixture is a platform with the steps that several of these tests share.
+type fixture struct{ *platform.Platform }
+
+// start is like platform.Start.
+func start(t *testing.T, options platform.Options) *fixture {
+	return fixtureOf(platform.Start(t, options))
+}
+
+// boot is like platform.New.
+func boot(t *testing.T, options platform.Options) *fixture {
+	return fixtureOf(platform.New(t, options))
+}
+
+func fixtureOf(p *platform.Platform) *fixture {
+	if p == nil {
+		return nil
+	}
+	return &fixture{p}
+}
 
 // refusedWith reports whether an SMTP server has answered with a code.
 func refusedWith(err error, code int) bool {
@@ -20,32 +43,32 @@ func refusedWith(err error, code int) bool {
 
 func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 	require.Long(t)
-	for _, directory := range []Directory{SQL, LDAP} {
+	for _, directory := range []platform.Directory{platform.SQL, platform.LDAP} {
 		t.Run(string(directory), func(t *testing.T) {
 			t.Parallel()
-			p := Start(t, Options{Hosts: 1, Directory: directory})
+			p := start(t, platform.Options{Hosts: 1, Directory: directory})
 			if p == nil {
 				return
 			}
 			p.Hosts[0].Sh(`"$ROSTER" agent check`)
 			c := p.Client()
-			p.must(c.Work())
+			p.Must(c.Work())
 
-			if err := c.HandIn(p.NewMessage(Far, "nobody@"+accounts.Domain)); !refusedWith(err, 550) {
+			if err := c.HandIn(p.NewMessage(platform.Far, "nobody@"+accounts.Domain)); !refusedWith(err, 550) {
 				t.Errorf("mail for an unknown user: %v", err)
 			}
-			if err := c.HandIn(p.NewMessage(Far, accounts.Full)); !refusedWith(err, 552) {
+			if err := c.HandIn(p.NewMessage(platform.Far, accounts.Full)); !refusedWith(err, 552) {
 				t.Errorf("mail for a full mailbox: %v", err)
 			}
-			p.must(c.Receive(accounts.Locked))
+			p.Must(c.Receive(accounts.Locked))
 			if c.Read(accounts.Locked) == nil {
 				t.Error("a locked user has logged in")
 			}
 
-			spam := p.NewMessage(Far, p.NextUser())
+			spam := p.NewMessage(platform.Far, p.NextUser())
 			spam.Text = "X-Spam: yes\r\n" + spam.Text
-			p.must(c.HandIn(spam))
-			p.must(p.AwaitStored(spam, spam.To, ".Junk"))
+			p.Must(c.HandIn(spam))
+			p.Must(p.AwaitStored(spam, spam.To, ".Junk"))
 		})
 	}
 }

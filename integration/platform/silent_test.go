@@ -12,13 +12,14 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
 func TestHAProxyLeavesAFrozenHostAndKeepsTheSessionsOfADrain(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{Hosts: 3})
+	p := start(t, platform.Options{Hosts: 3})
 	if p == nil {
 		return
 	}
@@ -27,14 +28,14 @@ func TestHAProxyLeavesAFrozenHostAndKeepsTheSessionsOfADrain(t *testing.T) {
 	p.CLI("node", "drain", drained.Name).OK(t)
 	p.Balancer.Await("imap", "mail-1", "mail-2")
 
-	thaw, began := Frozen(frozen), time.Now()
+	thaw, began := platform.Frozen(frozen), time.Now()
 	if _, err := io.Copy(io.Discard, hangs); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("a session on the frozen host hangs: %v", err)
 	}
 	t.Logf("the session on the frozen host ended after %v", time.Since(began).Round(time.Second/10))
 	p.Balancer.Await("imap", "mail-1")
 	for range 20 {
-		p.must(p.Client().Read(p.NextUser()))
+		p.Must(p.Client().Read(p.NextUser()))
 	}
 	if err := drains.Do("NOOP"); err != nil {
 		t.Errorf("the session on the node that drains: %v", err)
@@ -47,38 +48,38 @@ func TestHAProxyLeavesAFrozenHostAndKeepsTheSessionsOfADrain(t *testing.T) {
 func TestHAProxyServesWhileAllNodesFailItsCheck(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{Hosts: 1})
+	p := start(t, platform.Options{Hosts: 1})
 	if p == nil {
 		return
 	}
-	thaw := Frozen(p.Hosts[0])
+	thaw := platform.Frozen(p.Hosts[0])
 	p.Balancer.Await("imap")
 	conn, err := net.Dial("tcp", netns.Hub+":143")
-	p.must(err)
+	p.Must(err)
 	defer func() { _ = conn.Close() }()
-	cluster.Until(t, Bound, "the client waits for the node", func() error {
+	cluster.Until(t, platform.Bound, "the client waits for the node", func() error {
 		if got, err := p.Balancer.Server(conn.LocalAddr()); got != "mail-1" {
 			return errors.Join(err, fmt.Errorf("it is on %q", got))
 		}
 		return nil
 	})
 	thaw()
-	p.must(conn.SetDeadline(time.Now().Add(Bound)))
-	p.must(Session{conn}.Do("STARTTLS"))
+	p.Must(conn.SetDeadline(time.Now().Add(platform.Bound)))
+	p.Must(platform.Session{conn}.Do("STARTTLS"))
 }
 
 func TestAnUploadOutlivesADaemonThatStopsReading(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := Start(t, Options{})
+	p := start(t, platform.Options{})
 	if p == nil {
 		return
 	}
 	slow := p.Hosts[0]
 	session := p.sessionOn(p.Balancer, netns.Hub, slow)
-	thaw := time.AfterFunc(20*time.Second, Hangs("dovecot/imap[^-]")(slow))
+	thaw := time.AfterFunc(20*time.Second, platform.Hangs("dovecot/imap[^-]")(slow))
 	mail := "Subject: large\r\n\r\n" + strings.Repeat("more than all buffers hold\r\n", 1<<20)
-	p.must(session.Do(fmt.Sprintf("APPEND INBOX {%d+}\r\n%s", len(mail), mail)))
+	p.Must(session.Do(fmt.Sprintf("APPEND INBOX {%d+}\r\n%s", len(mail), mail)))
 	if thaw.Stop() {
 		t.Error("the daemon never stopped reading")
 	}

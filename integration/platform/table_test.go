@@ -1,5 +1,7 @@
 package platform
 
+import "roster/integration/rig/platform"
+
 // outcome is what clients and Roster make of a fault.
 type outcome int
 
@@ -27,10 +29,10 @@ const (
 
 type row struct {
 	name    string
-	fault   Fault
+	fault   platform.Fault
 	on      extent
 	want    outcome
-	options Options
+	options platform.Options
 	// usersRead means that users must still be able to open their inboxes.
 	usersRead bool
 	// onlyRemote means that a client on the host itself still works.
@@ -38,58 +40,58 @@ type row struct {
 }
 
 var (
-	withLDAP = Options{Directory: LDAP}
+	withLDAP = platform.Options{Directory: platform.LDAP}
 	// With this setting, Postfix takes mail without its milter.
-	optionalMilter = Options{Configure: "postconf milter_default_action=accept"}
+	optionalMilter = platform.Options{Configure: "postconf milter_default_action=accept"}
 )
 
 var table = []row{
 	// Remote servers.
-	{name: "sql-refuses", fault: Refused(DirectoryPorts), want: avoided},
-	{name: "sql-is-silent", fault: Silent(DirectoryPorts), want: avoided},
-	{name: "sql-refuses-all", fault: Refused(DirectoryPorts), on: eachHost, want: reported},
+	{name: "sql-refuses", fault: platform.Refused(platform.DirectoryPorts), want: avoided},
+	{name: "sql-is-silent", fault: platform.Silent(platform.DirectoryPorts), want: avoided},
+	{name: "sql-refuses-all", fault: platform.Refused(platform.DirectoryPorts), on: eachHost, want: reported},
 	{name: "sql-denies-the-aliases", fault: denied("aliases"), on: eachHost, want: reported, usersRead: true},
-	{name: "ldap-refuses", fault: Refused(DirectoryPorts), want: avoided, options: withLDAP},
-	{name: "ldap-is-silent", fault: Silent(DirectoryPorts), want: avoided, options: withLDAP},
-	{name: "resolver-refuses", fault: Refused(ResolverPort), want: reported, usersRead: true},
-	{name: "resolver-is-silent", fault: Silent(ResolverPort), want: reported, usersRead: true},
-	{name: "receiver-refuses", fault: Refused(ReceiverPort), want: reported, usersRead: true},
-	{name: "receiver-refuses-all", fault: Refused(ReceiverPort), on: eachHost, want: unseen},
+	{name: "ldap-refuses", fault: platform.Refused(platform.DirectoryPorts), want: avoided, options: withLDAP},
+	{name: "ldap-is-silent", fault: platform.Silent(platform.DirectoryPorts), want: avoided, options: withLDAP},
+	{name: "resolver-refuses", fault: platform.Refused(platform.ResolverPort), want: reported, usersRead: true},
+	{name: "resolver-is-silent", fault: platform.Silent(platform.ResolverPort), want: reported, usersRead: true},
+	{name: "receiver-refuses", fault: platform.Refused(platform.ReceiverPort), want: reported, usersRead: true},
+	{name: "receiver-refuses-all", fault: platform.Refused(platform.ReceiverPort), on: eachHost, want: unseen},
 	{name: "one-destination-is-dead", fault: mailForADeadDomain, want: harmless},
 
 	// Processes.
-	{name: "milter-is-dead", fault: MilterDead, want: avoided},
-	{name: "milter-hangs", fault: Hangs("opendkim"), want: avoided},
-	{name: "optional-milter-is-dead", fault: MilterDead, want: harmless, options: optionalMilter},
-	{name: "auth-hangs", fault: Hangs("dovecot/auth"), want: avoided},
-	{name: "queue-manager-hangs", fault: Hangs("qmgr"), want: reported},
+	{name: "milter-is-dead", fault: platform.MilterDead, want: avoided},
+	{name: "milter-hangs", fault: platform.Hangs("opendkim"), want: avoided},
+	{name: "optional-milter-is-dead", fault: platform.MilterDead, want: harmless, options: optionalMilter},
+	{name: "auth-hangs", fault: platform.Hangs("dovecot/auth"), want: avoided},
+	{name: "queue-manager-hangs", fault: platform.Hangs("qmgr"), want: reported},
 	{name: "imap-cannot-start", fault: brokenProgram("/usr/lib/dovecot/imap"), want: unseen},
 
 	// Sockets.
 	{name: "sasl-socket-is-missing", fault: missingSocket("auth"), want: avoided},
 	{name: "quota-socket-is-missing", fault: missingSocket("quota-status"), want: avoided},
 	{name: "lmtp-socket-is-missing", fault: missingSocket("dovecot-lmtp"), want: reported},
-	{name: "cleanup-socket-is-missing", fault: Missing(Queue + "/public/cleanup"), want: reported},
+	{name: "cleanup-socket-is-missing", fault: platform.Missing(platform.Queue + "/public/cleanup"), want: reported},
 	{name: "firewall-refuses-clients", fault: firewall, want: reported, onlyRemote: true},
 
 	// Folders and files.
-	{name: "queue-is-full", fault: Full(Queue), want: avoided},
-	{name: "queue-is-read-only", fault: ReadOnly(Queue + "/incoming"), want: avoided},
-	{name: "store-is-full", fault: Full(Store), on: sharedDisk, want: reported, usersRead: true},
-	{name: "store-is-read-only", fault: ReadOnly(Store), want: avoided},
-	{name: "store-is-unmounted", fault: StoreUnmounted, want: avoided},
+	{name: "queue-is-full", fault: platform.Full(platform.Queue), want: avoided},
+	{name: "queue-is-read-only", fault: platform.ReadOnly(platform.Queue + "/incoming"), want: avoided},
+	{name: "store-is-full", fault: platform.Full(platform.Store), on: sharedDisk, want: reported, usersRead: true},
+	{name: "store-is-read-only", fault: platform.ReadOnly(platform.Store), want: avoided},
+	{name: "store-is-unmounted", fault: platform.StoreUnmounted, want: avoided},
 	{name: "certificate-has-expired", fault: certificate("expired.pem"), want: avoided},
 	{name: "certificate-lacks-its-chain", fault: certificate("leaf.pem"), want: avoided},
 
 	// Settings.
-	{name: "wrong-ldap-port", fault: Commands(ldapPort("398"), ldapPort("389")), want: avoided, options: withLDAP, usersRead: true},
+	{name: "wrong-ldap-port", fault: platform.Commands(ldapPort("398"), ldapPort("389")), want: avoided, options: withLDAP, usersRead: true},
 	{name: "connections-are-limited", fault: setting("smtpd_client_connection_rate_limit", "1", exemptBalancer), want: harmless},
 	{name: "filter-discards-all", fault: setting("header_checks", "static:DISCARD", ""), want: unseen},
 }
 
 const exemptBalancer = "smtpd_client_event_limit_exceptions=$BALANCER"
 
-var firewall = Commands(
+var firewall = platform.Commands(
 	`nft 'table ip own { chain in { type filter hook input priority 0; iif eth0 tcp dport { 143, 993 } reject; }; }'`,
 	"nft delete table ip own")
 
@@ -99,26 +101,26 @@ func ldapPort(port string) string {
 }
 
 // denied takes from all hosts the right to read a table.
-func denied(table string) Fault {
+func denied(table string) platform.Fault {
 	const psql = `psql -h "$BACKEND" -U postgres -c `
-	return Commands(psql+"'REVOKE SELECT ON "+table+" FROM mail'", psql+"'GRANT SELECT ON "+table+" TO mail'")
+	return platform.Commands(psql+"'REVOKE SELECT ON "+table+" FROM mail'", psql+"'GRANT SELECT ON "+table+" TO mail'")
 }
 
-func mailForADeadDomain(h *Host) (repair func()) {
+func mailForADeadDomain(h *platform.Host) (repair func()) {
 	for range 10 {
-		h.p.must(h.p.ClientOf(h.Net.Address).Submit(h.p.NewMessage(h.p.NextUser(), Unreachable)))
+		h.Platform.Must(h.Platform.ClientOf(h.Net.Address).Submit(h.Platform.NewMessage(h.Platform.NextUser(), platform.Unreachable)))
 	}
 	return func() {} // status must be OK while this mail waits
 }
 
-func brokenProgram(path string) Fault {
-	return Commands("mount --bind /bin/false "+path, "umount --lazy "+path+"; doveadm reload")
+func brokenProgram(path string) platform.Fault {
+	return platform.Commands("mount --bind /bin/false "+path, "umount --lazy "+path+"; doveadm reload")
 }
 
 // missingSocket also reloads Postfix, whose processes keep their connections to Dovecot.
-func missingSocket(name string) Fault {
-	return func(h *Host) func() {
-		repair := Missing(Queue + "/private/" + name)(h)
+func missingSocket(name string) platform.Fault {
+	return func(h *platform.Host) func() {
+		repair := platform.Missing(platform.Queue + "/private/" + name)(h)
 		h.Sh("postfix reload")
 		return repair
 	}
@@ -128,11 +130,11 @@ func installCertificate(file string) string {
 	return `cp "$SHARED/` + file + `" /etc/ssl/mail.pem; doveadm reload; postfix reload`
 }
 
-func certificate(file string) Fault {
-	return Commands(installCertificate(file), installCertificate("chain.pem"))
+func certificate(file string) platform.Fault {
+	return platform.Commands(installCertificate(file), installCertificate("chain.pem"))
 }
 
 // setting gives Postfix a setting until the repair, and further ones that stay.
-func setting(key, value, further string) Fault {
-	return Commands("postconf "+key+"="+value+" "+further+"; postfix reload", "postconf -X "+key+"; postfix reload")
+func setting(key, value, further string) platform.Fault {
+	return platform.Commands("postconf "+key+"="+value+" "+further+"; postfix reload", "postconf -X "+key+"; postfix reload")
 }

@@ -10,6 +10,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/integration/rig/testcert"
 	"roster/internal/health/checkpart"
@@ -43,7 +44,7 @@ func upgradeUnusualPlatform(t *testing.T, release string) {
 		released, _ := cluster.Release(t, "../..", release)
 		t.Setenv("ROSTER_TEST_RELEASED", released)
 	}
-	p := New(t, Options{})
+	p := boot(t, platform.Options{})
 	if p == nil {
 		return
 	}
@@ -61,23 +62,23 @@ func upgradeUnusualPlatform(t *testing.T, release string) {
 		h.Agent.Stop()
 		h.Agent.Program = cluster.Binary(t)
 		h.Agent.Start()
-		cluster.Until(t, Bound, "the new agent reports", func() error {
+		cluster.Until(t, platform.Bound, "the new agent reports", func() error {
 			node := p.CLI("node", "get", h.Name, "-o", "json").String()
 			isOld := strings.Contains(node, `"agent_version": "`+release+`"`)
 			return unless(!isOld && strings.Contains(node, checkpart.StoreRead), "it has the old version, or names no part")
 		})
-		cluster.Until(t, Bound, "status is OK", p.StatusOK)
+		cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
 		p.staysOKWithKeptMail()
 	}
 }
 
-func (p *Platform) staysOKWithKeptMail() {
+func (p *fixture) staysOKWithKeptMail() {
 	began := time.Now()
-	await.Within(p.t, Bound, workEvery, "each queue is judged", func() error {
+	await.Within(p.T, platform.Bound, workEvery, "each queue is judged", func() error {
 		for _, h := range p.Hosts {
 			h.Sh("echo hello | sendmail ann@etrn.test")
 		}
-		p.must(errors.Join(p.noneClosed(), p.StatusOK()))
+		p.Must(errors.Join(p.noneClosed(), p.StatusOK()))
 		return unless(time.Since(began) > 2*quietTime, "it is too early")
 	})
 }

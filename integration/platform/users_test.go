@@ -1,6 +1,7 @@
 package platform
 
 import (
+	_ "embed"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,9 +13,13 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/manual"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
 )
+
+//go:embed testdata/all-ways.sh
+var allWays string
 
 func TestUsersChangeNoAnswer(t *testing.T) {
 	require.Slow(t)
@@ -23,38 +28,38 @@ func TestUsersChangeNoAnswer(t *testing.T) {
 			root := ""
 			if release != "installed" {
 				require.Debian(t)
-				root = systemd.Install(t, release, Packages)
+				root = systemd.Install(t, release, platform.Packages)
 			}
-			run := func(name string, options Options, test func(*Platform)) {
+			run := func(name string, options platform.Options, test func(*fixture)) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
-					options.Root, options.Configure = root, script("all-ways")
-					if p := New(t, options); p != nil {
+					options.Root, options.Configure = root, allWays
+					if p := boot(t, options); p != nil {
 						test(p)
 					}
 				})
 			}
-			run("sql", Options{Hosts: 3, Directory: SQL}, (*Platform).compareAnswers)
-			run("ldap", Options{Hosts: 3, Directory: LDAP}, (*Platform).compareAnswers)
-			run("edits", Options{}, (*Platform).tryEdits)
+			run("sql", platform.Options{Hosts: 3, Directory: platform.SQL}, (*fixture).compareAnswers)
+			run("ldap", platform.Options{Hosts: 3, Directory: platform.LDAP}, (*fixture).compareAnswers)
+			run("edits", platform.Options{}, (*fixture).tryEdits)
 		})
 	}
 }
 
-func (p *Platform) compareAnswers() {
-	t, w := p.t, p.watch()
-	want := p.Hosts[0].answers()
+func (p *fixture) compareAnswers() {
+	t, w := p.T, p.watch()
+	want := visitor{p.Hosts[0]}.answers()
 	p.checkUsual(want)
-	compare := func(when string, hosts []*Host) {
+	compare := func(when string, hosts []*platform.Host) {
 		for _, h := range hosts {
-			if diff := cmp.Diff(want, h.answers()); diff != "" {
+			if diff := cmp.Diff(want, visitor{h}.answers()); diff != "" {
 				t.Errorf("%s, through %s:\n%s", when, h.Name, diff)
 			}
 		}
 	}
 	compare("without Roster", p.Hosts[1:])
 	w.take()
-	first, second := p.Hosts[0].talk(imapPort).as(ann).say("a SELECT INBOX"), p.Hosts[1].talk(imapPort).as(ann).say("a SELECT INBOX")
+	first, second := visitor{p.Hosts[0]}.talk(imapPort).as(ann).say("a SELECT INBOX"), visitor{p.Hosts[1]}.talk(imapPort).as(ann).say("a SELECT INBOX")
 	if seen := w.take(); first.code() != second.code() || len(seen["ann"]) != 2 {
 		t.Fatalf("the watcher misses a double login: %v", seen)
 	}
@@ -71,13 +76,13 @@ func (p *Platform) compareAnswers() {
 	if len(seen["full"]) == 0 {
 		t.Fatalf("the watcher has only seen %v", seen)
 	}
-	cluster.Until(t, Bound, "status is OK", p.StatusOK)
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
 	t.Logf("%d answers through each node, and %d users seen, with Dovecot %s", len(want), len(seen), p.Hosts[0].Sh("dovecot --version"))
 	p.staysFullInAMove(w, seen["full"][0], want["RCPT "+accounts.Full])
 }
 
 // checkUsual shows that the operations work, so that equal answers are not equal failures.
-func (p *Platform) checkUsual(answers map[string]string) {
+func (p *fixture) checkUsual(answers map[string]string) {
 	usual := map[string]string{
 		"Sieve": "OK<nil> <nil>", "submission": "<nil>", "delivery " + accounts.Locked: "<nil>", "delivery " + deniedUser: "<nil>",
 		"PLAIN at 143 " + accounts.Locked: "a NO", "LOGIN at 143 " + deniedUser: "a NO", "wrong password " + ann: "a NO",
@@ -92,32 +97,32 @@ func (p *Platform) checkUsual(answers map[string]string) {
 	}
 	for what, pattern := range usual {
 		if !regexp.MustCompile("^" + pattern).MatchString(answers[what]) {
-			p.t.Errorf("without Roster, %s gives %q", what, answers[what])
+			p.T.Errorf("without Roster, %s gives %q", what, answers[what])
 		}
 	}
 }
 
 // staysFullInAMove drains the owner of the full mailbox, and offers mail until another node has answered.
-func (p *Platform) staysFullInAMove(w *watcher, owner *Host, want string) {
-	isOther := func(h *Host) bool { return h != owner }
+func (p *fixture) staysFullInAMove(w *watcher, owner *platform.Host, want string) {
+	isOther := func(h *platform.Host) bool { return h != owner }
 	through, offers := p.Hosts[slices.IndexFunc(p.Hosts, isOther)], 0
-	p.untilAccepted("node", "drain", owner.Name, "--deadline", "1s")
-	await.True(p.t, Bound, "another node opens the full mailbox", func() bool {
+	p.UntilAccepted("node", "drain", owner.Name, "--deadline", "1s")
+	await.True(p.T, platform.Bound, "another node opens the full mailbox", func() bool {
 		offers++
-		if got := through.offer(accounts.Full, 100); got != want {
-			p.t.Fatalf("during a move: %s", got)
+		if got := (visitor{through}).offer(accounts.Full, 100); got != want {
+			p.T.Fatalf("during a move: %s", got)
 		}
 		return slices.ContainsFunc(w.take()["full"], isOther)
 	})
-	p.t.Logf("%d equal answers during a move", offers)
+	p.T.Logf("%d equal answers during a move", offers)
 }
 
 // turnUsersOn adopts the hosts. The plan must refuse `users` until the manual's recipe for quota has run.
-func (p *Platform) turnUsersOn() {
+func (p *fixture) turnUsersOn() {
 	const pool = "name: platform\npools:\n- name: mail\n  all: true\n  services: [smtp-outbound, smtp-inbound, submission, imap, pop3, managesieve]\n"
-	p.join("")
-	p.untilAccepted("topology", "apply", "--yes", "-f", p.File("off.yaml", pool))
-	p.untilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+	p.AdoptWith("")
+	p.UntilAccepted("topology", "apply", "--yes", "-f", p.File("off.yaml", pool))
+	p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
 	var nodes []string
 	for _, h := range p.Hosts {
 		nodes = append(nodes, h.Net.Address)
@@ -132,15 +137,15 @@ func (p *Platform) turnUsersOn() {
 	}
 	on := p.File("on.yaml", pool+"  users: by-name\n")
 	const wayOut = "roster agent quota-policy"
-	cluster.Until(p.t, Bound, "agent check and the plan name the way out", func() error {
+	cluster.Until(p.T, platform.Bound, "agent check and the plan name the way out", func() error {
 		plan := p.CLI("topology", "apply", "--yes", "-o", "json", "-f", on)
 		if plan.Code == 0 {
-			p.t.Fatal("users are on, although Postfix asks quota-status")
+			p.T.Fatal("users are on, although Postfix asks quota-status")
 		}
-		checked, _ := p.Hosts[0].check()
+		checked, _ := agentCheck(p.Hosts[0])
 		return allHave(wayOut, plan.String(), checked)
 	})
-	for _, block := range manual.Guide(p.t, "mail-servers/dovecot-failover.md") {
+	for _, block := range manual.Guide(p.T, "mail-servers/dovecot-failover.md") {
 		if block.Section != "If Postfix asks quota-status" {
 			continue
 		}
@@ -148,6 +153,6 @@ func (p *Platform) turnUsersOn() {
 			h.Sh(strings.ReplaceAll(block.Text, "/usr/bin/roster", "/run/program"))
 		}
 	}
-	p.untilAccepted("topology", "apply", "--yes", "--wait", "-f", on)
-	cluster.Until(p.t, Bound, "status is OK", p.StatusOK)
+	p.UntilAccepted("topology", "apply", "--yes", "--wait", "-f", on)
+	cluster.Until(p.T, platform.Bound, "status is OK", p.StatusOK)
 }

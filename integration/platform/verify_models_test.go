@@ -12,6 +12,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
@@ -67,18 +68,18 @@ var models = []struct {
 	}},
 }
 
-func (p *Platform) applyModel(name string, pools ...string) {
-	p.t.Helper()
+func (p *fixture) applyModel(name string, pools ...string) {
+	p.T.Helper()
 	text := "name: " + name + "\npolicy: {max_moving: 100%}\npools:\n"
 	for i, pool := range pools {
 		text += fmt.Sprintf("  - {name: pool-%d, %s}\n", i+1, pool)
 	}
-	p.untilAccepted("topology", "apply", "--yes", "--allow-stop", "-f", p.File(name+".yaml", text))
+	p.UntilAccepted("topology", "apply", "--yes", "--allow-stop", "-f", p.File(name+".yaml", text))
 }
 
 func TestVerifyPassesUnderEachModel(t *testing.T) {
 	require.Slow(t)
-	p := New(t, Options{Hosts: 5, Configure: withMoreServices})
+	p := boot(t, platform.Options{Hosts: 5, Configure: withMoreServices})
 	if p == nil {
 		return
 	}
@@ -90,9 +91,9 @@ func TestVerifyPassesUnderEachModel(t *testing.T) {
 	for i, model := range models {
 		p.applyModel(model.name, model.pools...)
 		if i == 0 {
-			p.untilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+			p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
 		}
-		p.Settled(2*Bound, model.name)
+		p.Settled(2*platform.Bound, model.name)
 		before := p.probesConnections()
 		round := p.verify(accounts.Password)
 		connections := p.probesConnections() - before
@@ -107,7 +108,7 @@ func TestVerifyPassesUnderEachModel(t *testing.T) {
 }
 
 // probesConnections counts the connections from the test's address in the logs. Each WebDAV session has one PUT.
-func (p *Platform) probesConnections() int {
+func (p *fixture) probesConnections() int {
 	return p.countInLogs("dovecot", "rip="+netns.Hub+",") +
 		p.countInLogs("postfix", ": connect from unknown["+netns.Hub+"]") +
 		p.countInLogs("apache2/other_vhosts_access", `"PUT `)
@@ -115,13 +116,13 @@ func (p *Platform) probesConnections() int {
 
 func TestVerifyIsNotFailedByGreylistingOrOtherRuns(t *testing.T) {
 	require.Slow(t)
-	p := Start(t, Options{Greylisting: true, Fail2ban: true})
+	p := start(t, platform.Options{Greylisting: true, Fail2ban: true})
 	if p == nil {
 		return
 	}
 	defer p.giveProbeMail()()
 	killed := p.Background("killed", p.verifyCommand(accounts.Password)...)
-	await.Within(t, Bound, 10*time.Millisecond, "a test message is stored", func() error {
+	await.Within(t, platform.Bound, 10*time.Millisecond, "a test message is stored", func() error {
 		if !strings.Contains(p.Hosts[0].Log("postfix"), "status=sent") {
 			return fmt.Errorf("the run says: %s", killed.Output())
 		}
@@ -143,5 +144,5 @@ func TestVerifyIsNotFailedByGreylistingOrOtherRuns(t *testing.T) {
 
 func awaitEnd(t *testing.T, process *cluster.Process) {
 	t.Helper()
-	await.True(t, 4*Bound, "the command ends", func() bool { return !process.Running() })
+	await.True(t, 4*platform.Bound, "the command ends", func() bool { return !process.Running() })
 }

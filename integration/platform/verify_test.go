@@ -11,6 +11,7 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
 
@@ -24,17 +25,17 @@ type verifyRound struct {
 	code              int
 }
 
-func (p *Platform) verifyCommand(password string, more ...string) []string {
+func (p *fixture) verifyCommand(password string, more ...string) []string {
 	file := p.File(password+".password", password+"\r\n")
 	return append([]string{"verify", "--user", probe, "--password-file", file, "--tls-ca", filepath.Join(p.Shared, "root.pem")}, more...)
 }
 
-func (p *Platform) verify(password string, more ...string) verifyRound {
-	p.t.Helper()
+func (p *fixture) verify(password string, more ...string) verifyRound {
+	p.T.Helper()
 	result := p.CLI(p.verifyCommand(password, append(more, "-o", "json")...)...)
 	round := verifyRound{code: result.Code}
 	if err := json.Unmarshal([]byte(result.Stdout), &round); err != nil {
-		p.t.Fatalf("%v: %s", err, result)
+		p.T.Fatalf("%v: %s", err, result)
 	}
 	return round
 }
@@ -50,9 +51,9 @@ func (r verifyRound) others() (all []string) {
 }
 
 // probesMail returns the names of the account's message files, which end with their flags.
-func (p *Platform) probesMail() (names []string) {
-	p.t.Helper()
-	p.must(filepath.WalkDir(filepath.Join(p.Shared, "store", accounts.Domain, "zoe"), func(path string, entry fs.DirEntry, err error) error {
+func (p *fixture) probesMail() (names []string) {
+	p.T.Helper()
+	p.Must(filepath.WalkDir(filepath.Join(p.Shared, "store", accounts.Domain, "zoe"), func(path string, entry fs.DirEntry, err error) error {
 		if folder := filepath.Base(filepath.Dir(path)); folder == "new" || folder == "cur" {
 			names = append(names, strings.TrimSuffix(entry.Name(), ":2,"))
 		}
@@ -63,19 +64,19 @@ func (p *Platform) probesMail() (names []string) {
 }
 
 // giveProbeMail stores an unread message and a deleted one, and returns a check that only they are there.
-func (p *Platform) giveProbeMail() (check func()) {
+func (p *fixture) giveProbeMail() (check func()) {
 	p.Hosts[0].Sh(`for subject in unread deleted; do echo "Subject: $subject" | doveadm save -u ` + probe + `; done
 doveadm flags add -u ` + probe + ` '\Deleted' mailbox INBOX subject deleted`)
 	before := p.probesMail()
 	return func() {
-		p.t.Helper()
+		p.T.Helper()
 		if after := p.probesMail(); len(before) != 2 || !slices.Equal(before, after) {
-			p.t.Errorf("the mailbox had %v, and has %v", before, after)
+			p.T.Errorf("the mailbox had %v, and has %v", before, after)
 		}
 	}
 }
 
-func (p *Platform) countInLogs(program, text string) (count int) {
+func (p *fixture) countInLogs(program, text string) (count int) {
 	for _, h := range p.Hosts {
 		count += strings.Count(h.Log(program), text)
 	}
@@ -84,7 +85,7 @@ func (p *Platform) countInLogs(program, text string) (count int) {
 
 func TestVerifyNamesANodeThatDiscardsMailAndLeavesTheMailboxAsItWas(t *testing.T) {
 	require.Long(t)
-	p := Start(t, Options{})
+	p := start(t, platform.Options{})
 	if p == nil {
 		return
 	}

@@ -10,23 +10,24 @@ import (
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/manual"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
 )
 
 // bootOffice boots a host with Roster's program, its unit for a verifier, and the mail servers' authority.
-func (p *Platform) bootOffice() *systemd.Host {
+func (p *fixture) bootOffice() *systemd.Host {
 	files := map[string]string{
-		"/usr/bin/roster":                               cluster.Binary(p.t),
+		"/usr/bin/roster":                               cluster.Binary(p.T),
 		"/etc/roster/root.pem":                          filepath.Join(p.Shared, "root.pem"),
 		"/usr/lib/systemd/system/roster-verify.service": "../../scripts/packages/units/roster-verify.service",
 	}
 	for to, from := range files {
 		text, err := os.ReadFile(from)
-		p.must(err)
+		p.Must(err)
 		files[to] = string(text)
 	}
-	office := systemd.Boot(p.t, p.Network.Host(), files)
+	office := systemd.Boot(p.T, p.Network.Host(), files)
 	office.Run("chmod", "755", "/usr/bin/roster")
 	return office
 }
@@ -43,14 +44,14 @@ func verifyRecipe(t *testing.T, text string) string {
 }
 
 // deliveringVerifiers returns an error unless status has so many verifiers, and mail has gone through for each.
-func (p *Platform) deliveringVerifiers(count int) error {
+func (p *fixture) deliveringVerifiers(count int) error {
 	var status struct {
 		Verifiers []struct {
 			OK           bool
 			DeliveryTime string `json:"delivery_time"`
 		}
 	}
-	p.must(p.JSON(&status, "status"))
+	p.Must(p.JSON(&status, "status"))
 	right := len(status.Verifiers) == count
 	for _, v := range status.Verifiers {
 		right = right && v.OK && v.DeliveryTime != ""
@@ -64,7 +65,7 @@ func (p *Platform) deliveringVerifiers(count int) error {
 func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	require.Long(t)
 	require.Systemd(t)
-	p := Start(t, Options{Hosts: 1})
+	p := start(t, platform.Options{Hosts: 1})
 	if p == nil {
 		return
 	}
@@ -77,11 +78,11 @@ func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 
 	office.Run("sh", "-c", withPassword+"! "+enable(p.Token("viewer"))+" && ! systemctl is-enabled roster-verify", "wrong-word")
 	office.Run("sh", "-c", withPassword+enable("")+" && systemctl is-enabled roster-verify", accounts.Password)
-	cluster.Until(t, Bound, "mail has gone through", func() error { return p.deliveringVerifiers(1) })
+	cluster.Until(t, platform.Bound, "mail has gone through", func() error { return p.deliveringVerifiers(1) })
 	t.Log(p.CLI("status").OK(t), p.CLI("verify", "list").OK(t))
 
 	stop, forget, _ := strings.Cut(verifyRecipe(t, "verify forget"), "\nroster ")
 	office.Run("sh", "-c", stop)
 	p.CLI(strings.Fields(strings.Replace(forget, "NAME", "office", 1))...).OK(t)
-	p.must(p.deliveringVerifiers(0))
+	p.Must(p.deliveringVerifiers(0))
 }

@@ -13,21 +13,22 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
 
 // watchMail starts a verifier, and waits for its first round.
-func (p *Platform) watchMail(more ...string) *cluster.Process {
-	p.t.Helper()
-	await.Within(p.t, Bound, time.Second, "all works", p.allWorks)
+func (p *fixture) watchMail(more ...string) *cluster.Process {
+	p.T.Helper()
+	await.Within(p.T, platform.Bound, time.Second, "all works", p.allWorks)
 	watch := p.Background("verifier", p.verifyCommand(accounts.Password, append(more, "--watch", "--name", "outside")...)...)
-	await.True(p.t, Bound, "a round has passed", func() bool { return strings.Contains(watch.Output(), "state=OK") })
+	await.True(p.T, platform.Bound, "a round has passed", func() bool { return strings.Contains(watch.Output(), "state=OK") })
 	return watch
 }
 
 // failedRounds returns in how many rounds in a row something has failed, for each node.
-func (p *Platform) failedRounds() map[string]int {
+func (p *fixture) failedRounds() map[string]int {
 	var list struct {
 		Verifiers []struct {
 			Paths []struct {
@@ -36,7 +37,7 @@ func (p *Platform) failedRounds() map[string]int {
 			}
 		}
 	}
-	p.must(p.JSON(&list, "verify", "list"))
+	p.Must(p.JSON(&list, "verify", "list"))
 	rounds := make(map[string]int)
 	for _, path := range list.Verifiers[0].Paths {
 		if path.Failures > 0 {
@@ -51,29 +52,29 @@ func TestAVerifierStopsAMaintenanceThatLosesMail(t *testing.T) {
 	for name, change := range unseenFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if p := Start(t, Options{}); p != nil {
+			if p := start(t, platform.Options{}); p != nil {
 				rollOutUnseen(t, p, change)
 			}
 		})
 	}
 }
 
-func rollOutUnseen(t *testing.T, p *Platform, change string) {
+func rollOutUnseen(t *testing.T, p *fixture, change string) {
 	watch := p.watchMail()
 	changed, began := filepath.Join(p.Shared, "changed"), time.Now()
 	work := fmt.Sprintf(`echo "$NAME" >>%s; %s`, changed, change)
 	run := p.Background("maintenance", "maintenance", "run", "--yes", "--bake", "1s", "--", p.SSH(), "{node}", work)
-	await.True(t, 2*Bound, "the maintenance ends", func() bool { return !run.Running() })
+	await.True(t, 2*platform.Bound, "the maintenance ends", func() bool { return !run.Running() })
 	t.Logf("after %.0f s:\n%s\n%s", time.Since(began).Seconds(), run.Output(), watch.Output())
 
 	text, err := os.ReadFile(changed)
-	p.must(err)
+	p.Must(err)
 	hosts := strings.Fields(string(text))
 	if len(hosts) != 1 {
 		t.Fatalf("the maintenance has changed %v", hosts)
 	}
 	status, err := p.Status()
-	p.must(err)
+	p.Must(err)
 	if run.ExitCode() == 0 || !status.Sentences.Include(reasons.MaintenanceStopped) {
 		t.Errorf("the exit code is %d, and status says: %s", run.ExitCode(), status.Sentences)
 	}
@@ -85,7 +86,7 @@ func rollOutUnseen(t *testing.T, p *Platform, change string) {
 
 func TestPlannedWorkBesideAVerifierRaisesNoAlarm(t *testing.T) {
 	require.Slow(t)
-	p := Start(t, Options{Hosts: 3})
+	p := start(t, platform.Options{Hosts: 3})
 	if p == nil {
 		return
 	}
@@ -93,9 +94,9 @@ func TestPlannedWorkBesideAVerifierRaisesNoAlarm(t *testing.T) {
 	watch := p.watchMail("--interval", "1s", "--via", netns.Hub)
 	calmUntil := func(what string, done func(*cluster.Status) bool) {
 		began := time.Now()
-		await.Within(t, 4*Bound, time.Second, what, func() error {
+		await.Within(t, 4*platform.Bound, time.Second, what, func() error {
 			status, err := p.Status()
-			p.must(err)
+			p.Must(err)
 			for _, alarm := range []string{reasons.VerifyFails, reasons.VerifierFailing, reasons.VerifierSilent} {
 				if status.Sentences.Include(alarm) {
 					t.Fatalf("%s\n%s", status.Sentences, watch.Output())

@@ -12,30 +12,31 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/platform"
 )
 
 // watcher learns from the kernel which host opens the index of which user. It asks neither Roster nor
 // Dovecot, and misses no short visit.
 type watcher struct {
-	p  *Platform
+	p  *fixture
 	mu sync.Mutex
 	// hosts has those that have opened each user, by the name without its domain.
-	hosts map[string][]*Host
+	hosts map[string][]*platform.Host
 }
 
 var indexFile = regexp.MustCompile(`/example\.test/([^/]+)/Maildir/(.*/)?(dovecot|maildirsize)`)
 
 // watch begins to watch each host's own mount of the store.
-func (p *Platform) watch() *watcher {
-	w := &watcher{p: p, hosts: map[string][]*Host{}}
+func (p *fixture) watch() *watcher {
+	w := &watcher{p: p, hosts: map[string][]*platform.Host{}}
 	for _, h := range p.Hosts {
 		fd, err := unix.FanotifyInit(unix.FAN_CLOEXEC|unix.FAN_NONBLOCK|unix.FAN_UNLIMITED_QUEUE, unix.O_RDONLY|unix.O_CLOEXEC)
-		p.must(err)
-		p.must(unix.FanotifyMark(fd, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, unix.FAN_OPEN, unix.AT_FDCWD, h.path("/var/vmail")))
+		p.Must(err)
+		p.Must(unix.FanotifyMark(fd, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, unix.FAN_OPEN, unix.AT_FDCWD, h.Path("/var/vmail")))
 		events := os.NewFile(uintptr(fd), "fanotify")
 		var reading sync.WaitGroup
 		reading.Go(func() { w.read(h, events) })
-		p.t.Cleanup(func() {
+		p.T.Cleanup(func() {
 			events.Close()
 			reading.Wait()
 		})
@@ -43,7 +44,7 @@ func (p *Platform) watch() *watcher {
 	return w
 }
 
-func (w *watcher) read(h *Host, events *os.File) {
+func (w *watcher) read(h *platform.Host, events *os.File) {
 	buffer := make([]byte, 4096)
 	for n, err := events.Read(buffer); err == nil; n, err = events.Read(buffer) {
 		var event unix.FanotifyEventMetadata
@@ -57,7 +58,7 @@ func (w *watcher) read(h *Host, events *os.File) {
 	}
 }
 
-func (w *watcher) add(user string, h *Host) {
+func (w *watcher) add(user string, h *platform.Host) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !slices.Contains(w.hosts[user], h) {
@@ -66,22 +67,19 @@ func (w *watcher) add(user string, h *Host) {
 }
 
 // take returns what the watcher has seen since the last call. A marker shows that it has read all events.
-func (w *watcher) take() (seen map[string][]*Host) {
+func (w *watcher) take() (seen map[string][]*platform.Host) {
 	const marker = "ben"
 	for _, h := range w.p.Hosts {
 		h.Sh(": >/var/vmail/example.test/" + marker + "/Maildir/dovecot-marker")
 	}
-	await.True(w.p.t, Bound, "the watcher sees each host", func() bool {
+	await.True(w.p.T, platform.Bound, "the watcher sees each host", func() bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if len(w.hosts[marker]) == len(w.p.Hosts) {
-			seen, w.hosts = w.hosts, map[string][]*Host{}
+			seen, w.hosts = w.hosts, map[string][]*platform.Host{}
 		}
 		return seen != nil
 	})
 	delete(seen, marker)
 	return seen
 }
-
-// path returns the path at which the test sees a file of the host.
-func (h *Host) path(file string) string { return "/proc/" + h.first + "/root" + file }

@@ -4,7 +4,7 @@
 // templates. It must not know members or topologies, and it does not start daemons.
 // Many goroutines may use an Instance at the same time.
 //
-// These daemons have the users of integration/platform. Use that package for whole hosts.
+// These daemons have the users of integration/rig/platform. Use that package for whole hosts.
 package daemons
 
 import (

@@ -70,6 +70,7 @@ type Options struct {
 // Platform is the hosts, and a cluster with one member.
 type Platform struct {
 	*cluster.Cluster
+	T       *testing.T
 	Network *netns.Network
 	// Hosts are mail-1, mail-2 and so on. Backend has their remote servers.
 	Hosts   []*Host
@@ -80,7 +81,6 @@ type Platform struct {
 	// chain.pem, leaf.pem and expired.pem for the hosts' key.
 	Shared string
 
-	t               *testing.T
 	options         Options
 	roots           *x509.CertPool
 	users, messages atomic.Int64
@@ -109,7 +109,7 @@ func New(t *testing.T, options Options) *Platform {
 		return nil
 	}
 	options.Directory = cmp.Or(options.Directory, SQL)
-	p := &Platform{Network: network, t: t, options: options}
+	p := &Platform{Network: network, T: t, options: options}
 	p.makeShared()
 	for i := range cmp.Or(options.Hosts, 2) {
 		p.Hosts = append(p.Hosts, p.newHost(fmt.Sprint("mail-", i+1)))
@@ -128,26 +128,26 @@ func New(t *testing.T, options Options) *Platform {
 		})
 	}
 	p.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})
-	p.must(starting.Wait())
+	p.Must(starting.Wait())
 	return p
 }
 
 // makeShared fills the shared folder. It is in memory, like all files that hosts change.
 func (p *Platform) makeShared() {
-	p.t.Helper()
-	p.Shared = loopback.Dir(p.t)
-	p.must(syscall.Mount("none", p.Shared, "tmpfs", 0, "mode=755"))
-	p.t.Cleanup(func() { p.must(syscall.Unmount(p.Shared, syscall.MNT_DETACH)) })
+	p.T.Helper()
+	p.Shared = loopback.Dir(p.T)
+	p.Must(syscall.Mount("none", p.Shared, "tmpfs", 0, "mode=755"))
+	p.T.Cleanup(func() { p.Must(syscall.Unmount(p.Shared, syscall.MNT_DETACH)) })
 	for name, text := range map[string]string{
 		"accounts.sql": accounts.SQL(), "accounts.ldif": accounts.LDIF(), "accounts.txt": strings.Join(accounts.All(), "\n"),
 	} {
-		p.must(os.WriteFile(filepath.Join(p.Shared, name), []byte(text), 0o644))
+		p.Must(os.WriteFile(filepath.Join(p.Shared, name), []byte(text), 0o644))
 	}
 	if out, err := exec.Command("env", "SHARED="+p.Shared, "bash", "-c", script("shared")).CombinedOutput(); err != nil {
-		p.t.Fatalf("fill the shared folder: %v\n%s", err, out)
+		p.T.Fatalf("fill the shared folder: %v\n%s", err, out)
 	}
 	root, err := os.ReadFile(filepath.Join(p.Shared, "root.pem"))
-	p.must(err)
+	p.Must(err)
 	p.roots = x509.NewCertPool()
 	p.roots.AppendCertsFromPEM(root)
 }
@@ -160,9 +160,10 @@ func script(name string) string {
 	return string(text)
 }
 
-func (p *Platform) must(err error) {
-	p.t.Helper()
+// Must fails the test for an error.
+func (p *Platform) Must(err error) {
+	p.T.Helper()
 	if err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
 }

@@ -81,7 +81,8 @@ func (c Client) Send(user string) error {
 	return m.awaitIn(filepath.Join(c.p.Shared, "far", "mail"))
 }
 
-func (c Client) dial(port string) (conn net.Conn, err error) {
+// Dial connects to a port.
+func (c Client) Dial(port string) (conn net.Conn, err error) {
 	address := net.JoinHostPort(c.address, port)
 	if c.from != nil {
 		conn, err = c.from.Net.Dial(address)
@@ -94,7 +95,8 @@ func (c Client) dial(port string) (conn net.Conn, err error) {
 	return conn, conn.SetDeadline(time.Now().Add(patience))
 }
 
-func (c Client) verifying() *tls.Config {
+// Verifying returns the TLS settings of a client that verifies the certificate.
+func (c Client) Verifying() *tls.Config {
 	return &tls.Config{ServerName: PublicName, RootCAs: c.p.roots}
 }
 

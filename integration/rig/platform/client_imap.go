@@ -16,11 +16,11 @@ type Session struct{ net.Conn }
 
 // Login connects to port 143, verifies the certificate, and logs in. The session may last for Bound.
 func (c Client) Login(user, password string) (Session, error) {
-	plain, err := c.dial("143")
+	plain, err := c.Dial("143")
 	if err != nil {
 		return Session{}, err
 	}
-	secure := Session{tls.Client(plain, c.verifying())}
+	secure := Session{tls.Client(plain, c.Verifying())}
 	err = Session{plain}.Do("STARTTLS")
 	if err == nil {
 		err = secure.Do("LOGIN " + user + " " + password)

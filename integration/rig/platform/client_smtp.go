@@ -20,14 +20,14 @@ func (c Client) HandIn(m Message) error {
 
 // Submit verifies the certificate of port 587, logs in as the sender, and gives it a message.
 func (c Client) Submit(m Message) error {
-	if err := c.transfer("587", c.verifying(), smtp.PlainAuth("", m.From, accounts.Password, PublicName), m); err != nil {
+	if err := c.transfer("587", c.Verifying(), smtp.PlainAuth("", m.From, accounts.Password, PublicName), m); err != nil {
 		return fmt.Errorf("port 587: %w", err)
 	}
 	return nil
 }
 
 func (c Client) transfer(port string, secure *tls.Config, login smtp.Auth, m Message) error {
-	conn, err := c.dial(port)
+	conn, err := c.Dial(port)
 	if err != nil {
 		return err
 	}

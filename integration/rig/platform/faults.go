@@ -36,7 +36,7 @@ func filter(ports, tcp, udp string) Fault {
 		ip saddr %[2]s tcp dport { %[3]s } %[4]s
 		ip saddr %[2]s udp dport { %[3]s } %[5]s; }; }'`
 	return func(h *Host) func() {
-		return Commands(fmt.Sprintf(rules, h.Name, h.Net.Address, ports, tcp, udp), "nft delete table ip "+h.Name)(h.p.Backend)
+		return Commands(fmt.Sprintf(rules, h.Name, h.Net.Address, ports, tcp, udp), "nft delete table ip "+h.Name)(h.Platform.Backend)
 	}
 }
 

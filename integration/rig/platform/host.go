@@ -17,11 +17,11 @@ import (
 
 // Host is a system with its own processes, /etc, /var and /run, but without systemd.
 type Host struct {
-	Name  string
-	Net   *netns.Host
-	Agent *Agent
+	Name     string
+	Net      *netns.Host
+	Agent    *Agent
+	Platform *Platform
 
-	p *Platform
 	// first is the id of its first process, as the test sees it.
 	first string
 	// root is Options.Root for a mail host.
@@ -29,38 +29,38 @@ type Host struct {
 }
 
 func (p *Platform) newHost(name string) *Host {
-	h := &Host{Name: name, Net: p.Network.Host(), p: p}
-	h.Agent = &Agent{Program: cluster.Binary(p.t), host: h}
+	h := &Host{Name: name, Net: p.Network.Host(), Platform: p}
+	h.Agent = &Agent{Program: cluster.Binary(p.T), host: h}
 	return h
 }
 
 func (h *Host) boot() {
-	t := h.p.t
+	t := h.Platform.T
 	t.Helper()
 	namespaces := []string{"--net=" + h.Net.Namespace(), "unshare", "--mount", "--uts", "--ipc", "--pid", "--kill-child", "--mount-proc"}
 	cmd := exec.Command("nsenter", slices.Concat(namespaces, h.environment(), []string{"bash", "-c", script("boot")})...)
 	cmd.Stderr = os.Stderr
-	h.p.must(cmd.Start())
+	h.Platform.Must(cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill() // the kernel then ends all processes of the host
 		_ = cmd.Wait()
 		h.reportLogs()
 	})
 	await.True(t, Bound, h.Name+" has booted", func() bool {
-		_, err := os.Stat(filepath.Join(h.p.Shared, h.Name, "booted"))
+		_, err := os.Stat(filepath.Join(h.Platform.Shared, h.Name, "booted"))
 		return err == nil
 	})
 	child, err := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", cmd.Process.Pid))
-	h.p.must(err)
+	h.Platform.Must(err)
 	h.first = strings.TrimSpace(string(child))
 }
 
 func (h *Host) environment() []string {
-	o := h.p.options
+	o := h.Platform.options
 	return []string{
 		"env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run", "LANG=C.UTF-8",
-		"NAME=" + h.Name, "ADDRESS=" + h.Net.Address, "BACKEND=" + h.p.Backend.Net.Address, "BALANCER=" + netns.Hub,
-		"ROOT=" + h.root, "SHARED=" + h.p.Shared, "ROSTER=" + h.Agent.Program,
+		"NAME=" + h.Name, "ADDRESS=" + h.Net.Address, "BACKEND=" + h.Platform.Backend.Net.Address, "BALANCER=" + netns.Hub,
+		"ROOT=" + h.root, "SHARED=" + h.Platform.Shared, "ROSTER=" + h.Agent.Program,
 		"DIRECTORY=" + string(o.Directory), fmt.Sprint("GREYLISTING=", o.Greylisting), fmt.Sprint("FAIL2BAN=", o.Fail2ban),
 	}
 }
@@ -74,16 +74,16 @@ func (h *Host) Command(argv ...string) *exec.Cmd {
 
 // Sh runs shell commands on the host, and returns their output. They must succeed.
 func (h *Host) Sh(commands string) string {
-	h.p.t.Helper()
+	h.Platform.T.Helper()
 	out, err := h.Try(commands)
-	h.p.must(err)
+	h.Platform.Must(err)
 	return out
 }
 
 // Try is like Sh, but returns a failure.
 func (h *Host) Try(commands string) (string, error) {
 	// A daemon that the commands start would keep a pipe open.
-	file, err := os.CreateTemp(h.p.Shared, "output")
+	file, err := os.CreateTemp(h.Platform.Shared, "output")
 	if err != nil {
 		return "", err
 	}
@@ -107,9 +107,12 @@ func (h *Host) runAll(scripts ...string) error {
 	return nil
 }
 
+// Path returns the path at which the test sees a file of the host.
+func (h *Host) Path(file string) string { return "/proc/" + h.first + "/root" + file }
+
 // Log returns the log of agent, dovecot, postfix or fail2ban.
 func (h *Host) Log(program string) string {
-	text, _ := os.ReadFile(filepath.Join(h.p.Shared, h.Name, "log", program+".log")) // it may not have run
+	text, _ := os.ReadFile(filepath.Join(h.Platform.Shared, h.Name, "log", program+".log")) // it may not have run
 	return string(text)
 }
 
@@ -129,9 +132,9 @@ func (h *Host) reportCrashes() {
 			reloaded = at
 		case !dovecotCrash.MatchString(line):
 		case inReload && h.root != "":
-			h.p.t.Logf("in a reload, Dovecot on %s said: %s", h.Name, line)
+			h.Platform.T.Logf("in a reload, Dovecot on %s said: %s", h.Name, line)
 		default:
-			h.p.t.Errorf("Dovecot on %s said:\n%s", h.Name, strings.Join(lines[max(0, i-linesBefore):i+1], "\n"))
+			h.Platform.T.Errorf("Dovecot on %s said:\n%s", h.Name, strings.Join(lines[max(0, i-linesBefore):i+1], "\n"))
 			return
 		}
 	}
@@ -140,7 +143,7 @@ func (h *Host) reportCrashes() {
 // reportLogs fails the test if the agent or Dovecot has crashed, and prints the ends of the logs after any failure.
 func (h *Host) reportLogs() {
 	const most = 3 << 10
-	t := h.p.t
+	t := h.Platform.T
 	for _, word := range []string{"WARNING: DATA RACE", "panic: ", "fatal error: "} {
 		if _, after, found := strings.Cut(h.Log("agent"), word); found {
 			t.Errorf("the agent of %s said: %s%.*s", h.Name, word, most, after)
@@ -156,7 +159,7 @@ func (h *Host) reportLogs() {
 
 // SSH returns a program that takes the name of a mail host and shell commands, as ssh does.
 func (p *Platform) SSH() string {
-	p.t.Helper()
+	p.T.Helper()
 	var text strings.Builder
 	text.WriteString("#!/bin/sh\n")
 	for _, h := range p.Hosts {
@@ -164,6 +167,6 @@ func (p *Platform) SSH() string {
 	}
 	text.WriteString("exit 255\n")
 	path := filepath.Join(p.Shared, "ssh")
-	p.must(os.WriteFile(path, []byte(text.String()), 0o700))
+	p.Must(os.WriteFile(path, []byte(text.String()), 0o700))
 	return path
 }

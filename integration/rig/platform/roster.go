@@ -25,13 +25,13 @@ type Agent struct {
 
 // Start starts the agent, which must not be running.
 func (a *Agent) Start() {
-	a.host.p.t.Helper()
+	a.host.Platform.T.Helper()
 	a.host.Sh(`setsid "$ROSTER" agent >>/var/log/agent.log 2>&1 & echo $! >/run/agent.pid`)
 }
 
 // Stop ends the agent, and waits for its end.
 func (a *Agent) Stop() {
-	a.host.p.t.Helper()
+	a.host.Platform.T.Helper()
 	a.host.Sh(`read -r pid </run/agent.pid; kill "$pid"; timeout 60 tail -f -s 0.05 --pid "$pid" /dev/null`)
 }
 
@@ -47,13 +47,14 @@ func (p *Platform) Names() []string {
 // Adopt joins the mail hosts as the manual says, and starts their agents, which then observe.
 // The only edit of the discovered config is `user_proxy`, which a shared store needs without `users`.
 func (p *Platform) Adopt() {
-	p.t.Helper()
-	p.join(`sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  user_proxy: true/' /etc/roster/agent.yaml`)
+	p.T.Helper()
+	p.AdoptWith(`sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  user_proxy: true/' /etc/roster/agent.yaml`)
 }
 
-// join runs a command on each host between `agent join` and the start of its agent.
-func (p *Platform) join(edit string) {
-	p.t.Helper()
+// AdoptWith is like Adopt, with another edit. That command runs on each host between
+// `agent join` and the start of its agent.
+func (p *Platform) AdoptWith(edit string) {
+	p.T.Helper()
 	token := p.Token("agent", "--uses", strconv.Itoa(len(p.Hosts)))
 	for _, h := range p.Hosts {
 		h.Sh(`"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`)
@@ -70,18 +71,18 @@ func (p *Platform) join(edit string) {
 
 // Serve gives all services to all nodes, activates them, and waits until status is OK.
 func (p *Platform) Serve() {
-	p.t.Helper()
+	p.T.Helper()
 	file := p.File("platform.yaml", "name: platform\npools: [{name: mail, all: true, services: [smtp-outbound, "+strings.Join(Services(), ", ")+"]}]\n")
-	p.untilAccepted("topology", "apply", "--yes", "-f", file)
-	p.untilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+	p.UntilAccepted("topology", "apply", "--yes", "-f", file)
+	p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
 	p.Settled(Bound, "platform")
-	cluster.Until(p.t, Bound, "status is OK", p.StatusOK)
+	cluster.Until(p.T, Bound, "status is OK", p.StatusOK)
 }
 
-// untilAccepted repeats a command that members refuse before the first checks have ended.
-func (p *Platform) untilAccepted(args ...string) {
-	p.t.Helper()
-	cluster.Until(p.t, Bound, "the command is accepted", func() error {
+// UntilAccepted repeats a command that members refuse before the first checks have ended.
+func (p *Platform) UntilAccepted(args ...string) {
+	p.T.Helper()
+	cluster.Until(p.T, Bound, "the command is accepted", func() error {
 		if result := p.CLI(args...); result.Code != 0 {
 			return errors.New(result.String())
 		}
@@ -91,8 +92,8 @@ func (p *Platform) untilAccepted(args ...string) {
 
 // Balance starts HAProxy with the rendered config, and waits until it uses all nodes.
 func (p *Platform) Balance() {
-	p.t.Helper()
-	p.Balancer = haproxy.Follow(p.t, p.Background, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
+	p.T.Helper()
+	p.Balancer = haproxy.Follow(p.T, p.Background, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
 	for _, service := range Services() {
 		p.Balancer.Await(service, p.Names()...)
 	}
@@ -100,9 +101,9 @@ func (p *Platform) Balance() {
 
 // StatusOK returns what status says, unless it is OK. The test fails if there is no status.
 func (p *Platform) StatusOK() error {
-	p.t.Helper()
+	p.T.Helper()
 	status, err := p.Status()
-	p.must(err)
+	p.Must(err)
 	if status.State != "ok" {
 		return fmt.Errorf("%s: %s", status.State, status.Sentences)
 	}
@@ -111,14 +112,14 @@ func (p *Platform) StatusOK() error {
 
 // Closed returns, for each node that has any, the services that get no clients.
 func (p *Platform) Closed() map[string][]string {
-	p.t.Helper()
+	p.T.Helper()
 	var list struct {
 		Endpoints []struct {
 			Node, Service string
 			GetsClients   bool `json:"gets_clients"`
 		}
 	}
-	p.must(p.JSON(&list, "endpoint", "list"))
+	p.Must(p.JSON(&list, "endpoint", "list"))
 	open := map[string][]string{}
 	for _, e := range list.Endpoints {
 		if e.GetsClients {
