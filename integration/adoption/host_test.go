@@ -1,12 +1,10 @@
 package adoption
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"net/http"
-	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,10 +13,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	filev1 "roster/proto/roster/file/v1"
@@ -204,16 +202,19 @@ func write(t *testing.T, path, text string) {
 func (h *host) connect(t *testing.T) {
 	t.Helper()
 	h.sessions = make(map[string]func(string) error)
+	client := mailclient.Dialer{Patience: bound}
 	for service, login := range map[string]func(address string) (func(string) error, error){
 		"imap": func(address string) (func(string) error, error) {
-			s, err := daemons.Login(t.Context(), address, "ann")
-			return s.Do, err
+			s, err := mailclient.Inbox(address, "ann")
+			return func(command string) error { return s.Do(command) }, err
 		},
 		"pop3": func(address string) (func(string) error, error) {
-			return openLineSession(address, "+OK", "USER ann", "PASS "+daemons.Password)
+			s, err := client.POP3(address, "ann", daemons.Password)
+			return s.Do, err
 		},
 		"smtp-inbound": func(address string) (func(string) error, error) {
-			return openLineSession(address, "250", "HELO client.example.test")
+			s, err := client.SMTP(address)
+			return func(command string) error { return s.Do(250, command) }, err
 		},
 	} {
 		if h.ports[service] == 0 {
@@ -227,34 +228,6 @@ func (h *host) connect(t *testing.T) {
 	if h.before = h.processes(); len(h.before) != 1 {
 		t.Fatalf("on %s %s runs as %v", h.id, h.program, h.before)
 	}
-}
-
-// openLineSession opens a session in which each command gets one line as its answer.
-func openLineSession(address, ok string, commands ...string) (do func(command string) error, err error) {
-	conn, err := net.DialTimeout("tcp", address, bound)
-	if err != nil {
-		return nil, err
-	}
-	lines := textproto.NewConn(conn)
-	if _, err := lines.ReadLine(); err != nil {
-		return nil, err
-	}
-	do = func(command string) error {
-		if err := errors.Join(conn.SetDeadline(time.Now().Add(bound)), lines.PrintfLine("%s", command)); err != nil {
-			return err
-		}
-		answer, err := lines.ReadLine()
-		if err == nil && !strings.HasPrefix(answer, ok) {
-			err = fmt.Errorf("the answer to %s is %q", command, answer)
-		}
-		return err
-	}
-	for _, command := range commands {
-		if err := do(command); err != nil {
-			return nil, err
-		}
-	}
-	return do, nil
 }
 
 // setUpStalwarts creates a user, and exempts the checker from the limit of five SMTP connections a

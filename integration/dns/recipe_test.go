@@ -1,7 +1,6 @@
 package dns
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -16,6 +15,7 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
@@ -136,14 +136,7 @@ func greets(name string) error {
 	if err != nil {
 		return err
 	}
-	conn, err := net.DialTimeout("tcp", net.JoinHostPort(addresses[0], strconv.Itoa(imapPort)), patience)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(patience))
-	_, err = bufio.NewReader(conn).ReadString('\n')
-	return err
+	return mailclient.Dialer{Patience: patience}.ReadGreeting(net.JoinHostPort(addresses[0], strconv.Itoa(imapPort)))
 }
 
 func TestEachRecipeFollowsTheZoneWithoutItsFirstPrimary(t *testing.T) {

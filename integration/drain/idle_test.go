@@ -1,14 +1,11 @@
 package drain
 
 import (
-	"bufio"
-	"context"
 	"fmt"
 	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +14,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
@@ -30,53 +28,26 @@ const sessions = 200
 // agent ends the remaining ones.
 const drainTimeout = 10 * time.Second
 
-// idler is a mail program that waits for mail.
-type idler struct {
-	net.Conn
-	node string
-}
-
 // open logs in at a node and waits there for mail.
-func open(node, address, user string) (*idler, error) {
-	conn, err := net.DialTimeout("tcp", address, bound)
+func open(node, address, user string) (*mailclient.IMAP, error) {
+	s, err := mailclient.Dialer{Patience: bound}.Inbox(address, user, daemons.Password)
+	if err == nil {
+		err = s.Begin("IDLE")
+	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("at %s: %w", node, err)
 	}
-	_ = conn.SetDeadline(time.Now().Add(bound))
-	in := bufio.NewScanner(conn)
-	for _, step := range []struct{ say, answer string }{
-		{"", "* OK"}, {"a LOGIN " + user + " " + daemons.Password + "\r\n", "a OK"}, {"b SELECT INBOX\r\n", "b OK"}, {"c IDLE\r\n", "+ "},
-	} {
-		if _, err := fmt.Fprint(conn, step.say); err != nil {
-			return nil, err
-		}
-		for in.Scan() && !strings.HasPrefix(in.Text(), step.answer) {
-		}
-		if !strings.HasPrefix(in.Text(), step.answer) {
-			return nil, fmt.Errorf("%s at %s: %q, %w", user, node, in.Text(), in.Err())
-		}
-	}
-	return &idler{conn, node}, conn.SetDeadline(time.Time{})
+	return s, nil
 }
 
 // openAgain retries as mail programs do. If more clients connect at once than Dovecot
 // has login processes, Dovecot closes connections that have not logged in.
-func openAgain(node, address, user string) (i *idler, err error) {
+func openAgain(node, address, user string) (i *mailclient.IMAP, err error) {
 	err = await.Holds(bound, time.Second/2+pause.Jitter(time.Second/2), func() (err error) {
 		i, err = open(node, address, user)
 		return err
 	})
 	return i, err
-}
-
-// wait returns when the server has ended the session.
-func (i *idler) wait() time.Time {
-	for buffer := make([]byte, 1024); ; {
-		if _, err := i.Read(buffer); err != nil {
-			_ = i.Close()
-			return time.Now()
-		}
-	}
 }
 
 func TestNoIdleSessionEndsBeforeTheDeadlineOfItsDrain(t *testing.T) {
@@ -113,7 +84,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 	c.CLI("topology", "apply", "-f", file, "--yes").OK(t)
 	c.Settled(bound, "boxes")
 
-	all := make([]*idler, sessions)
+	all := make([]*mailclient.IMAP, sessions)
 	var opening sync.WaitGroup
 	var users atomic.Int32
 	for part := range slices.Chunk(all, sessions/10) {
@@ -137,7 +108,8 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 	var clients sync.WaitGroup
 	for n, session := range all {
 		clients.Go(func() {
-			after := session.wait().Sub(began)
+			_ = session.AwaitEnd() // any end counts
+			after := time.Since(began)
 			again, err := openAgain("box-2", addresses["box-2"], fmt.Sprintf("user%d", n))
 			mu.Lock()
 			defer mu.Unlock()
@@ -156,7 +128,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 		}
 		return nil
 	})
-	if err := daemons.Closed(context.Background(), addresses["box-2"]); err == nil {
+	if err := mailclient.Closed(addresses["box-2"]); err == nil {
 		t.Error("box-2 takes no sessions")
 	}
 	t.Log((<-waited).OK(t))

@@ -14,6 +14,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
@@ -69,10 +70,10 @@ func (s *senders) tool(node, name string, args ...string) string {
 // send sends a message to each of count recipients, whose addresses begin with word.
 func (s *senders) send(word, domain string, count int) (recipients []string) {
 	s.t.Helper()
-	session, err := daemons.Greet(s.t.Context(), net.JoinHostPort(s.postfix["out-1"].Host, "25"))
+	session, err := mailclient.Greet(net.JoinHostPort(s.postfix["out-1"].Host, "25"))
 	for i := 0; i < count && err == nil; i++ {
 		recipients = append(recipients, fmt.Sprintf("%s%d@%s", word, i, domain))
-		err = session.Send(recipients[i], "queued")
+		err = session.SendSubject(recipients[i], "queued")
 	}
 	if err != nil {
 		s.t.Fatal(err)

@@ -1,7 +1,6 @@
 package drain
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
@@ -103,12 +103,12 @@ func (s *senders) fill(node string, messages int) []string {
 	var clients errgroup.Group
 	for part := range slices.Chunk(recipients, max(messages/10, 1)) {
 		clients.Go(func() error {
-			session, err := daemons.Greet(context.Background(), net.JoinHostPort(postfix.Host, strconv.Itoa(postfix.Port)))
+			session, err := mailclient.Greet(net.JoinHostPort(postfix.Host, strconv.Itoa(postfix.Port)))
 			if err != nil {
 				return err
 			}
 			for _, r := range part {
-				if err := session.Send(r, "queued"); err != nil {
+				if err := session.SendSubject(r, "queued"); err != nil {
 					return err
 				}
 			}
@@ -179,7 +179,7 @@ func TestNoQueuedMessageIsLostOrLeftBehind(t *testing.T) {
 	s.serves("out-2")
 	s.left("out-1", 500)
 	cluster.Until(t, bound, "out-1 takes no new mail", func() error {
-		return daemons.Closed(t.Context(), net.JoinHostPort(s.postfix["out-1"].Host, "587"))
+		return mailclient.Closed(net.JoinHostPort(s.postfix["out-1"].Host, "587"))
 	})
 	s.inbox.accept("now1")
 	s.left("out-1", 250)

@@ -15,6 +15,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -83,7 +84,7 @@ func (m *mailhosts) everyEndpoint(status *cluster.Status) {
 				continue
 			}
 			cluster.Until(m.t, 30*time.Second, fmt.Sprintf("%s of %s, which status does not list, is closed", s.Name, n.ID), func() error {
-				return daemons.Closed(m.t.Context(), address)
+				return mailclient.Closed(address)
 			})
 		}
 	}
@@ -94,17 +95,13 @@ func (m *mailhosts) use(service, node, address string) {
 	m.t.Helper()
 	switch service {
 	case "imap":
-		session, err := daemons.Login(m.t.Context(), address, "ann")
-		if err == nil {
-			err = session.Logout()
-		}
-		if err != nil {
+		if err := mailclient.Visit(address, "ann"); err != nil {
 			m.t.Errorf("imap of %s: %v", node, err)
 		}
 	case "smtp-inbound":
 		m.mails++
 		subject := fmt.Sprintf("mail number %d", m.mails)
-		if err := daemons.SendMail(m.t.Context(), address, "ann@example.test", subject); err != nil {
+		if err := mailclient.SendMail(address, "ann@example.test", subject); err != nil {
 			m.t.Errorf("smtp of %s: %v", node, err)
 			return
 		}

@@ -1,16 +1,13 @@
 package guides
 
 import (
-	"bufio"
-	"crypto/tls"
-	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 )
 
@@ -22,7 +19,7 @@ const (
 
 // takeover follows the guide for running Stalwarts, beside a session on each node.
 func takeover() guide {
-	var sessions []*mailbox
+	var sessions []*mailclient.IMAP
 	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
 		{page: running},
 		{page: running, on: "lb"},
@@ -52,7 +49,7 @@ func takeover() guide {
 		{page: running, section: "5.", then: func(s *site) {
 			s.balancerServes(1) // only mail-5 has started since --trust
 			for _, session := range sessions {
-				if err := session.command("NOOP"); err != nil {
+				if err := session.Do("NOOP"); err != nil {
 					s.t.Errorf("a session has ended in the takeover: %v", err)
 				}
 				_ = session.Close()
@@ -220,39 +217,13 @@ func (s *site) balancerServes(withHeader int) {
 	_ = s.logIn("lb").Close()
 }
 
-// mailbox is an IMAP session of the user ann.
-type mailbox struct {
-	*tls.Conn
-	in *bufio.Reader
-}
-
 // logIn waits until the client can log in at a host.
-func (s *site) logIn(host string) (m *mailbox) {
+func (s *site) logIn(host string) (session *mailclient.IMAP) {
 	s.t.Helper()
-	await.Within(s.t, bound, pace, "a login at "+host, func() error {
-		conn, err := s.nets["client"].Dial(address(host) + ":993")
-		if err != nil {
-			return err
-		}
-		secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
-		m = &mailbox{secure, bufio.NewReader(secure)}
-		if err = m.command("LOGIN ann@example.org " + password); err != nil {
-			_ = m.Close()
-		}
+	client := mailclient.Dialer{Connect: s.nets["client"].Dial, Patience: bound / 2, TLS: mailclient.AnyCertificate()}
+	await.Within(s.t, bound, pace, "a login at "+host, func() (err error) {
+		session, err = client.Login(address(host)+":993", "ann@example.org", password)
 		return err
 	})
-	return m
-}
-
-func (m *mailbox) command(text string) error {
-	_ = m.SetDeadline(time.Now().Add(bound / 2))
-	_, err := fmt.Fprintf(m, "a %s\r\n", text)
-	line := ""
-	for err == nil && !strings.HasPrefix(line, "a ") {
-		line, err = m.in.ReadString('\n')
-	}
-	if err == nil && !strings.HasPrefix(line, "a OK") {
-		return fmt.Errorf("the answer is %q", line)
-	}
-	return err
+	return session
 }

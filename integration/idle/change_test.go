@@ -16,6 +16,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
@@ -32,17 +33,17 @@ type programs struct {
 	// visits has the nodes of each user's sessions, in order. rude counts ends without a goodbye.
 	visits map[string][]string
 	rude   int
-	open   map[string]*session
+	open   map[string]*mailclient.IMAP
 	over   bool
 }
 
-func (p *programs) connect(user string) (*session, error) {
+func (p *programs) connect(user string) (*mailclient.IMAP, error) {
 	s, err := login(public, user)
 	if err != nil {
 		return nil, err
 	}
 	node, err := p.proxy.Server(s.LocalAddr())
-	if err = errors.Join(err, s.idle()); err != nil {
+	if err = errors.Join(err, s.Begin("IDLE")); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	p.mu.Lock()
@@ -53,9 +54,9 @@ func (p *programs) connect(user string) (*session, error) {
 	return s, nil
 }
 
-func (p *programs) keep(t *testing.T, user string, s *session) {
+func (p *programs) keep(t *testing.T, user string, s *mailclient.IMAP) {
 	for {
-		goodbye := s.wait()
+		goodbye := s.EndsWithGoodbye()
 		p.mu.Lock()
 		over := p.over
 		if !over && !goodbye {
@@ -115,7 +116,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	proxy.Await("imap", ids...)
 	proxy.AwaitFullWeight("imap", ids...)
 
-	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
+	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*mailclient.IMAP{}}
 	defer p.stop()
 	for i := range sessions {
 		user := fmt.Sprintf("user%d", i)
@@ -131,7 +132,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	uploader, at := sessionOn(t, proxy, first)
 	message := append([]byte("Subject: slow\r\n\r\n"), bytes.Repeat([]byte("a line of the attachment\r\n"), 40_000)...)
 	uploaded := make(chan error, 1)
-	go func() { uploaded <- uploader.upload(message, uploadSeconds) }()
+	go func() { uploaded <- upload(uploader, message, uploadSeconds) }()
 	began := time.Now()
 	c.CLI("topology", "apply", "-f", next, "--yes", "--allow-stop").OK(t)
 	c.Settled(15*time.Minute, "service-specific")
@@ -139,7 +140,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	if err := <-uploaded; err != nil {
 		t.Errorf("the upload on %s: %v", at, err)
 	}
-	if !uploader.wait() {
+	if !uploader.EndsWithGoodbye() {
 		t.Error("the session of the upload ended without a goodbye")
 	}
 	files, _ := filepath.Glob(filepath.Join(c.Dir, at, "mail", "ann", "[cn][ue][rw]", "*"))
@@ -211,7 +212,7 @@ func imapMoves(t *testing.T, c *cluster.Cluster, file string) (first, stay []str
 }
 
 // sessionOn returns a session through HAProxy that is on one of the nodes, and its node.
-func sessionOn(t *testing.T, proxy *haproxy.Proxy, nodes []string) (s *session, node string) {
+func sessionOn(t *testing.T, proxy *haproxy.Proxy, nodes []string) (s *mailclient.IMAP, node string) {
 	for i := 0; !slices.Contains(nodes, node); i++ {
 		var err error
 		if s, err = login(public, "ann"); err == nil {

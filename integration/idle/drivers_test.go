@@ -1,13 +1,13 @@
 package idle
 
 import (
-	"bufio"
 	"net"
 	"testing"
 	"time"
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
@@ -59,21 +59,18 @@ pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)
 			t.Fatal(err)
 		}
 	}
-	open, uploads := make(map[string]*session), make(chan error, dovecots)
+	open, uploads := make(map[string]*mailclient.IMAP), make(chan error, dovecots)
 	for _, n := range nodes[:dovecots] {
 		address := net.JoinHostPort(n.Host, "143")
 		quiet, err := login(address, "ann")
 		must(err)
-		must(quiet.idle())
+		must(quiet.Begin("IDLE"))
 		busy, err := login(address, "ben")
 		must(err)
 		open[n.ID+", quiet"], open[n.ID+", after its upload"] = quiet, busy
-		go func() { uploads <- busy.upload([]byte("Subject: slow\r\n\r\nA text in several pieces.\r\n"), 7) }()
+		go func() { uploads <- upload(busy, []byte("Subject: slow\r\n\r\nA text in several pieces.\r\n"), 7) }()
 	}
-	conn, err := net.Dial("tcp", net.JoinHostPort(nodes[dovecots].Host, "143"))
-	must(err)
-	defer conn.Close()
-	must((&session{conn, bufio.NewReader(conn)}).ask("", "* OK"))
+	mailclient.Hold(t, net.JoinHostPort(nodes[dovecots].Host, "143"))
 
 	began := time.Now()
 	apply("one", "count: 1, nodes: [stays]")
@@ -83,7 +80,7 @@ pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)
 	}
 	for name, s := range open {
 		must(s.SetDeadline(time.Now().Add(bound)))
-		if !s.wait() {
+		if !s.EndsWithGoodbye() {
 			t.Errorf("%s: no goodbye", name)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
@@ -53,7 +54,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	proxy.Await("jmap", before["jmap"]...)
 	stopOperations := operate(t)
 
-	var open []*session
+	var open []*mailclient.IMAP
 	connect := func(count int) (on map[string]int) {
 		on = map[string]int{}
 		for range count {
@@ -62,7 +63,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 				t.Fatalf("session %d: %v", len(open), err)
 			}
 			open = append(open, s)
-			if err := s.idle(); err != nil {
+			if err := s.Begin("IDLE"); err != nil {
 				t.Fatal(err)
 			}
 			if count <= 100 { // asking HAProxy takes long
@@ -98,7 +99,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 		t.Errorf("100 new sessions went to %v, and %s is new", on, added[0])
 	}
 	for i, s := range open {
-		if err := errors.Join(s.ask("DONE\r\n", "c OK"), s.Close()); err != nil {
+		if err := errors.Join(s.Finish("DONE"), s.Close()); err != nil {
 			t.Errorf("session %d was ended: %v", i, err)
 		}
 	}

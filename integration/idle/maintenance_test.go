@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/pause"
@@ -68,7 +68,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	proxy.Await("imap", s.ids...)
 	proxy.Await("smtp-inbound", s.ids...)
 	proxy.AwaitFullWeight("imap", s.ids...)
-	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*session{}}
+	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*mailclient.IMAP{}}
 	defer p.stop()
 	for i := range sessions {
 		user := fmt.Sprintf("user%d", i)
@@ -85,37 +85,31 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	var sent []string
 	defer clients.Wait()
 	defer stop()
-	repeat := func(what string, every time.Duration, do func(context.Context, int) error) {
+	repeat := func(what string, every time.Duration, do func(int) error) {
 		clients.Go(func() {
 			for n := 0; pause.For(ctx, every); n++ {
-				limited, cancel := context.WithTimeout(t.Context(), time.Minute)
-				if err := do(limited, n); err != nil {
+				if err := do(n); err != nil {
 					t.Errorf("%s at %s: %v", what, time.Now().UTC().Format(time.TimeOnly), err)
 				}
-				cancel()
 			}
 		})
 	}
-	repeat("imap", 300*time.Millisecond, func(ctx context.Context, _ int) error {
+	repeat("imap", 300*time.Millisecond, func(int) error {
 		operations.Add(1)
-		session, err := daemons.Login(ctx, public, "ann")
-		if err != nil {
-			return err
-		}
-		return session.Logout()
+		return mailclient.Visit(public, "ann")
 	})
-	repeat("smtp", 300*time.Millisecond, func(ctx context.Context, n int) error {
+	repeat("smtp", 300*time.Millisecond, func(n int) error {
 		operations.Add(1)
 		subject := fmt.Sprintf("message-%d", n)
-		err := daemons.SendMail(ctx, net.JoinHostPort(netns.Hub, "25"), "ann@example.test", subject)
+		err := mailclient.SendMail(net.JoinHostPort(netns.Hub, "25"), "ann@example.test", subject)
 		if err == nil {
 			sent = append(sent, subject)
 		}
 		return err
 	})
-	repeat("quorum", 200*time.Millisecond, func(context.Context, int) error { return s.twoMembersListen() })
+	repeat("quorum", 200*time.Millisecond, func(int) error { return s.twoMembersListen() })
 	var unplanned int
-	repeat("status", 2*time.Second, func(context.Context, int) error {
+	repeat("status", 2*time.Second, func(int) error {
 		// Alerts wait for at least 15 s, so that an election or the start of a member causes none.
 		now, err := s.status()
 		if unplanned++; err == nil && (now.State == "ok" || now.PlannedWork) {

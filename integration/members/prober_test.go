@@ -1,9 +1,7 @@
 package members
 
 import (
-	"bufio"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +9,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 )
 
 const (
@@ -67,19 +66,15 @@ func dialAll(t *testing.T, status *cluster.Status, but ...string) *prober {
 
 // dial connects, and reads the greeting if the protocol has one.
 func dial(service, address string) error {
-	conn, err := net.DialTimeout("tcp", address, dialWithin)
+	dialer := mailclient.Dialer{Patience: dialWithin}
+	if service == "imap" || service == "smtp-inbound" {
+		return dialer.ReadGreeting(address)
+	}
+	conn, err := dialer.Open(address)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // the connection was only read
-	if service != "imap" && service != "smtp-inbound" {
-		return nil
-	}
-	if err := conn.SetReadDeadline(time.Now().Add(dialWithin)); err != nil {
-		return err
-	}
-	_, err = bufio.NewReader(conn).ReadString('\n')
-	return err
+	return conn.Close()
 }
 
 func (o *prober) halt() {

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
-	"roster/integration/rig/session"
 )
 
 // addressOf returns the address of a service on a node.
@@ -58,7 +58,7 @@ func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 	t.Logf("the snapshot: %v", saved(t, file))
 
 	o := dialAll(t, before)
-	imap := session.Open(t, s.addressOf("node-1", "imap"))
+	imap := mailclient.Hold(t, s.addressOf("node-1", "imap"))
 	lost := s.Members[0]
 	s.loseForGood(s.Members...)
 
@@ -85,7 +85,7 @@ func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 	s.kept(w)
 
 	o.neverFailed("restore")
-	if err := imap.Ping(); err != nil {
+	if err := imap.Do("NOOP"); err != nil {
 		t.Errorf("an IMAP session over it all: %v", err)
 	}
 	s.sameAgents()
@@ -166,7 +166,7 @@ func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 
 	watcher := cluster.Watch(t, cluster.Targets(s.nodes...), dialEvery, heartbeat)
 	watcher.Floors(floors)
-	imap := session.Open(t, s.addressOf("node-3", "imap"))
+	imap := mailclient.Hold(t, s.addressOf("node-3", "imap"))
 	lost := s.Members[0]
 	s.loseForGood(s.Members...)
 	watcher.Applied("an older snapshot was restored")
@@ -186,10 +186,10 @@ func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 		}
 		return nil
 	})
-	if err := imap.Ping(); err != nil {
+	if err := imap.Do("NOOP"); err != nil {
 		t.Errorf("a session of what the old topology does not know: %v", err)
 	}
-	imap.End() // now the drain can end
+	_ = imap.Close() // now the drain can end
 	s.untilHealthy("the old topology is true", "first", 1)
 	watcher.Expect("the old topology", floors)
 	watcher.Verdict()

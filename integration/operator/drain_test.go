@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
-	"roster/integration/rig/session"
 	"roster/integration/rig/site"
 )
 
@@ -71,7 +71,7 @@ func (s *fixture) drainUnderTwoLeaders() {
 	before := s.MustAssignments()
 	leaves, comes := site.NodesServing(before, "imap")[0], spare(before, "node-1", "node-2", "node-3")
 	from := s.Newest()
-	client := session.Open(t, s.address(leaves, "imap"))
+	client := mailclient.Hold(t, s.address(leaves, "imap"))
 	waited := make(chan cluster.Result, 1)
 	go func() {
 		waited <- s.CLI("node", "drain", leaves, "--deadline", "10m", "--reason", "new disk", "--wait")
@@ -82,7 +82,7 @@ func (s *fixture) drainUnderTwoLeaders() {
 	s.Leader(site.Bound)
 	t.Logf("a drain: the next leader was there %.1f s after the first was killed", time.Since(begun).Seconds())
 	s.untilReason("NODE_DRAINING", leaves, "new disk", "imap")
-	if err := client.Ping(); err != nil {
+	if err := client.Do("NOOP"); err != nil {
 		t.Errorf("a session on the node that is drained: %v", err)
 	}
 	select {
@@ -90,7 +90,7 @@ func (s *fixture) drainUnderTwoLeaders() {
 		t.Fatalf("nobody waited for the session: %s", r)
 	default:
 	}
-	client.End()
+	_ = client.Close()
 	r := (<-waited).OK(t)
 	wantWords(t, "the drain", r.Stdout+r.Stderr, leaves+" is drained")
 	s.wanted(leaves, "imap", "")
@@ -134,7 +134,7 @@ func (s *fixture) drainCalledOff() {
 	t.Helper()
 	before := s.MustAssignments()
 	stays := site.NodesServing(before, "imap")[0]
-	client := session.Open(t, s.address(stays, "imap"))
+	client := mailclient.Hold(t, s.address(stays, "imap"))
 	s.CLI("node", "drain", stays, "--reason", "a mistake").OK(t)
 	dead := s.leaderDies() // the replacement may not have started yet
 	s.wanted(stays, "imap", "draining")
@@ -150,11 +150,11 @@ func (s *fixture) drainCalledOff() {
 	if err := s.Same(before, nil); err != nil {
 		t.Errorf("a drain that was called off: %v", err)
 	}
-	if err := client.Ping(); err != nil {
+	if err := client.Do("NOOP"); err != nil {
 		t.Errorf("a session over it all: %v", err)
 	}
-	session.Open(t, s.address(stays, "imap")).End() // the node accepts new sessions
-	client.End()
+	_ = mailclient.Hold(t, s.address(stays, "imap")).Close() // the node accepts new sessions
+	_ = client.Close()
 }
 
 // drainThatAFloorBlocks drains a node whose jmap no other node can take. Nothing may

@@ -2,7 +2,6 @@ package operator
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,8 +12,8 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
-	"roster/integration/rig/session"
 	"roster/integration/rig/site"
 )
 
@@ -70,16 +69,6 @@ func (s *fixture) settles(what string) {
 	})
 }
 
-// closed returns an error if a port accepts a connection.
-func closed(address string) error {
-	conn, err := net.DialTimeout("tcp", address, 5*time.Second)
-	if err == nil {
-		_ = conn.Close() // only the connection itself matters
-		return fmt.Errorf("%s lets sessions in", address)
-	}
-	return nil
-}
-
 func (s *fixture) freezeFile(node string) string { return filepath.Join(s.Agents[node].Data, "freeze") }
 
 // frozenByTheHost creates the freeze file on two hosts while no member runs. The agents
@@ -92,10 +81,10 @@ func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 	before := s.MustAssignments()
 	carriers := site.NodesServing(before, "imap")
 	leaves, crashes := carriers[0], carriers[1]
-	client := session.Open(t, s.address(leaves, "imap"))
+	client := mailclient.Hold(t, s.address(leaves, "imap"))
 	s.CLI("node", "drain", leaves, "--reason", "new disk").OK(t)
 	s.wanted(leaves, "imap", "draining")
-	cluster.Until(t, site.Bound, leaves+" lets nobody in", func() error { return closed(s.address(leaves, "imap")) })
+	cluster.Until(t, site.Bound, leaves+" lets nobody in", func() error { return mailclient.Closed(s.address(leaves, "imap")) })
 
 	s.Watcher.Repair(false)
 	for _, m := range s.Members {
@@ -109,7 +98,7 @@ func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 	pid := pidOf(s.node(leaves), "imap")
 	s.Agents[leaves].Kill()
 	s.Agents[leaves].Start()
-	client.End()
+	_ = client.Close()
 	s.Watcher.Fault("imap crashes on a host that is frozen", crashes)
 	crashed := pidOf(s.node(crashes), "imap")
 	if err := syscall.Kill(crashed, syscall.SIGKILL); err != nil {

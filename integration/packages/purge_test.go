@@ -3,11 +3,11 @@ package packages
 import (
 	"errors"
 	"net"
-	"net/smtp"
 	"strings"
 	"testing"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
@@ -48,19 +48,12 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 		})
 	}
 	send := func() error {
-		c, err := smtp.Dial(on.Address + ":25")
+		c, err := mailclient.Greet(on.Address + ":25")
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		if err := errors.Join(c.Mail(""), c.Rcpt("ann@localhost")); err != nil {
-			return err
-		}
-		message, err := c.Data()
-		if err != nil {
-			return err
-		}
-		return message.Close()
+		return c.Send("", "ann@localhost", "")
 	}
 	works := func() {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -57,11 +58,7 @@ daemons:
 	})
 	h.Run("roster", "topology", "apply", "-f", "/srv/mail.yaml", "--yes", "--wait")
 
-	session, err := net.Dial("tcp", net.JoinHostPort(on.Address, "143"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = session.Close() }()
+	session := mailclient.Hold(t, net.JoinHostPort(on.Address, "143"))
 	daemons := func() string { return h.Run("sh", "-c", "pgrep -o -x dovecot; pgrep -o -x master") }
 	services := func() string {
 		return h.Run("systemctl", "show", "--value", "--property=MainPID", "roster-server", "roster-agent")
@@ -72,7 +69,7 @@ daemons:
 		if after := daemons(); after != before {
 			t.Fatalf("%s: the daemons' processes are %q, before %q", when, after, before)
 		}
-		if _, err := session.Write([]byte("a NOOP\r\n")); err != nil {
+		if err := session.Do("NOOP"); err != nil {
 			t.Fatalf("%s: %v", when, err)
 		}
 	}

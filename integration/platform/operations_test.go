@@ -1,8 +1,6 @@
 package platform
 
 import (
-	"bufio"
-	"crypto/tls"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -12,9 +10,9 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/platform"
 )
 
@@ -121,10 +119,10 @@ func (h visitor) filter(user string) string {
 	return fmt.Sprint(stored, h.Platform.ClientOf(h.Net.Address).HandIn(m), h.Platform.AwaitStored(m, user, "."+folder))
 }
 
-// dialogue is a session of any protocol. After an error, it does nothing.
+// dialogue is a session of any protocol. Unlike a client, it expects no answer, and keeps the last one.
+// After an error, it does nothing.
 type dialogue struct {
-	conn         net.Conn
-	lines        *bufio.Reader
+	conn         *mailclient.Conn
 	port, answer string
 	err          error
 }
@@ -133,20 +131,17 @@ var (
 	authCommands = map[string]string{
 		imapPort: "a AUTHENTICATE %s", pop3Port: "AUTH %s", sievePort: "AUTHENTICATE %q", relayPort: "AUTH %s", submissionPort: "AUTH %s",
 	}
-	challenge = regexp.MustCompile(`^(\+ |334|"[\w=]*"\r)`)
-	lastLine  = regexp.MustCompile(`^(a |\* BYE|\+|-ERR|OK|NO|BYE|\d{3} |action=|"(|VXNl.*|UGFz.*)"\r)`)
+	challenge = regexp.MustCompile(`^(\+ |334|"[\w=]*"$)`)
+	lastLine  = regexp.MustCompile(`^(a |\* BYE|\+|-ERR|OK|NO|BYE|\d{3} |action=|"(|VXNl.*|UGFz.*)"$)`)
 	// replyCode leaves out the texts, which have times and ids.
 	replyCode = regexp.MustCompile(`^(\d{3} [\d.]+|a OK|\+OK|OK|a NO \[\w+\]|.*)`)
 )
 
-func begin(conn net.Conn, err error) *dialogue {
-	if err == nil {
-		err = conn.SetDeadline(time.Now().Add(platform.Bound))
-	}
-	return &dialogue{conn: conn, lines: bufio.NewReader(conn), err: err}
+func (h visitor) socket(path string) *dialogue {
+	connect := func(path string) (net.Conn, error) { return net.Dial("unix", path) }
+	conn, err := mailclient.Dialer{Connect: connect, Limit: platform.Bound}.Open(h.Path(path))
+	return &dialogue{conn: conn, err: err}
 }
-
-func (h visitor) socket(path string) *dialogue { return begin(net.Dial("unix", h.Path(path))) }
 
 // talk connects to a port, and starts TLS.
 func (h visitor) talk(port string) *dialogue {
@@ -159,12 +154,12 @@ func (h visitor) talk(port string) *dialogue {
 	case sievePort:
 		before, after = []string{"", "STARTTLS"}, []string{""}
 	}
-	client := h.Platform.ClientOf(h.Net.Address)
-	d := begin(client.Dial(port)).say(before...)
+	conn, err := mailclient.Dialer{Limit: platform.Bound}.Open(net.JoinHostPort(h.Net.Address, port))
+	d := &dialogue{conn: conn, port: port, err: err}
+	d.say(before...)
 	if d.err == nil {
-		d = begin(tls.Client(d.conn, client.Verifying()), nil)
+		d.err = conn.Secure(h.Platform.Client().Verifying())
 	}
-	d.port = port
 	return d.say(after...)
 }
 
@@ -172,10 +167,10 @@ func (h visitor) talk(port string) *dialogue {
 func (d *dialogue) say(lines ...string) *dialogue {
 	for _, line := range lines {
 		if line != "" && d.err == nil {
-			_, d.err = io.WriteString(d.conn, line+"\r\n")
+			d.err = d.conn.WriteLine(line)
 		}
 		for d.answer = ""; d.err == nil && !lastLine.MatchString(d.answer); {
-			d.answer, d.err = d.lines.ReadString('\n')
+			d.answer, d.err = d.conn.ReadLine()
 		}
 	}
 	return d

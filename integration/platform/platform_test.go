@@ -3,12 +3,11 @@
 package platform
 
 import (
-	"errors"
-	"net/textproto"
 	"testing"
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 )
@@ -35,12 +34,6 @@ func fixtureOf(p *platform.Platform) *fixture {
 	return &fixture{p}
 }
 
-// refusedWith reports whether an SMTP server has answered with a code.
-func refusedWith(err error, code int) bool {
-	answer, ok := errors.AsType[*textproto.Error](err)
-	return ok && answer.Code == code
-}
-
 func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 	require.Long(t)
 	for _, directory := range []platform.Directory{platform.SQL, platform.LDAP} {
@@ -54,10 +47,10 @@ func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 			c := p.Client()
 			p.Must(c.Work())
 
-			if err := c.HandIn(p.NewMessage(platform.Far, "nobody@"+accounts.Domain)); !refusedWith(err, 550) {
+			if err := c.HandIn(p.NewMessage(platform.Far, "nobody@"+accounts.Domain)); mailclient.Code(err) != 550 {
 				t.Errorf("mail for an unknown user: %v", err)
 			}
-			if err := c.HandIn(p.NewMessage(platform.Far, accounts.Full)); !refusedWith(err, 552) {
+			if err := c.HandIn(p.NewMessage(platform.Far, accounts.Full)); mailclient.Code(err) != 552 {
 				t.Errorf("mail for a full mailbox: %v", err)
 			}
 			p.Must(c.Receive(accounts.Locked))

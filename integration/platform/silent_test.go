@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
@@ -54,7 +54,7 @@ func TestHAProxyServesWhileAllNodesFailItsCheck(t *testing.T) {
 	}
 	thaw := platform.Frozen(p.Hosts[0])
 	p.Balancer.Await("imap")
-	conn, err := net.Dial("tcp", netns.Hub+":143")
+	conn, err := mailclient.Dialer{Patience: platform.Bound}.Open(netns.Hub + ":143")
 	p.Must(err)
 	defer func() { _ = conn.Close() }()
 	cluster.Until(t, platform.Bound, "the client waits for the node", func() error {
@@ -64,8 +64,9 @@ func TestHAProxyServesWhileAllNodesFailItsCheck(t *testing.T) {
 		return nil
 	})
 	thaw()
-	p.Must(conn.SetDeadline(time.Now().Add(platform.Bound)))
-	p.Must(platform.Session{conn}.Do("STARTTLS"))
+	session, err := conn.IMAP()
+	p.Must(err)
+	p.Must(session.Do("STARTTLS"))
 }
 
 func TestAnUploadOutlivesADaemonThatStopsReading(t *testing.T) {
@@ -79,7 +80,7 @@ func TestAnUploadOutlivesADaemonThatStopsReading(t *testing.T) {
 	session := p.sessionOn(p.Balancer, netns.Hub, slow)
 	thaw := time.AfterFunc(20*time.Second, platform.Hangs("dovecot/imap[^-]")(slow))
 	mail := "Subject: large\r\n\r\n" + strings.Repeat("more than all buffers hold\r\n", 1<<20)
-	p.Must(session.Do(fmt.Sprintf("APPEND INBOX {%d+}\r\n%s", len(mail), mail)))
+	p.Must(session.Append(mail))
 	if thaw.Stop() {
 		t.Error("the daemon never stopped reading")
 	}

@@ -1,8 +1,6 @@
 package presets
 
 import (
-	"bufio"
-	"errors"
 	"net"
 	"slices"
 	"testing"
@@ -10,6 +8,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -32,12 +31,7 @@ func TestTheAgentStartsAKilledUnitThatSystemdDoesNotRestart(t *testing.T) {
 		began := time.Now()
 		h.Run(argv...)
 		await.Within(t, bound, 5*time.Millisecond, "Dovecot greets", func() error {
-			conn, err := net.DialTimeout("tcp", net.JoinHostPort(on.Address, services["imap"]), bound)
-			if err != nil {
-				return err
-			}
-			_, err = bufio.NewReader(conn).ReadString('\n')
-			return errors.Join(err, conn.Close())
+			return mailclient.Dialer{Patience: bound}.ReadGreeting(net.JoinHostPort(on.Address, services["imap"]))
 		})
 		return time.Since(began).Round(time.Millisecond)
 	}

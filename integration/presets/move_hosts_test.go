@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/systemd"
 )
@@ -101,9 +101,9 @@ func (m *movers) bothServe() {
 // send sends one message for each subject.
 func (m *movers) send(h mover, port, to string, subjects ...string) {
 	m.t.Helper()
-	session, err := daemons.Greet(m.t.Context(), net.JoinHostPort(h.on.Address, port))
+	session, err := mailclient.Greet(net.JoinHostPort(h.on.Address, port))
 	for i := 0; i < len(subjects) && err == nil; i++ {
-		err = session.Send(to, subjects[i])
+		err = session.SendSubject(to, subjects[i])
 	}
 	if err != nil {
 		m.t.Fatal(err)

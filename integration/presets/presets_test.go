@@ -3,12 +3,9 @@
 package presets
 
 import (
-	"bufio"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"slices"
@@ -18,6 +15,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -42,11 +40,7 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	on := network.Host()
 	h := systemd.Boot(t, on, files(t, c, on.Address), "dovecot.service", "postfix.service", "apache2.service", "nftables.service", "roster-agent.service")
 	before := processes(h)
-	imap, err := net.Dial("tcp", net.JoinHostPort(on.Address, services["imap"]))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = imap.Close() }()
+	imap := mailclient.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
 	h.Run("chmod", "600", "/etc/roster/agent-key.pem")
 	h.Run("systemctl", "enable", "--now", "roster-gate")
 
@@ -82,8 +76,8 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	// A session in IDLE gets a goodbye, and does not hold up the drain.
 	idle := idleSession(t, h, on)
 	apply(t, c, "pop3", "smtp-inbound", "smtp-outbound", "webdav")
-	if text, err := io.ReadAll(idle); !strings.Contains(string(text), "* BYE") {
-		t.Errorf("the session in IDLE got %q: %v", text, err)
+	if err := idle.AwaitEnd(); !errors.Is(err, mailclient.ErrGoodbye) {
+		t.Errorf("the session in IDLE got no goodbye: %v", err)
 	}
 
 	// systemd starts Dovecot at boot, although the node serves none of its services.
@@ -102,29 +96,18 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 }
 
 // idleSession logs a new user of the host in over TLS, and begins IDLE.
-func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) io.Reader {
+func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) *mailclient.IMAP {
 	t.Helper()
 	h.Run("sh", "-c", "useradd --home-dir /run/idler --create-home idler && echo idler:secret | chpasswd")
-	conn, err := net.Dial("tcp", net.JoinHostPort(on.Address, services["imap"]))
+	session, err := mailclient.Dialer{Limit: bound}.IMAP(net.JoinHostPort(on.Address, services["imap"]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(bound))
-	ask := func(conn net.Conn, command, answer string) *bufio.Reader {
-		in := bufio.NewReader(conn)
-		_, err := io.WriteString(conn, command+"\r\n")
-		for line := ""; !strings.HasPrefix(line, answer); line, err = in.ReadString('\n') {
-			if err != nil || strings.HasPrefix(line, "a ") {
-				t.Fatalf("%s: %q, %v", command, line, err)
-			}
-		}
-		return in
+	t.Cleanup(func() { _ = session.Close() })
+	if err := errors.Join(session.StartTLS(mailclient.AnyCertificate()), session.Login("idler", "secret"), session.Begin("IDLE")); err != nil {
+		t.Fatal(err)
 	}
-	ask(conn, "a STARTTLS", "a OK")
-	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
-	ask(secure, "a LOGIN idler secret", "a OK")
-	return ask(secure, "a IDLE", "+ ")
+	return session
 }
 
 // check compares the output of `roster agent check` with the real state: one IMAP
@@ -236,21 +219,13 @@ func processes(h *systemd.Host) []string {
 	return found
 }
 
-func untouched(t *testing.T, h *systemd.Host, session net.Conn, before []string, when string) {
+func untouched(t *testing.T, h *systemd.Host, session *mailclient.IMAP, before []string, when string) {
 	t.Helper()
 	if after := processes(h); !slices.Equal(after, before) {
 		t.Fatalf("%s: processes %v, before %v", when, after, before)
 	}
-	_ = session.SetDeadline(time.Now().Add(bound))
-	if _, err := session.Write([]byte("x NOOP\r\n")); err != nil {
-		t.Fatalf("%s: %v", when, err)
-	}
-	for text, buffer := "", make([]byte, 1<<10); !strings.Contains(text, "x OK"); {
-		n, err := session.Read(buffer)
-		if err != nil {
-			t.Fatalf("%s: the session: %v after %q", when, err, text)
-		}
-		text += string(buffer[:n])
+	if err := session.Do("NOOP"); err != nil {
+		t.Fatalf("%s: the session: %v", when, err)
 	}
 }
 

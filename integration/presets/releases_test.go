@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/smtp"
 	"testing"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -130,14 +130,9 @@ func postfixAndDovecot(t *testing.T, release, second string) {
 		return nil
 	})
 	_ = session.Close()
-	// PlainAuth needs the name localhost to send a password without TLS.
-	conn, err := net.Dial("tcp", net.JoinHostPort(on.IPv6, "587"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, err := smtp.NewClient(conn, "localhost")
+	client, err := mailclient.Dialer{Patience: bound}.SMTP(net.JoinHostPort(on.IPv6, "587"))
 	if err == nil {
-		err = errors.Join(client.Auth(smtp.PlainAuth("", "ann", "secret", "localhost")), client.Quit())
+		err = errors.Join(client.Login("ann", "secret"), client.Quit())
 	}
 	if err != nil || pids("dovecot") != dovecot {
 		t.Fatalf("a login without imap: %v; Dovecot has %s, before %s", err, pids("dovecot"), dovecot)
@@ -194,7 +189,7 @@ func TestTheProcessDriverRunsPostfixAndDovecotOnDebian13(t *testing.T) {
 	h.Run("systemctl", "start", "roster-agent")
 	apply(t, c, "imap", "smtp-inbound")
 	healthy(t, c, h)
-	if err := smtp.SendMail(net.JoinHostPort(on.Address, "25"), nil, "bob@mail.test", []string{"ann@mail.test"}, []byte("\r\ntext\r\n")); err != nil {
+	if err := mailclient.SendMail(net.JoinHostPort(on.Address, "25"), "ann@mail.test", "some text"); err != nil {
 		t.Fatal(err)
 	}
 	until(t, h, "the mail is delivered", "grep text /var/mail/ann")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -42,11 +43,7 @@ func upgrade(t *testing.T, on *netns.Host, released, source, driver string) {
 	served := []string{"imap", "managesieve", "smtp-inbound", "webdav"}
 	apply(t, c, served...)
 	answers(t, on, served...)
-	imap, err := net.Dial("tcp", net.JoinHostPort(on.Address, services["imap"]))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = imap.Close() }()
+	imap := mailclient.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
 	const stored = "cat /etc/roster/agent.yaml /var/lib/roster/agent/instance"
 	before, was, stop := processes(h), h.Run("sh", "-c", stored), refused(t, on, "pop3")
 

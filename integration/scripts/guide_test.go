@@ -1,7 +1,6 @@
 package scripts
 
 import (
-	"bufio"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +13,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 )
 
@@ -135,13 +135,11 @@ func (s *site) killMembersDuringDrain(followers []*job) {
 }
 
 // startHeldDrains returns when all scripts wait for mail-3. Its drain lasts as long as the session.
-func (s *site) startHeldDrains() (session net.Conn, drains []*job) {
+func (s *site) startHeldDrains() (session *mailclient.IMAP, drains []*job) {
 	cluster.Until(s.t, stepBound, "mail-3 accepts a client", func() (err error) {
-		session, err = net.Dial("tcp", s.imap[2])
+		session, err = mailclient.Dialer{}.IMAP(s.imap[2])
 		return err
 	})
-	_, err := bufio.NewReader(session).ReadString('\n')
-	must(s.t, err)
 	drains = s.startAll("Drain a node and wait")
 	s.awaitAll(drains, "the scripts wait", func(r result) bool { return strings.Contains(r.stderr, "mail-3") })
 	return session, drains

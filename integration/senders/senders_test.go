@@ -4,12 +4,11 @@ package senders
 
 import (
 	"fmt"
-	"net/smtp"
 	"strings"
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
@@ -45,7 +44,7 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 	}
 	s.CLI("topology", "apply", "-f", s.File("out.yaml", topology), "--yes").OK(t)
 	cluster.Until(t, bound, "mail-1 passes its checks, and starts", func() error {
-		session, err := daemons.Greet(t.Context(), s.nodes[1].host.Address+":2525")
+		session, err := mailclient.Greet(s.nodes[1].host.Address + ":2525")
 		if err != nil {
 			return err
 		}
@@ -84,13 +83,11 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 // refuses checks that the mail of a node would bounce.
 func (s *site) refuses(node int, why string) {
 	s.t.Helper()
-	conn, err := s.nodes[node].host.Dial(internet + ":25")
+	client, err := mailclient.Dialer{Connect: s.nodes[node].host.Dial, Patience: bound}.SMTP(internet + ":25")
 	s.must(err)
-	defer func() { _ = conn.Close() }()
-	client, err := smtp.NewClient(conn, internet)
-	s.must(err)
-	s.must(client.Mail("sender@example.org"))
-	if got := fmt.Sprint(client.Rcpt("zoe@example.test")); !strings.HasPrefix(got, "550") || !strings.Contains(got, why) {
-		s.t.Fatalf("the receiver answers mail-%d with %s", node, got)
+	defer func() { _ = client.Close() }()
+	s.must(client.Do(250, "MAIL FROM:<sender@example.org>"))
+	if err := client.Do(250, "RCPT TO:<zoe@example.test>"); mailclient.Code(err) != 550 || !strings.Contains(err.Error(), why) {
+		s.t.Fatalf("the receiver answers mail-%d with %v", node, err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/internal/slice"
@@ -157,7 +158,7 @@ func (s *site) publish(records string) {
 func (s *site) submit(subject string) {
 	for range messages {
 		cluster.Until(s.t, bound, "the front takes a message", func() error {
-			return daemons.SendMail(s.t.Context(), netns.Hub+":25", "zoe@example.test", subject)
+			return mailclient.SendMail(netns.Hub+":25", "zoe@example.test", subject)
 		})
 	}
 }

@@ -1,14 +1,11 @@
 package stalwart
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/smtp"
-	"net/textproto"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +15,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 )
 
@@ -38,71 +36,17 @@ func front(service string) string {
 	return net.JoinHostPort(frontHost(service), strconv.Itoa(ports[service]))
 }
 
-// imapClient supports the IMAP commands that the tests need.
-type imapClient struct {
-	net.Conn
-	in       *bufio.Reader
-	messages int // when the client opened the mailbox
-}
+// mailProgram opens the sessions of users, and otherServer those of another mail server.
+var (
+	mailProgram = mailclient.Dialer{Patience: patience}
+	otherServer = mailclient.Dialer{Limit: patience, Name: "mx.sender.test"}
+)
 
 // openMailbox logs in and selects the inbox.
-func openMailbox(user string) (*imapClient, error) { return openMailboxAt(front("imap"), user) }
+func openMailbox(user string) (*mailclient.IMAP, error) { return openMailboxAt(front("imap"), user) }
 
-func openMailboxAt(address, user string) (c *imapClient, err error) {
-	conn, err := net.DialTimeout("tcp", address, patience)
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			_ = conn.Close()
-		}
-	}()
-	c = &imapClient{Conn: conn, in: bufio.NewReader(conn)}
-	if _, err := c.until("* OK"); err != nil {
-		return nil, fmt.Errorf("greeting: %w", err)
-	}
-	if _, err := c.command(fmt.Sprintf("LOGIN %s %q", user, password)); err != nil {
-		return nil, err
-	}
-	lines, err := c.command("SELECT INBOX")
-	for _, line := range lines {
-		if strings.HasSuffix(line, " EXISTS") {
-			_, _ = fmt.Sscanf(line, "* %d", &c.messages)
-		}
-	}
-	return c, err
-}
-
-// command sends a command, and returns the lines before the final one.
-func (c *imapClient) command(text string) ([]string, error) {
-	if _, err := fmt.Fprintf(c, "a %s\r\n", text); err != nil {
-		return nil, fmt.Errorf("%s: %w", text, err)
-	}
-	lines, err := c.until("a ")
-	if err == nil && !strings.HasPrefix(lines[len(lines)-1], "a OK") {
-		err = errors.New(lines[len(lines)-1])
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", text, err)
-	}
-	return lines, nil
-}
-
-// until reads lines up to the first one that begins with prefix.
-func (c *imapClient) until(prefix string) (lines []string, err error) {
-	_ = c.SetReadDeadline(time.Now().Add(patience))
-	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
-	for {
-		line, err := c.in.ReadString('\n')
-		if err != nil {
-			return nil, err
-		}
-		lines = append(lines, strings.TrimSpace(line))
-		if strings.HasPrefix(line, prefix) {
-			return lines, nil
-		}
-	}
+func openMailboxAt(address, user string) (*mailclient.IMAP, error) {
+	return mailProgram.Inbox(address, user, password)
 }
 
 func useIMAP(user string) error { return useIMAPAt(front("imap"), user) }
@@ -112,9 +56,7 @@ func useIMAPAt(address, user string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = c.Close() }()
-	_, err = c.command("LOGOUT")
-	return err
+	return c.Logout()
 }
 
 var browser = &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
@@ -143,20 +85,11 @@ func send(request *http.Request, user string, want int) error {
 
 // deliver sends a message to a user as another mail server does.
 func deliver(user, subject string) error {
-	conn, err := net.DialTimeout("tcp", front("smtp-inbound"), patience)
+	c, err := otherServer.SMTP(front("smtp-inbound"))
 	if err != nil {
-		return err
-	}
-	_ = conn.SetDeadline(time.Now().Add(patience))
-	c, err := smtp.NewClient(conn, netns.Hub)
-	if err != nil {
-		_ = conn.Close()
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	if err := c.Hello("mx.sender.test"); err != nil {
-		return err
-	}
 	if err := transfer(c, "bob@sender.test", user, subject); err != nil {
 		return err
 	}
@@ -238,8 +171,7 @@ func (c *clients) try(do func() error) error {
 
 // ended reports whether the server ended the session of an operation.
 func ended(err error) bool {
-	var reply *textproto.Error
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.As(err, &reply) && reply.Code == 421
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, mailclient.ErrGoodbye) || mailclient.Code(err) == 421
 }
 
 // stop ends the clients. The test fails unless the mailbox has each accepted message
@@ -269,7 +201,7 @@ func arrives(user string, want int) error {
 			return nil // a client has failed, so no later try counts
 		}
 		_ = c.Close()
-		if c.messages < want {
+		if c.Messages < want {
 			return fmt.Errorf("accepted, but not in the mailbox after %v", patience)
 		}
 		return nil
@@ -284,7 +216,7 @@ func subjects(user string) (map[string]int, error) {
 		return nil, err
 	}
 	defer func() { _ = c.Close() }()
-	lines, err := c.command("FETCH 1:1000000 BODY[]")
+	lines, err := c.Ask("FETCH 1:1000000 BODY[]")
 	if err != nil {
 		return nil, err
 	}

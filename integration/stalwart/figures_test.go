@@ -1,10 +1,8 @@
 package stalwart
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"sync"
 	"testing"
@@ -52,13 +50,7 @@ func TestStalwartHasFiguresWithEveryDriver(t *testing.T) {
 }
 
 // readGreeting reads the greeting of IMAP. A login would be much slower.
-func readGreeting() {
-	if conn, err := net.DialTimeout("tcp", front("imap"), patience); err == nil {
-		_ = conn.SetDeadline(time.Now().Add(patience))
-		_, _ = bufio.NewReader(conn).ReadString('\n')
-		_ = conn.Close()
-	}
-}
+func readGreeting() { _ = mailProgram.ReadGreeting(front("imap")) }
 
 // repeat calls do at a steady pace, until stop is called.
 func repeat(t *testing.T, pace time.Duration, do func()) (stop func()) {

@@ -2,14 +2,13 @@ package stalwart
 
 import (
 	"errors"
-	"fmt"
-	"io"
 	"sync"
 	"testing"
 	"time"
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 )
 
 // idlers are mail programs that wait for mail. If a session ends, its program opens
@@ -22,7 +21,7 @@ type idlers struct {
 
 	mu    sync.Mutex
 	ended []ending
-	open  map[*imapClient]string // the node of each session
+	open  map[*mailclient.IMAP]string // the node of each session
 	over  bool
 }
 
@@ -35,7 +34,7 @@ type ending struct {
 // newIdlers returns idlers without sessions. All later sessions end with the test.
 func newIdlers(t *testing.T, proxy *haproxy.Proxy) *idlers {
 	t.Helper()
-	i := &idlers{t: t, proxy: proxy, open: make(map[*imapClient]string)}
+	i := &idlers{t: t, proxy: proxy, open: make(map[*mailclient.IMAP]string)}
 	t.Cleanup(func() {
 		i.mu.Lock()
 		i.over = true
@@ -60,14 +59,11 @@ func (i *idlers) join(users ...string) {
 	}
 }
 
-func (i *idlers) start(user string) (c *imapClient, err error) {
+func (i *idlers) start(user string) (c *mailclient.IMAP, err error) {
 	if c, err = openMailbox(user); err != nil {
 		return nil, err
 	}
-	_, err = fmt.Fprint(c, "b IDLE\r\n")
-	if err == nil {
-		_, err = c.until("+ ")
-	}
+	err = c.Begin("IDLE")
 	node, err2 := i.proxy.Server(c.LocalAddr())
 	if err = errors.Join(err, err2); err != nil {
 		_ = c.Close()
@@ -82,10 +78,9 @@ func (i *idlers) start(user string) (c *imapClient, err error) {
 	return c, nil
 }
 
-func (i *idlers) keep(c *imapClient, user string) {
+func (i *idlers) keep(c *mailclient.IMAP, user string) {
 	for {
-		_, _ = io.Copy(io.Discard, c.in) // changes of the mailbox, until the session ends
-		_ = c.Close()
+		_ = c.AwaitEnd() // any end counts
 		i.mu.Lock()
 		over := i.over
 		i.ended = append(i.ended, ending{i.open[c], time.Now()})

@@ -1,7 +1,6 @@
 package stalwart
 
 import (
-	"bufio"
 	"fmt"
 	"net"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
@@ -106,7 +106,7 @@ func (s *mailSite) losePowerInAWrite(node string) {
 		s.t.Fatal(err)
 	}
 	for _, c := range doomed {
-		go func() { _ = c.appendMessage() }() // it ends when the test closes the connection
+		go func() { _ = c.Append(savedMessage) }() // it ends when the test closes the connection
 	}
 	await.True(s.t, bound, "the node's writes wait", func() bool { return s.count(sessions+" AND wait_event_type = 'Lock'") >= writes })
 	host.Run("ip", "link", "set", "eth0", "down") // so that the kernel closes no connection
@@ -147,33 +147,25 @@ func (s *mailSite) count(query string) (n int) {
 }
 
 // loginsAt opens some sessions for each user at one node, without the balancer.
-func loginsAt(t *testing.T, host *netns.Host, each int, users ...string) (all []*imapClient) {
+func loginsAt(t *testing.T, host *netns.Host, each int, users ...string) (all []*mailclient.IMAP) {
 	t.Helper()
 	for i := range each * len(users) {
-		conn, err := net.DialTimeout("tcp", net.JoinHostPort(host.Address, "143"), patience)
+		c, err := mailProgram.Login(net.JoinHostPort(host.Address, "143"), users[i%len(users)], password)
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = conn.Close() })
-		c := &imapClient{Conn: conn, in: bufio.NewReader(conn)}
-		if _, err := c.command(fmt.Sprintf("LOGIN %s %q", users[i%len(users)], password)); err != nil {
-			t.Fatal(err)
-		}
+		t.Cleanup(func() { _ = c.Close() })
 		all = append(all, c)
 	}
 	return all
 }
 
-func (c *imapClient) appendMessage() error {
-	const message = "Subject: saved\r\n\r\nhello\r\n"
-	_, err := c.command(fmt.Sprintf("APPEND INBOX {%d+}\r\n%s", len(message), message))
-	return err
-}
+const savedMessage = "Subject: saved\r\n\r\nhello\r\n"
 
 // writers save messages again and again. The test fails if a write fails.
 type writers struct {
 	t        *testing.T
-	sessions map[*imapClient]string
+	sessions map[*mailclient.IMAP]string
 	done     atomic.Bool
 	running  sync.WaitGroup
 
@@ -182,9 +174,9 @@ type writers struct {
 	slowest time.Duration
 }
 
-func (w *writers) add(node string, sessions []*imapClient) {
+func (w *writers) add(node string, sessions []*mailclient.IMAP) {
 	if w.sessions == nil {
-		w.sessions = make(map[*imapClient]string)
+		w.sessions = make(map[*mailclient.IMAP]string)
 	}
 	for _, c := range sessions {
 		w.sessions[c] = node
@@ -197,7 +189,7 @@ func (w *writers) start() {
 			defer func() { _ = c.Close() }()
 			for ; !w.done.Load(); time.Sleep(time.Second / 2) {
 				began := time.Now()
-				if err := c.appendMessage(); err != nil {
+				if err := c.Append(savedMessage); err != nil {
 					w.t.Errorf("a write on %s failed after %v: %v", node, time.Since(began), err)
 					return
 				}

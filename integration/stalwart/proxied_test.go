@@ -1,10 +1,10 @@
 package stalwart
 
 import (
-	"bufio"
 	"fmt"
 	"testing"
 
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
@@ -12,17 +12,12 @@ import (
 
 // logIn logs in from a host through HAProxy. greeted is false if Stalwart has banned the host.
 func logIn(host *netns.Host, user, password string) (greeted bool, err error) {
-	conn, err := host.Dial(front("imap"))
+	c, err := mailclient.Dialer{Connect: host.Dial, Patience: patience}.IMAP(front("imap"))
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = conn.Close() }()
-	c := &imapClient{Conn: conn, in: bufio.NewReader(conn)}
-	if _, err := c.until("* OK"); err != nil {
-		return false, err
-	}
-	_, err = c.command(fmt.Sprintf("LOGIN %s %q", user, password))
-	return true, err
+	defer func() { _ = c.Close() }()
+	return true, c.Login(user, password)
 }
 
 // Stalwart trusts only the balancer, as in the guide. So the agents' probes must send no header.

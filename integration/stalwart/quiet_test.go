@@ -1,9 +1,7 @@
 package stalwart
 
 import (
-	"fmt"
-	"io"
-	"strings"
+	"errors"
 	"testing"
 	"time"
 
@@ -38,16 +36,12 @@ func quietSessions(t *testing.T, mode v1.ChangeMode) {
 		}
 		defer c.Close()
 		node, err := s.proxy.Server(c.LocalAddr())
-		if _, _ = fmt.Fprint(c, "b IDLE\r\n"); err != nil {
+		if err := errors.Join(err, c.Begin("IDLE")); err != nil {
 			t.Fatal(err)
 		}
 		ended := make(chan bool, 1)
 		goodbyes[node] = ended
-		_ = c.SetDeadline(time.Time{})
-		go func() {
-			text, _ := io.ReadAll(c.in)
-			ended <- strings.Contains(string(text), "* BYE")
-		}()
+		go func() { ended <- c.EndsWithGoodbye() }()
 	}
 	began := time.Now()
 	s.CLI("topology", "apply", "--yes", "--allow-stop", "-f", s.File("smaller.yaml", `name: smaller

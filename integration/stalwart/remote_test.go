@@ -1,11 +1,9 @@
 package stalwart
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
-	"net/smtp"
 	"net/textproto"
 	"strconv"
 	"sync"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 )
@@ -97,12 +96,12 @@ func (r *remote) got(t *testing.T, subjects []string) (senders map[string]int) {
 
 // submit sends messages as ann, in one session.
 func submit(host, to string, subjects ...string) error {
-	c, err := smtp.Dial(net.JoinHostPort(host, strconv.Itoa(ports["submission"])))
+	c, err := mailclient.Dialer{Patience: bound}.SMTP(net.JoinHostPort(host, strconv.Itoa(ports["submission"])))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	err = errors.Join(c.Hello("client.example.test"), c.StartTLS(&tls.Config{InsecureSkipVerify: true}), c.Auth(smtp.PlainAuth("", ann, password, host)))
+	err = errors.Join(c.StartTLS(mailclient.AnyCertificate()), c.Login(ann, password))
 	for _, subject := range subjects {
 		if err != nil {
 			break
@@ -112,14 +111,6 @@ func submit(host, to string, subjects ...string) error {
 	return err
 }
 
-func transfer(c *smtp.Client, from, to, subject string) error {
-	if err := errors.Join(c.Mail(from), c.Rcpt(to)); err != nil {
-		return err
-	}
-	w, err := c.Data()
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "From: %s\r\nMessage-ID: <%s@sender.test>\r\nSubject: %[2]s\r\n\r\nhello\r\n", from, subject)
-	return errors.Join(err, w.Close())
+func transfer(c *mailclient.SMTP, from, to, subject string) error {
+	return c.Send(from, to, fmt.Sprintf("From: %s\r\nMessage-ID: <%s@sender.test>\r\nSubject: %[2]s\r\n\r\nhello\r\n", from, subject))
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/smtp"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -191,21 +190,17 @@ func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 	// A process that began without the task would block after 1,024.
 	flood, began := numbered("inbound", map[bool]int{false: 1100, true: 3000}[s.servers.Real()]), time.Now()
 	for some := range slices.Chunk(flood, 10) {
-		conn, err := net.Dial("tcp", net.JoinHostPort(s.hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
+		c, err := otherServer.SMTP(net.JoinHostPort(s.hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = conn.SetDeadline(time.Now().Add(bound))
-		c, err := smtp.NewClient(conn, netns.Hub)
-		if err == nil {
-			err = c.Hello("mx.sender.test")
-		}
+		_ = c.SetDeadline(time.Now().Add(bound))
 		for _, subject := range some {
 			if err == nil {
 				err = transfer(c, "bob@sender.test", ben, subject)
 			}
 		}
-		if err := errors.Join(err, conn.Close()); err != nil {
+		if err := errors.Join(err, c.Close()); err != nil {
 			t.Fatalf("from %s on: %v", some[0], err)
 		}
 	}
@@ -262,7 +257,7 @@ func (s *mailSite) finds(words ...string) {
 				return err
 			}
 			defer func() { _ = c.Close() }()
-			lines, err := c.command("SEARCH SUBJECT " + word)
+			lines, err := c.Ask("SEARCH SUBJECT " + word)
 			if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "* SEARCH ") }) {
 				return errors.Join(err, fmt.Errorf("it answers %q", lines))
 			}

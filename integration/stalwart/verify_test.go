@@ -157,10 +157,8 @@ func (s *verifiedSite) saveOwnMail() {
 	c, err := openMailbox(ann)
 	s.must(err)
 	defer c.Close()
-	for i, flags := range []string{"", `\Deleted`} {
-		text := fmt.Sprintf("Subject: own %d\r\n\r\ntext\r\n", i)
-		_, err := c.command(fmt.Sprintf("APPEND INBOX (%s) {%d+}\r\n%s", flags, len(text), text))
-		s.must(err)
+	for i, flags := range [][]string{nil, {`\Deleted`}} {
+		s.must(c.Append(fmt.Sprintf("Subject: own %d\r\n\r\ntext\r\n", i), flags...))
 	}
 }
 
@@ -177,7 +175,7 @@ func (s *verifiedSite) account() (all []string) {
 	s.must(err)
 	defer c.Close()
 	for _, command := range []string{`LIST "" * RETURN (STATUS (MESSAGES UNSEEN))`, "FETCH 1:* (UID FLAGS)"} {
-		lines, err := c.command(command)
+		lines, err := c.Ask(command)
 		s.must(err)
 		all = append(all, lines...)
 	}

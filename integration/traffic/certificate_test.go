@@ -1,19 +1,16 @@
 package traffic
 
 import (
-	"crypto/tls"
 	"fmt"
-	"net"
-	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/renewal"
 	"roster/integration/rig/require"
@@ -45,21 +42,11 @@ func (s *site) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 	}
 }
 
-func loginWithTLS(t *testing.T, address string) net.Conn {
-	plain, err := net.Dial("tcp", address)
-	must(t, err)
-	t.Cleanup(func() { _ = plain.Close() })
-	talk := textproto.NewConn(plain)
-	must(t, talk.PrintfLine("a STARTTLS"))
-	// Dovecot sends a second greeting if its authentication process starts late.
-	for line := ""; !strings.HasPrefix(line, "a "); {
-		line, err = talk.ReadLine()
-		must(t, err)
-	}
-	conn := tls.Client(plain, &tls.Config{InsecureSkipVerify: true})
-	_, err = fmt.Fprintf(conn, "b LOGIN ann %s\r\n", daemons.Password)
-	must(t, err)
-	return conn
+func loginWithTLS(t *testing.T, address string) *mailclient.IMAP {
+	session := mailclient.Hold(t, address)
+	must(t, session.StartTLS(mailclient.AnyCertificate()))
+	must(t, session.Login("ann", daemons.Password))
+	return session
 }
 
 func TestCertificatesOfDovecotAndPostfixExpireAndAreRenewed(t *testing.T) {

@@ -1,21 +1,18 @@
 package traffic
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
@@ -48,16 +45,7 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 	cluster.HoldsFor(t, 2*time.Second, "HAProxy keeps the node whose agent restarts", func() error { return proxy.Sends("imap", "mail-1", "mail-2", "mail-3") })
 	work.none(t, "while an agent restarted")
 
-	open, err := net.Dial("tcp", sick.host.Address+":143")
-	must(t, err)
-	defer func() { _ = open.Close() }()
-	must(t, open.SetDeadline(time.Now().Add(bound)))
-	_, err = fmt.Fprintf(open, "a LOGIN ben %s\r\n", daemons.Password)
-	in := bufio.NewReader(open)
-	for line := ""; err == nil && !strings.HasPrefix(line, "a OK"); {
-		line, err = in.ReadString('\n')
-	}
-	must(t, err)
+	open := logIn(t, sick.host.Address+":143")
 
 	fix, began := sick.loseStore(t), time.Now()
 	proxy.Await("imap", "mail-1", "mail-3")
@@ -76,8 +64,8 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 		return nil
 	})
 
-	if text, err := io.ReadAll(in); !strings.Contains(string(text), "* BYE") {
-		t.Errorf("the session on the sick node got %q: %v", text, err)
+	if err := open.AwaitEnd(); !errors.Is(err, mailclient.ErrGoodbye) {
+		t.Errorf("the session on the sick node got no goodbye: %v", err)
 	}
 	t.Logf("the session on the sick node ended %v after the fault", time.Since(began).Round(time.Second))
 
@@ -112,13 +100,10 @@ func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 		proxy.Await(service, "mail-1", "mail-2")
 	}
 	must(t, useAll(t.Context()))
-	connect := func(want string) net.Conn {
-		conn, err := net.Dial("tcp", imapFront)
+	connect := func(want string) *mailclient.IMAP {
+		conn, err := mailclient.Dialer{Limit: bound}.IMAP(imapFront)
 		must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
-		must(t, conn.SetDeadline(time.Now().Add(bound)))
-		_, err = conn.Read(make([]byte, 1024))
-		must(t, err)
 		if got, err := proxy.Server(conn.LocalAddr()); got != want {
 			t.Errorf("a client is on %q, not on %s: %v", got, want, err)
 		}
@@ -128,9 +113,8 @@ func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 
 	near.host.Run("nft", "add table inet dead; add chain inet dead in { type filter hook input priority 0; policy drop; }")
 	began := time.Now()
-	_, err := io.WriteString(talking, "a NOOP\r\n")
-	must(t, err)
-	for _, conn := range []net.Conn{quiet, talking} {
+	must(t, talking.WriteLine("a NOOP"))
+	for _, conn := range []*mailclient.IMAP{quiet, talking} {
 		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("a session on the dead node hangs: %v", err)
 		}

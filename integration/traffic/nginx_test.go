@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 )
@@ -51,7 +51,7 @@ func useAllAt(ctx context.Context, host string) error {
 		}
 		return nil
 	}
-	return errors.Join(useIMAPAt(ctx, host+":143"), daemons.SendMail(ctx, host+":25", "ann@example.test", "hello"),
+	return errors.Join(mailclient.Visit(host+":143", "ann"), mailclient.SendMail(host+":25", "ann@example.test", "hello"),
 		web("PROPFIND", "/dav/", http.StatusMultiStatus), web(http.MethodGet, "/jmap", http.StatusUnauthorized))
 }
 

@@ -140,8 +140,7 @@ func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
 	must(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // it is killed
 	cluster.Until(t, bound, "Envoy serves", func() error { return useIMAP(t.Context()) })
-	open, err := logIn(imapFront)()
-	must(t, err)
+	open := logIn(t, imapFront)
 	work := repeat(t, time.Second/5, useIMAP)
 	s.CLI("node", "drain", "mail-1").OK(t)
 	cluster.Until(t, bound, "mail-1 has left", func() error {
@@ -151,7 +150,7 @@ func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
 		return nil
 	})
 	work.none(t, "while the service moved")
-	must(t, errors.Join(command(open, "NOOP"), open.Close()))
+	must(t, open.Do("NOOP"))
 }
 
 func TestWithTheRuleForAzureAStoppedAgentSendsNoReset(t *testing.T) {

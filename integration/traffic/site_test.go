@@ -1,11 +1,8 @@
 package traffic
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +14,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
@@ -137,15 +135,7 @@ func (n *node) loseStore(t *testing.T) (fix func()) {
 	return func() { must(t, os.Chmod(mail, 0o700)) }
 }
 
-func useIMAP(ctx context.Context) error { return useIMAPAt(ctx, imapFront) }
-
-func useIMAPAt(ctx context.Context, address string) error {
-	session, err := daemons.Login(ctx, address, "ann")
-	if err != nil {
-		return err
-	}
-	return session.Logout()
-}
+func useIMAP(context.Context) error { return mailclient.Visit(imapFront, "ann") }
 
 // operations repeats an operation, and records when those that failed began.
 type operations struct {
@@ -202,23 +192,11 @@ func (o *operations) none(t *testing.T, when string) {
 	}
 }
 
-// logIn returns a function that opens an IMAP session.
-func logIn(address string) func() (net.Conn, error) {
-	return func() (net.Conn, error) {
-		conn, err := net.Dial("tcp", address)
-		if err != nil {
-			return nil, err
-		}
-		return conn, errors.Join(conn.SetDeadline(time.Now().Add(bound)), command(conn, "LOGIN ben "+daemons.Password))
-	}
-}
-
-// command sends an IMAP command, and waits for its OK.
-func command(conn net.Conn, text string) error {
-	_, err := fmt.Fprintf(conn, "a %s\r\n", text)
-	in := bufio.NewReader(conn)
-	for line := ""; err == nil && !strings.HasPrefix(line, "a OK"); {
-		line, err = in.ReadString('\n')
-	}
-	return err
+// logIn returns an IMAP session that may last for bound.
+func logIn(t *testing.T, address string) *mailclient.IMAP {
+	t.Helper()
+	session, err := mailclient.Dialer{Limit: bound}.Login(address, "ben", daemons.Password)
+	must(t, err)
+	t.Cleanup(func() { _ = session.Close() })
+	return session
 }

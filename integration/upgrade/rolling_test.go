@@ -17,9 +17,9 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
-	"roster/integration/rig/session"
 	"roster/internal/release"
 )
 
@@ -59,8 +59,8 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	c.CLI("topology", "apply", "--yes", "-f", c.File("first.yaml", fmt.Sprintf(topology, "first", 1))).OK(t)
 	c.Settled(bound, "first")
 	u := &upgrade{t: t, c: c, current: current, released: from.Version}
-	pids, imap := u.daemons(), session.Open(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
-	defer imap.End()
+	pids, imap := u.daemons(), mailclient.Hold(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
+	defer imap.Close()
 	if err := imap.Login("ann", daemons.Password); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func upgradeFrom(t *testing.T, from release.Release) {
 		u.checkState(when, schema)
 		now := u.daemons()
 		maps.DeleteFunc(now, func(name string, _ int) bool { return pids[name] == 0 })
-		if err := imap.Ping(); err != nil || !maps.Equal(now, pids) {
+		if err := imap.Do("NOOP"); err != nil || !maps.Equal(now, pids) {
 			t.Fatalf("%s: the daemons are %v, and were %v; the IMAP session: %v", when, now, pids, err)
 		}
 	}

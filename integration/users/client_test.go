@@ -1,85 +1,59 @@
 package users
 
 import (
-	"bufio"
 	"errors"
-	"fmt"
-	"io"
-	"net"
-	"net/textproto"
 	"strings"
 	"time"
 
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/mailclient"
 )
 
 // patience is how long a client waits for an answer.
 const patience = time.Minute
 
-var errGoodbye = errors.New("the server said goodbye")
-
-// session is a connection of IMAP.
-type session struct {
-	net.Conn
-	in *bufio.Reader
+// login returns a session that may last for limit.
+func login(address, user string, limit time.Duration) (*mailclient.IMAP, error) {
+	return mailclient.Dialer{Limit: limit}.Login(address+":143", user, accounts.Password)
 }
 
-func login(address, user string, limit time.Duration) (*session, error) {
-	conn, err := net.DialTimeout("tcp", address+":143", limit)
-	if err != nil {
-		return nil, err
+// logout accepts any goodbye, since the user may be moved at the same moment.
+func logout(s *mailclient.IMAP) error {
+	if err := s.Logout(); !errors.Is(err, mailclient.ErrGoodbye) {
+		return err
 	}
-	_ = conn.SetDeadline(time.Now().Add(limit))
-	s := &session{conn, bufio.NewReader(conn)}
-	if _, err = s.in.ReadString('\n'); err == nil {
-		_, err = s.do("LOGIN " + user + " " + accounts.Password)
-	}
-	if err != nil {
-		_ = conn.Close()
-		return nil, fmt.Errorf("%s: %w", user, err)
-	}
-	return s, nil
-}
-
-// do sends commands one by one, and returns the lines of all answers.
-func (s *session) do(commands ...string) (lines []string, err error) {
-	for _, command := range commands {
-		_, _ = io.WriteString(s, "a "+command+"\r\n") // after an error, a goodbye may still be there to read
-		verb, _, _ := strings.Cut(command, " ")
-		for line := ""; !strings.HasPrefix(line, "a OK"); lines = append(lines, line) {
-			line, err = s.in.ReadString('\n')
-			line = strings.TrimSpace(line)
-			switch {
-			case err != nil:
-				return nil, fmt.Errorf("%s: %w", verb, err)
-			case strings.HasPrefix(line, "* BYE") && verb == "LOGOUT":
-				return lines, nil
-			case strings.HasPrefix(line, "* BYE"):
-				return nil, fmt.Errorf("%s: %w: %s", verb, errGoodbye, line)
-			case strings.HasPrefix(line, "a NO"), strings.HasPrefix(line, "a BAD"):
-				return nil, fmt.Errorf("%s: %s", verb, line)
-			}
-		}
-	}
-	return lines, nil
+	return nil
 }
 
 // work changes a mailbox and its index, and removes no delivered message.
-func (s *session) work() error {
-	const draft = "Subject: draft\r\n\r\ntext\r\n"
-	_, err := s.do("SELECT INBOX", fmt.Sprintf("APPEND INBOX (\\Deleted) {%d+}\r\n%s", len(draft), draft),
-		`UID STORE 1:* +FLAGS.SILENT (\Seen)`, "EXPUNGE", "LOGOUT")
-	return err
+func work(s *mailclient.IMAP) error {
+	if err := s.Select(); err != nil {
+		return err
+	}
+	if err := s.Append("Subject: draft\r\n\r\ntext\r\n", `\Deleted`); err != nil {
+		return err
+	}
+	if err := s.Do(`UID STORE 1:* +FLAGS.SILENT (\Seen)`, "EXPUNGE"); err != nil {
+		return err
+	}
+	return logout(s)
 }
 
-// use logs in, and runs commands in the INBOX.
-func use(address, user string, limit time.Duration, commands ...string) ([]string, error) {
-	s, err := login(address, user, limit)
+// use logs in, runs commands in the INBOX, and returns the lines of their answers.
+func use(address, user string, limit time.Duration, commands ...string) (all []string, _ error) {
+	s, err := mailclient.Dialer{Limit: limit}.Inbox(address+":143", user, accounts.Password)
 	if err != nil {
 		return nil, err
 	}
 	defer s.Close()
-	return s.do(append(append([]string{"SELECT INBOX"}, commands...), "LOGOUT")...)
+	for _, command := range commands {
+		lines, err := s.Ask(command)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, lines...)
+	}
+	return all, logout(s)
 }
 
 // idPrefix begins the last line of a message, so a message that is cut short counts as lost.
@@ -87,29 +61,17 @@ const idPrefix = "message "
 
 // deliver makes one attempt of LMTP. sent reports whether the server may have got the whole message.
 func deliver(address, user, id string) (sent bool, err error) {
-	conn, err := net.DialTimeout("tcp", address+":24", patience)
+	s, err := mailclient.Dialer{Limit: patience, Name: "mx.example.org"}.LMTP(address + ":24")
 	if err != nil {
 		return false, err
 	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(patience))
-	text := textproto.NewConn(conn)
-	message := "Subject: test\r\n\r\n" + strings.Repeat("Some text.\r\n", 100) + idPrefix + id + "\r\n."
-	for _, step := range []struct {
-		after int
-		send  string
-	}{{220, "LHLO mx.example.org"}, {250, "MAIL FROM:<sender@example.net>"}, {250, "RCPT TO:<" + user + ">"}, {250, "DATA"}, {354, message}} {
-		if _, _, err := text.ReadResponse(step.after); err != nil {
-			return false, err
-		}
-		_ = text.PrintfLine("%s", step.send) // the next read fails too
+	defer s.Close()
+	if err := s.Begin("sender@example.net", user); err != nil {
+		return false, err
 	}
-	_, _, err = text.ReadResponse(250)
-	_ = text.PrintfLine("QUIT")
+	err = s.Finish("Subject: test\r\n\r\n" + strings.Repeat("Some text.\r\n", 100) + idPrefix + id + "\r\n")
+	_ = s.WriteLine("QUIT") // a sender does not wait for this answer
 	return true, err
 }
 
-func isBounce(err error) bool {
-	var answer *textproto.Error
-	return errors.As(err, &answer) && answer.Code >= 500
-}
+func isBounce(err error) bool { return mailclient.Code(err) >= 500 }

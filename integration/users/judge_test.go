@@ -144,7 +144,7 @@ func (s *site) awaitUsers(through *host, users []string) {
 			}
 			defer session.Close()
 			_ = session.SetDeadline(time.Now().Add(patience))
-			return session.work()
+			return work(session)
 		})
 	}
 }

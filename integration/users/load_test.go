@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/mailclient"
 )
 
 // demand says what the clients do.
@@ -117,7 +118,7 @@ func (l *load) finished(moment time.Time) error {
 
 func stamped(err error) string { return time.Now().Format(time.StampMilli) + " " + err.Error() }
 
-func (l *load) login(user string) *session {
+func (l *load) login(user string) *mailclient.IMAP {
 	defer l.begin()()
 	began := time.Now()
 	s, err := login(l.front, user, patience)
@@ -134,7 +135,7 @@ func (l *load) login(user string) *session {
 
 func (l *load) ended(user string, err error) {
 	l.note(func(t *tally) {
-		if errors.Is(err, errGoodbye) {
+		if errors.Is(err, mailclient.ErrGoodbye) {
 			t.goodbyes++
 		} else if err != nil {
 			t.broken = append(t.broken, stamped(fmt.Errorf("%s: %w", user, err)))
@@ -146,7 +147,7 @@ func (l *load) visit(user string) {
 	defer l.begin()()
 	if s := l.login(user); s != nil {
 		defer s.Close()
-		l.ended(user, s.work())
+		l.ended(user, work(s))
 	}
 }
 
@@ -158,7 +159,7 @@ func (l *load) idle(ctx context.Context, user string) {
 	defer s.Close()
 	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
 	_ = s.SetDeadline(time.Time{})
-	if _, err := s.do("SELECT INBOX", "IDLE"); ctx.Err() == nil {
+	if err := s.Do("SELECT INBOX", "IDLE"); ctx.Err() == nil { // IDLE ends only with the session
 		l.ended(user, err)
 	}
 }

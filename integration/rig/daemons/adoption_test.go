@@ -21,6 +21,7 @@ import (
 	"roster/agent/daemon/process"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -166,7 +167,7 @@ func runAgent(t *testing.T, cfg agent.Config) (stop func()) {
 // keepalive keeps an IMAP session open and sends commands again and again.
 type keepalive struct {
 	t       *testing.T
-	session *daemons.IMAP
+	session *mailclient.IMAP
 }
 
 func (k keepalive) wantAlive(when string) {
@@ -198,7 +199,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	address := loopback.Address(port)
 	k := keepalive{t: t}
 	within(t, time.Minute, "log in", func() error {
-		k.session, err = daemons.Login(t.Context(), address, "ann")
+		k.session, err = mailclient.Inbox(address, "ann")
 		return err
 	})
 	pid, err := i.PID()
@@ -257,7 +258,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	// The drain refuses new sessions, and the open session continues.
 	m.sendSet(6, false, v1.Wanted_WANTED_DRAINING)
 	m.reads(6, v1.ServiceState_SERVICE_STATE_DRAINING)
-	within(t, time.Minute, "refuse new sessions", func() error { return daemons.Closed(t.Context(), address) })
+	within(t, time.Minute, "refuse new sessions", func() error { return mailclient.Closed(address) })
 	sameProcess("with the drain")
 	// The drain is undone and then ordered again.
 	m.sendSet(7, false, v1.Wanted_WANTED_SERVING)
@@ -319,7 +320,7 @@ func TestAnotherDovecotIsNotTakenOver(t *testing.T) {
 	}
 	start(t, other)
 	within(t, time.Minute, "log in", func() error {
-		session, err := daemons.Login(t.Context(), loopback.Address(ports[0]), "ann")
+		session, err := mailclient.Inbox(loopback.Address(ports[0]), "ann")
 		if err != nil {
 			return err
 		}
@@ -348,9 +349,9 @@ func TestARunningPostfixIsTakenOverAndStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, i)
-	var session *daemons.SMTP
+	var session *mailclient.SMTP
 	within(t, time.Minute, "greet", func() error {
-		session, err = daemons.Greet(t.Context(), loopback.Address(port))
+		session, err = mailclient.Greet(loopback.Address(port))
 		return err
 	})
 	pid, err := i.PID()
@@ -364,7 +365,7 @@ func TestARunningPostfixIsTakenOverAndStopped(t *testing.T) {
 	if o, err := d.Observe(t.Context()); err != nil || !o.Running || o.PID != int64(pid) {
 		t.Fatalf("observed %+v (%v), the process is %d", o, err, pid)
 	}
-	if err := session.Send("ann@example.test", "sent across the takeover"); err != nil {
+	if err := session.SendSubject("ann@example.test", "sent across the takeover"); err != nil {
 		t.Errorf("the session ended with the takeover: %v", err)
 	}
 	if err := session.Quit(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 )
 
@@ -74,21 +75,21 @@ func TestDovecotDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	start(t, i)
 	address := loopback.Address(port)
-	var session *daemons.IMAP
+	var session *mailclient.IMAP
 	within(t, 20*time.Second, "log in", func() error {
-		session, err = daemons.Login(t.Context(), address, "ann")
+		session, err = mailclient.Inbox(address, "ann")
 		return err
 	})
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
-	within(t, 20*time.Second, "refuse new sessions", func() error { return daemons.Closed(t.Context(), address) })
+	within(t, 20*time.Second, "refuse new sessions", func() error { return mailclient.Closed(address) })
 	if err := session.Do("NOOP"); err != nil {
 		t.Errorf("the session ended with the drain: %v", err)
 	}
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	within(t, 20*time.Second, "log in again", func() error {
-		again, err := daemons.Login(t.Context(), address, "ann")
+		again, err := mailclient.Inbox(address, "ann")
 		if err != nil {
 			return err
 		}
@@ -109,20 +110,20 @@ func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	start(t, i)
 	address := loopback.Address(port)
-	var session *daemons.SMTP
+	var session *mailclient.SMTP
 	within(t, 20*time.Second, "greet", func() error {
-		session, err = daemons.Greet(t.Context(), address)
+		session, err = mailclient.Greet(address)
 		return err
 	})
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	within(t, 20*time.Second, "refuse new sessions", func() error {
-		if _, err := daemons.Greet(t.Context(), address); err == nil || !strings.Contains(err.Error(), "421") {
+		if _, err := mailclient.Greet(address); mailclient.Code(err) != 421 {
 			return errors.Join(errors.New("greeted otherwise than with 421"), err)
 		}
 		return nil
 	})
-	if err := session.Send("ann@example.test", "sent while it drained"); err != nil {
+	if err := session.SendSubject("ann@example.test", "sent while it drained"); err != nil {
 		t.Errorf("the session ended with the drain: %v", err)
 	}
 	if err := session.Quit(); err != nil {
@@ -130,7 +131,7 @@ func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	within(t, 20*time.Second, "send again", func() error {
-		return daemons.SendMail(t.Context(), address, "ann@example.test", "sent after the drain")
+		return mailclient.SendMail(address, "ann@example.test", "sent after the drain")
 	})
 	within(t, 20*time.Second, "deliver both", func() error {
 		mails, err := i.Delivered()
@@ -153,14 +154,14 @@ func TestMessagesThatMoveMeanwhileAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, i)
-	var session *daemons.SMTP
+	var session *mailclient.SMTP
 	within(t, time.Minute, "greet", func() error {
-		session, err = daemons.Greet(t.Context(), loopback.Address(ports[0]))
+		session, err = mailclient.Greet(loopback.Address(ports[0]))
 		return err
 	})
 	const messages = 200
 	for range messages {
-		if err := session.Send("ann@example.test", "queued"); err != nil {
+		if err := session.SendSubject("ann@example.test", "queued"); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,11 +1,9 @@
 package fakestalwart
 
 import (
-	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
-	"net/smtp"
 	"net/textproto"
 	"os"
 	"os/exec"
@@ -17,6 +15,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 )
 
@@ -47,18 +46,12 @@ func (r running16) countsMailToOthers(t *testing.T) {
 	must(t, err)
 	defer l.Close()
 	go relayOnce(l)
-	c, err := smtp.Dial(net.JoinHostPort(netns.Hub, "587"))
+	c, err := mailclient.Greet(net.JoinHostPort(netns.Hub, "587"))
 	must(t, err)
 	defer c.Close()
-	must(t, c.Hello("client.example.test"))
-	must(t, c.StartTLS(&tls.Config{InsecureSkipVerify: true}))
-	must(t, c.Auth(smtp.PlainAuth("", "ann@example.test", password16, netns.Hub)))
-	must(t, c.Mail("ann@example.test"))
-	must(t, c.Rcpt("zoe@example.net"))
-	body, err := c.Data()
-	must(t, err)
-	fmt.Fprint(body, "From: ann@example.test\r\nSubject: out\r\n\r\n")
-	must(t, body.Close())
+	must(t, c.StartTLS(mailclient.AnyCertificate()))
+	must(t, c.Login("ann@example.test", password16))
+	must(t, c.Send("ann@example.test", "zoe@example.net", "From: ann@example.test\r\nSubject: out\r\n\r\n"))
 	// The two earlier messages came without a login, and stayed here.
 	r.awaitMetrics(t, "queue_authenticated_message_queued 1", "queue_message_queued 2", "delivery_delivered 1", "delivery_attempt_start 3")
 }

@@ -14,6 +14,7 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/await"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 )
 
@@ -81,19 +82,15 @@ func (c Client) Send(user string) error {
 	return m.awaitIn(filepath.Join(c.p.Shared, "far", "mail"))
 }
 
-// Dial connects to a port.
-func (c Client) Dial(port string) (conn net.Conn, err error) {
-	address := net.JoinHostPort(c.address, port)
+func (c Client) dialer() mailclient.Dialer {
+	dialer := mailclient.Dialer{Limit: patience, Name: "mx.far.test"}
 	if c.from != nil {
-		conn, err = c.from.Net.Dial(address)
-	} else {
-		conn, err = net.DialTimeout("tcp", address, patience)
+		dialer.Connect = c.from.Net.Dial
 	}
-	if err != nil {
-		return nil, err
-	}
-	return conn, conn.SetDeadline(time.Now().Add(patience))
+	return dialer
 }
+
+func (c Client) at(port string) string { return net.JoinHostPort(c.address, port) }
 
 // Verifying returns the TLS settings of a client that verifies the certificate.
 func (c Client) Verifying() *tls.Config {

@@ -3,16 +3,15 @@ package platform
 import (
 	"crypto/tls"
 	"fmt"
-	"io"
-	"net/smtp"
 
 	"roster/integration/rig/accounts"
+	"roster/integration/rig/mailclient"
 )
 
 // HandIn gives a message to port 25. Like most mail servers, it accepts any certificate.
-// A refusal is a *textproto.Error.
+// mailclient.Code returns the code of a refusal.
 func (c Client) HandIn(m Message) error {
-	if err := c.transfer("25", &tls.Config{InsecureSkipVerify: true}, nil, m); err != nil {
+	if err := c.transfer("25", mailclient.AnyCertificate(), "", m); err != nil {
 		return fmt.Errorf("port 25: %w", err)
 	}
 	return nil
@@ -20,50 +19,26 @@ func (c Client) HandIn(m Message) error {
 
 // Submit verifies the certificate of port 587, logs in as the sender, and gives it a message.
 func (c Client) Submit(m Message) error {
-	if err := c.transfer("587", c.Verifying(), smtp.PlainAuth("", m.From, accounts.Password, PublicName), m); err != nil {
+	if err := c.transfer("587", c.Verifying(), m.From, m); err != nil {
 		return fmt.Errorf("port 587: %w", err)
 	}
 	return nil
 }
 
-func (c Client) transfer(port string, secure *tls.Config, login smtp.Auth, m Message) error {
-	conn, err := c.Dial(port)
+// transfer sends a message over TLS. It logs in first, unless user is empty.
+func (c Client) transfer(port string, secure *tls.Config, user string, m Message) error {
+	s, err := c.dialer().SMTP(c.at(port))
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }()
-	session, err := smtp.NewClient(conn, PublicName)
-	if err != nil {
+	defer func() { _ = s.Quit() }() // the message has its answer by then
+	if err := s.StartTLS(secure); err != nil {
 		return err
 	}
-	defer func() { _ = session.Quit() }() // the message has its answer by then
-	if err := session.Hello("mx.far.test"); err != nil {
-		return err
-	}
-	if err := session.StartTLS(secure); err != nil {
-		return err
-	}
-	if login != nil {
-		if err := session.Auth(login); err != nil {
+	if user != "" {
+		if err := s.Login(user, accounts.Password); err != nil {
 			return err
 		}
 	}
-	return m.sendIn(session)
-}
-
-func (m Message) sendIn(session *smtp.Client) error {
-	if err := session.Mail(m.From); err != nil {
-		return err
-	}
-	if err := session.Rcpt(m.To); err != nil {
-		return err
-	}
-	data, err := session.Data()
-	if err != nil {
-		return err
-	}
-	if _, err := io.WriteString(data, m.Text); err != nil {
-		return err
-	}
-	return data.Close()
+	return s.Send(m.From, m.To, m.Text)
 }

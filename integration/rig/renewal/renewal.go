@@ -3,16 +3,15 @@
 package renewal
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/mailclient"
 	"roster/integration/rig/testcert"
 	"roster/proto/reasons"
 )
@@ -28,7 +27,7 @@ type Site struct {
 	First, Second, Spare Node
 	Daemons              []string
 	// Idle is a session on First that has logged in.
-	Idle net.Conn
+	Idle *mailclient.IMAP
 	// Expired is called while the certificate of First has expired. It may be nil.
 	Expired func()
 }
@@ -74,17 +73,9 @@ func (n Node) takesClients(t *testing.T, want bool) {
 // Run lets a certificate expire, renews it with a wrong key and with the right one, and then lets that of the spare expire.
 func (s Site) Run(t *testing.T) {
 	s.Fine()
-	answers := bufio.NewReader(s.Idle)
-	talk := func(line, want string) {
-		_ = s.Idle.SetDeadline(time.Now().Add(bound))
-		_, err := io.WriteString(s.Idle, line+"\r\n")
-		for got := ""; !strings.HasPrefix(got, want); got, err = answers.ReadString('\n') {
-			if err != nil {
-				t.Fatalf("the session has ended before the answer to %s: %v", line, err)
-			}
-		}
+	if err := s.Idle.Begin("IDLE"); err != nil {
+		t.Fatal(err)
 	}
-	talk("i IDLE", "+")
 
 	testcert.New(25 * time.Second).Write(s.First.Dir)
 	s.Says("ok", reasons.MailCertificate, s.First.ID, "ends_soon")
@@ -109,5 +100,7 @@ func (s Site) Run(t *testing.T) {
 
 	testcert.New(-time.Second).Write(s.Spare.Dir)
 	s.Says("degraded", reasons.MailCertificate, s.Spare.ID, "expired")
-	talk("DONE", "i OK")
+	if err := s.Idle.Finish("DONE"); err != nil {
+		t.Fatalf("the session has not outlived the renewals: %v", err)
+	}
 }
