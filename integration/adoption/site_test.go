@@ -22,11 +22,10 @@ const dialEvery = time.Second
 
 // hostSite is a cluster whose hosts already served before Roster was installed.
 type hostSite struct {
-	*cluster.Cluster
+	*site.Site
 	t            *testing.T
 	dir, program string
 	hosts        []*host
-	agents       map[string]*cluster.Agent
 	watcher      *cluster.Watcher
 }
 
@@ -39,7 +38,7 @@ func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *host
 	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/rig/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
 		t.Fatalf("build the fake Stalwart: %v\n%s", err, out)
 	}
-	s := &hostSite{t: t, dir: dir, program: program, agents: make(map[string]*cluster.Agent)}
+	s := &hostSite{t: t, dir: dir, program: program}
 	for number := 1; number <= 3; number++ {
 		h := stalwart(t, dir, program, network.Host(), number)
 		h.daemon.ChangeMode = mode
@@ -53,10 +52,8 @@ func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *host
 		nodes = append(nodes, h.node())
 	}
 	s.watcher = cluster.Watch(t, s.targets(), dialEvery, site.Heartbeat)
-	s.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub})
-	for _, a := range s.StartAgents(bound, nodes...) {
-		s.agents[a.Node.ID] = a
-	}
+	s.Site = site.On(t, network, cluster.Options{})
+	s.Populate(nodes...)
 	return s
 }
 
@@ -126,7 +123,7 @@ func (s *hostSite) activate(h *host) {
 // noticed.
 func (s *hostSite) restartAgent(h *host) {
 	s.t.Helper()
-	s.agents[h.id].Kill()
+	s.Agents[h.id].Kill()
 	missed := func(is bool) func(*cluster.Status) error {
 		return func(now *cluster.Status) error {
 			for _, n := range now.Nodes {
@@ -138,6 +135,6 @@ func (s *hostSite) restartAgent(h *host) {
 		}
 	}
 	s.Until(bound, "the agent of "+h.id+" is missed", missed(true))
-	s.agents[h.id].Start()
+	s.Agents[h.id].Start()
 	s.Until(bound, "the agent of "+h.id+" is back", missed(false))
 }

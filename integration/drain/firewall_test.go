@@ -59,7 +59,7 @@ func moveBehindFirewall(t *testing.T, verdict string, later bool) {
 	if later {
 		verdict = "quota over 16 kbytes " + verdict
 	}
-	argv := s.hosts["out-2"].Argv("nft", "table inet wall { chain in { type filter hook input priority 0; tcp dport 7425 "+verdict+"; }; }")
+	argv := s.Hosts["out-2"].Argv("nft", "table inet wall { chain in { type filter hook input priority 0; tcp dport 7425 "+verdict+"; }; }")
 	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

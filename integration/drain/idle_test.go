@@ -3,7 +3,6 @@ package drain
 import (
 	"fmt"
 	"net"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -15,10 +14,9 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/mailclient"
-	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/proto/pause"
-	filev1 "roster/proto/roster/file/v1"
 )
 
 // sessions is how many sessions the drained node has.
@@ -54,27 +52,19 @@ func TestNoIdleSessionEndsBeforeTheDeadlineOfItsDrain(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
 	t.Parallel()
-	network, inside := netns.Enter(t)
-	if !inside {
+	c := site.Enter(t, cluster.Options{Members: 1, Heartbeat: time.Second / 2})
+	if c == nil {
 		return
 	}
-	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2})
 	addresses := make(map[string]string)
 	var nodes []cluster.Node
 	for i := range 2 {
-		id, host := fmt.Sprintf("box-%d", i+1), network.Host()
-		t.Cleanup(host.Crash)
-		dovecot, err := daemons.Dovecot(filepath.Join(c.Dir, id), id, host.Address, 143)
-		if err != nil {
-			t.Fatal(err)
-		}
-		config := dovecot.Config()
-		config.Storage = "nfs-1"
-		config.Process.Apply = nil // the gate refuses new sessions
-		addresses[id] = net.JoinHostPort(host.Address, strconv.Itoa(dovecot.Port))
-		nodes = append(nodes, cluster.Node{ID: id, Zone: id, Host: host.Address, Within: host.Argv, Daemons: []*filev1.DaemonConfig{config}})
+		node, dovecot := c.AddDovecot(fmt.Sprintf("box-%d", i+1))
+		node.Daemons[0].Process.Apply = nil // the gate refuses new sessions
+		addresses[node.ID] = net.JoinHostPort(node.Host, strconv.Itoa(dovecot.Port))
+		nodes = append(nodes, node)
 	}
-	c.StartAgents(bound, nodes...)
+	c.Populate(nodes...)
 	file := c.File("boxes.yaml", fmt.Sprintf(`cluster: example-mail
 name: boxes
 policy: {drain_delay: 1s}

@@ -56,7 +56,7 @@ func (s *senders) until(node, what string, holds func(nodeQueue) bool) {
 func (s *senders) tool(node, name string, args ...string) string {
 	s.t.Helper()
 	var out, warnings strings.Builder
-	argv := s.hosts[node].Argv(append([]string{name, "-c", s.postfix[node].Dir}, args...)...)
+	argv := s.Hosts[node].Argv(append([]string{name, "-c", s.postfix[node].Dir}, args...)...)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	if cmd.Stderr = &warnings; name != "postsuper" { // it cannot write its log to a pipe
 		cmd.Stdout = &out
@@ -123,7 +123,7 @@ func newMovers(t *testing.T, network *netns.Network) *senders {
 	})
 	go func() {
 		for conn, err := tarpit.Accept(); err == nil; conn, err = tarpit.Accept() {
-			if from, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); from == s.hosts["out-1"].Address {
+			if from, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); from == s.Hosts["out-1"].Address {
 				defer conn.Close()
 			} else {
 				go s.inbox.serve(textproto.NewConn(conn))
@@ -243,10 +243,10 @@ func (s *senders) killTargetAndAgent(moving, held int) {
 		})
 	}
 	moved(1)
-	s.agents["out-2"].Kill()
-	s.hosts["out-2"].Crash()
-	s.agents["out-2"].Start()
+	s.Agents["out-2"].Kill()
+	s.Hosts["out-2"].Crash()
+	s.Agents["out-2"].Start()
 	moved(2)
-	s.agents["out-1"].Kill()
-	s.agents["out-1"].Start()
+	s.Agents["out-1"].Kill()
+	s.Agents["out-1"].Start()
 }

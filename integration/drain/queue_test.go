@@ -17,6 +17,7 @@ import (
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -28,12 +29,10 @@ const outbound = "smtp-outbound"
 // senders are nodes with one outbound Postfix each. All of them send their mail to one
 // inbox.
 type senders struct {
-	*cluster.Cluster
+	*site.Site
 	t        *testing.T
 	inbox    *inbox
 	postfix  map[string]*daemons.Instance
-	agents   map[string]*cluster.Agent
-	hosts    map[string]*netns.Host
 	accepted int // counts the calls of fill
 }
 
@@ -46,26 +45,25 @@ func newSenders(t *testing.T, network *netns.Network, nodes int) *senders {
 func newSendersWith(t *testing.T, network *netns.Network, nodes, port int, adjust func(id string, _ *daemons.Instance, _ *filev1.DaemonConfig)) *senders {
 	t.Helper()
 	s := &senders{
-		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2}), t: t,
+		Site: site.On(t, network, cluster.Options{Members: 1, Heartbeat: time.Second / 2}), t: t,
 		inbox:   listen(t, net.JoinHostPort(netns.Hub, "25")),
-		postfix: make(map[string]*daemons.Instance), agents: make(map[string]*cluster.Agent), hosts: make(map[string]*netns.Host),
+		postfix: make(map[string]*daemons.Instance),
 	}
 	all := []cluster.Node{cluster.Builtin(t, "box", "", "", "imap")}
 	for i := range nodes {
-		id, host := fmt.Sprintf("out-%d", i+1), network.Host()
-		t.Cleanup(host.Crash)
-		postfix, err := daemons.Outbound(filepath.Join(s.Dir, id), id, host.Address, port, "["+netns.Hub+"]:25")
+		id := fmt.Sprintf("out-%d", i+1)
+		node := s.AddHost(id)
+		postfix, err := daemons.Outbound(filepath.Join(s.Dir, id), id, node.Host, port, "["+netns.Hub+"]:25")
 		if err != nil {
 			t.Fatal(err)
 		}
 		config := postfix.Config()
 		adjust(id, postfix, config)
-		s.postfix[id], s.hosts[id] = postfix, host
-		all = append(all, cluster.Node{ID: id, Zone: id, Host: host.Address, Within: host.Argv, Daemons: []*filev1.DaemonConfig{config}})
+		s.postfix[id] = postfix
+		node.Zone, node.Daemons = id, []*filev1.DaemonConfig{config}
+		all = append(all, node)
 	}
-	for i, a := range s.StartAgents(bound, all...) {
-		s.agents[all[i].ID] = a
-	}
+	s.Populate(all...)
 	return s
 }
 
@@ -184,9 +182,9 @@ func TestNoQueuedMessageIsLostOrLeftBehind(t *testing.T) {
 	s.inbox.accept("now1")
 	s.left("out-1", 250)
 	s.Members[0].Kill()
-	s.agents["out-1"].Kill()
+	s.Agents["out-1"].Kill()
 	s.Members[0].Start()
-	s.agents["out-1"].Start()
+	s.Agents["out-1"].Start()
 	s.left("out-1", 250)
 	select {
 	case r := <-waited:

@@ -77,7 +77,7 @@ func newTestbed(t *testing.T, network *netns.Network, sc scenario) *testbed {
 		options.Profile = "relaxed" // this scenario breaks no member
 		nodes, watched = s.runStalwart(loopback.Dir(t), nodes, sc.mode)
 	}
-	s.Site = site.New(t, options, nodes)
+	s.Site = site.New(t, options, nodes...)
 	if sc.wired {
 		s.wire()
 	}

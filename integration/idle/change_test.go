@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -89,24 +89,23 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	require.Slow(t)
 	require.Daemons(t)
 	require.HAProxy(t)
-	network, inside := netns.Enter(t)
-	if !inside {
+	c := site.Enter(t, cluster.Options{})
+	if c == nil {
 		return
 	}
 	const sessions, uploadSeconds = 200, 60
-	c := cluster.New(t, cluster.Options{Host: netns.Hub})
 	var nodes []cluster.Node
 	var ids []string
 	for i := range 10 {
 		ids = append(ids, fmt.Sprintf("node-%d", i+1))
-		n := dovecotNode(t, c, network, ids[i], func(d *filev1.DaemonConfig, _ *daemons.Instance, _ *netns.Host) { d.Process.Apply = nil })
+		n := gatedDovecot(c, ids[i])
 		n.Balancer = &filev1.BalancerConfig{Listen: n.Host + ":7403", Allow: []string{netns.Hub}}
 		n.Services = []cluster.Service{
 			{Name: "jmap", Port: 8080, Path: "/jmap"}, {Name: "webdav", Port: 8081, Path: "/dav"}, {Name: "smtp-inbound", Port: 25}, {Name: "smtp-outbound", Port: 2525},
 		}
 		nodes = append(nodes, n)
 	}
-	c.StartAgents(bound, nodes...)
+	c.Populate(nodes...)
 	preset := func(model string) string {
 		return c.File(model+".yaml", cluster.Run(t, "topology", "preset", model, "--nodes", "10").OK(t).Stdout)
 	}
@@ -128,7 +127,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	}
 
 	next := preset("service-specific")
-	first, stay := imapMoves(t, c, next)
+	first, stay := imapMoves(t, c.Cluster, next)
 	uploader, at := sessionOn(t, proxy, first)
 	message := append([]byte("Subject: slow\r\n\r\n"), bytes.Repeat([]byte("a line of the attachment\r\n"), 40_000)...)
 	uploaded := make(chan error, 1)

@@ -10,6 +10,7 @@ import (
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -18,11 +19,10 @@ func TestEveryDriverEndsQuietSessionsAndLetsAnUploadFinish(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
 	t.Parallel()
-	network, inside := netns.Enter(t)
-	if !inside {
+	c := site.Enter(t, cluster.Options{Members: 1, Heartbeat: time.Second / 2})
+	if c == nil {
 		return
 	}
-	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2})
 	var nodes []cluster.Node
 	for id, change := range map[string]func(*filev1.DaemonConfig, *daemons.Instance, *netns.Host){
 		"gate":  func(d *filev1.DaemonConfig, _ *daemons.Instance, _ *netns.Host) { d.Process.Apply = nil },
@@ -35,15 +35,17 @@ func TestEveryDriverEndsQuietSessionsAndLetsAnUploadFinish(t *testing.T) {
 			host.Run("sh", "-c", `"$0" start >/dev/null 2>&1`, i.Scripts().GetStart()[0])
 		},
 	} {
-		nodes = append(nodes, dovecotNode(t, c, network, id, change))
+		node, dovecot := c.AddDovecot(id)
+		change(node.Daemons[0], dovecot, c.Hosts[id])
+		nodes = append(nodes, node)
 	}
 	dovecots := len(nodes)
 	for _, id := range []string{"builtin", "stays"} {
-		host := network.Host()
-		t.Cleanup(host.Crash)
-		nodes = append(nodes, cluster.Node{ID: id, Host: host.Address, Within: host.Argv, Services: []cluster.Service{{Name: "imap", Port: 143}}})
+		node := c.AddHost(id)
+		node.Services = []cluster.Service{{Name: "imap", Port: 143}}
+		nodes = append(nodes, node)
 	}
-	c.StartAgents(bound, nodes...)
+	c.Populate(nodes...)
 	apply := func(name, size string) {
 		c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File(name+".yaml", "name: "+name+`
 policy: {drain_delay: 0s, max_moving: 100%}

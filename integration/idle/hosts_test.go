@@ -14,6 +14,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 	"roster/integration/rig/systemd"
 )
 
@@ -72,7 +73,7 @@ var printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
 
 func bootHosts(t *testing.T, network *netns.Network) *hosts {
 	s := &hosts{t: t, shared: loopback.Dir(t), booted: map[string]*systemd.Host{}, address: map[string]string{}}
-	s.here("sh", "-ec", "cd "+s.shared+"; chmod 755 .; install -d -o nobody mail")
+	site.Exec(s.t, "sh", "-ec", "cd "+s.shared+"; chmod 755 .; install -d -o nobody mail")
 	if err := accounts.WriteSQLite(s.shared, "/shared"); err != nil {
 		t.Fatal(err)
 	}
@@ -123,16 +124,6 @@ func bootHosts(t *testing.T, network *netns.Network) *hosts {
 func (s *hosts) sh(id, commands string) string {
 	s.t.Helper()
 	return s.booted[id].Run("env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin", "sh", "-ec", commands)
-}
-
-// here runs a program on this machine. It must succeed.
-func (s *hosts) here(argv ...string) string {
-	s.t.Helper()
-	out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput()
-	if err != nil {
-		s.t.Fatalf("%s: %v\n%s", strings.Join(argv, " "), err, out)
-	}
-	return string(out)
 }
 
 func (s *hosts) roster(args ...string) *exec.Cmd { return exec.Command(cluster.Binary(s.t), args...) }
@@ -195,7 +186,7 @@ func (s *hosts) ssh() string {
 
 // buildPackage makes a package whose installation restarts both daemons, as their own do.
 func (s *hosts) buildPackage(version string) {
-	s.here("sh", "-ec", `cd "$0"; mkdir -p p/DEBIAN
+	site.Exec(s.t, "sh", "-ec", `cd "$0"; mkdir -p p/DEBIAN
 		printf 'Package: mail-fix\nVersion: %s\nArchitecture: all\nMaintainer: test\nDescription: test\n' "$1" >p/DEBIAN/control
 		printf '#!/bin/sh\n[ -z "$2" ] || systemctl restart dovecot postfix\n' >p/DEBIAN/postinst
 		chmod 755 p/DEBIAN p/DEBIAN/postinst; dpkg-deb --build p "$1.deb"`, s.shared, version)

@@ -12,11 +12,11 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -34,19 +34,18 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	require.Slow(t)
 	require.Daemons(t)
 	require.HAProxy(t)
-	network, inside := netns.Enter(t)
-	if !inside {
+	c := site.Enter(t, cluster.Options{})
+	if c == nil {
 		return
 	}
-	c := cluster.New(t, cluster.Options{Host: netns.Hub})
 	var nodes []cluster.Node
 	for i := range 5 {
-		n := dovecotNode(t, c, network, fmt.Sprintf("node-%d", i+1), func(d *filev1.DaemonConfig, _ *daemons.Instance, _ *netns.Host) { d.Process.Apply = nil })
+		n := gatedDovecot(c, fmt.Sprintf("node-%d", i+1))
 		n.Balancer = &filev1.BalancerConfig{Listen: n.Host + ":7403", Allow: []string{netns.Hub}}
 		n.Services = []cluster.Service{{Name: "jmap", Port: 8080, Path: "/jmap"}}
 		nodes = append(nodes, n)
 	}
-	c.StartAgents(bound, nodes...)
+	c.Populate(nodes...)
 	c.CLI("topology", "apply", "-f", c.File("elastic.yaml", elastic), "--yes").OK(t)
 	before := readyNodes(c.Settled(bound, "elastic"))
 	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, "--bind", netns.Hub)

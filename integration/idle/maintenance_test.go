@@ -19,6 +19,7 @@ import (
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/proto/pause"
 )
 
@@ -43,7 +44,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	s.until("five nodes and three voters", func(now status) bool {
 		return len(now.Nodes) == 5 && len(now.Members) == 3 && now.Members[1].Voter && now.Members[2].Voter
 	})
-	s.here("sh", "-ec", `printf %s "$2" >"$1"; "$0" topology apply -f "$1" --yes`, cluster.Binary(t), filepath.Join(s.shared, "five.yaml"), maintainedTopology)
+	site.Exec(s.t, "sh", "-ec", `printf %s "$2" >"$1"; "$0" topology apply -f "$1" --yes`, cluster.Binary(t), filepath.Join(s.shared, "five.yaml"), maintainedTopology)
 	healthy := func(now status) bool { return now.State == "ok" && now.Settled }
 	s.until("all serve", healthy)
 	for _, id := range s.ids {

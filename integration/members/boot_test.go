@@ -63,7 +63,7 @@ func TestStatusShowsNoPastStateWhileMembersBoot(t *testing.T) {
 	require.Long(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	writeLongLog(ctx, t, clientOf(t, s.Cluster, s.Members...))
 	present, err := v1.NewClusterServiceClient(clientOf(t, s.Cluster, s.Members...)).GetStatus(ctx, &v1.GetStatusRequest{})

@@ -24,7 +24,7 @@ func gone(t *testing.T, m *cluster.Member) {
 
 func TestAMemberIsReplacedWhetherItLivesOrNot(t *testing.T) {
 	require.Long(t)
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))
 	w := s.writeTo("node-4")
@@ -74,7 +74,7 @@ func TestAMemberIsReplacedWhetherItLivesOrNot(t *testing.T) {
 }
 
 // refusedReplacements tries replacements that must be refused.
-func (s *site) refusedReplacements(old *cluster.Member) {
+func (s *fixture) refusedReplacements(old *cluster.Member) {
 	t := s.t
 	t.Helper()
 	result := s.Join(s.NewMember("member-8", nil), "--replace", "nobody")
@@ -91,7 +91,7 @@ func (s *site) refusedReplacements(old *cluster.Member) {
 
 func TestALeaderLeavesWhileWritesGoOn(t *testing.T) {
 	require.Long(t)
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))
 	w := s.writeTo("node-4")

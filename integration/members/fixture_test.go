@@ -13,6 +13,7 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/site"
 )
 
 const (
@@ -23,26 +24,24 @@ const (
 
 var services = []string{"imap", "jmap", "smtp-inbound", "webdav"}
 
-// site is a cluster with four mail hosts.
-type site struct {
-	*cluster.Cluster
-	t      *testing.T
-	nodes  []cluster.Node
-	agents []*cluster.Agent
-	pids   map[string]int
+// fixture is a cluster with four mail hosts.
+type fixture struct {
+	*site.Site
+	t    *testing.T
+	pids map[string]int
 	// first are the members at the start of the cluster.
 	first []*cluster.Member
 }
 
-func newSite(t *testing.T, members int) *site {
+func newFixture(t *testing.T, members int) *fixture {
 	t.Helper()
-	s := &site{Cluster: cluster.New(t, cluster.Options{Members: members, Heartbeat: heartbeat}), t: t, pids: map[string]int{}}
+	var nodes []cluster.Node
 	for i := range 4 {
-		s.nodes = append(s.nodes, cluster.Builtin(t, fmt.Sprintf("node-%d", i+1), "a", fmt.Sprintf("a%d", i%2+1), services...))
+		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("node-%d", i+1), "a", fmt.Sprintf("a%d", i%2+1), services...))
 	}
+	s := &fixture{Site: site.New(t, cluster.Options{Members: members, Heartbeat: heartbeat}, nodes...), t: t, pids: map[string]int{}}
 	s.first = slices.Clone(s.Members)
-	s.agents = s.StartAgents(bound, s.nodes...)
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		s.pids[a.Name] = a.PID()
 	}
 	return s
@@ -70,21 +69,14 @@ policy: {drain_delay: 0s, down_after: 10s, max_moving: 100%%}
 var floors = map[string]int{"imap": 2, "jmap": 2, "webdav": 2, "smtp-inbound": 2}
 
 // apply applies a topology and waits until it is in force and settled.
-func (s *site) apply(name, imap, rest string) *cluster.Status {
+func (s *fixture) apply(name, imap, rest string) *cluster.Status {
 	s.t.Helper()
 	return s.applyText(name, topologyOf(name, imap, rest))
 }
 
-func (s *site) applyText(name, text string) *cluster.Status {
+func (s *fixture) applyText(name, text string) *cluster.Status {
 	s.t.Helper()
-	file := s.File(name+".yaml", text)
-	cluster.Until(s.t, bound, "apply "+name, func() error {
-		// On a busy machine a node may be suspect for a moment.
-		if result := s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop"); result.Code != 0 {
-			return fmt.Errorf("%s", result)
-		}
-		return nil
-	})
+	s.Order(bound, "topology", "apply", "-f", s.File(name+".yaml", text), "--yes", "--allow-stop")
 	return s.Settled(bound, name)
 }
 
@@ -98,7 +90,7 @@ func sets(status *cluster.Status) map[string][]string {
 }
 
 // untilHealthy waits until the cluster is healthy under a topology and has this many voters.
-func (s *site) untilHealthy(what, topology string, votes int) *cluster.Status {
+func (s *fixture) untilHealthy(what, topology string, votes int) *cluster.Status {
 	s.t.Helper()
 	return s.Until(bound, what, func(status *cluster.Status) error {
 		voting := 0
@@ -122,7 +114,7 @@ func (s *site) untilHealthy(what, topology string, votes int) *cluster.Status {
 }
 
 // leads waits until status shows a leader.
-func (s *site) leads(what string) *cluster.Status {
+func (s *fixture) leads(what string) *cluster.Status {
 	s.t.Helper()
 	return s.Until(bound, what, func(status *cluster.Status) error {
 		if !slices.ContainsFunc(status.Members, func(m cluster.StatusMember) bool { return m.Leader }) {
@@ -134,9 +126,9 @@ func (s *site) leads(what string) *cluster.Status {
 
 // sameAgents fails the test if an agent was restarted, which would also restart its
 // services.
-func (s *site) sameAgents() {
+func (s *fixture) sameAgents() {
 	s.t.Helper()
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		if !a.Running() || a.PID() != s.pids[a.Name] {
 			s.t.Errorf("%s runs: %v, process %d, was %d", a.Name, a.Running(), a.PID(), s.pids[a.Name])
 		}
@@ -144,7 +136,7 @@ func (s *site) sameAgents() {
 }
 
 // epoch returns the epoch of the cluster.
-func (s *site) epoch() uint64 {
+func (s *fixture) epoch() uint64 {
 	s.t.Helper()
 	var status struct {
 		Epoch uint64 `json:"epoch"`
@@ -154,7 +146,7 @@ func (s *site) epoch() uint64 {
 }
 
 // loseForGood kills members and deletes their data folders.
-func (s *site) loseForGood(members ...*cluster.Member) {
+func (s *fixture) loseForGood(members ...*cluster.Member) {
 	s.t.Helper()
 	for _, m := range members {
 		m.Kill()
@@ -167,13 +159,13 @@ func (s *site) loseForGood(members ...*cluster.Member) {
 }
 
 // others returns all members except one.
-func (s *site) others(one *cluster.Member) []*cluster.Member {
+func (s *fixture) others(one *cluster.Member) []*cluster.Member {
 	return slices.DeleteFunc(slices.Clone(s.Members), func(m *cluster.Member) bool { return m == one })
 }
 
 // copyOf copies a member's data folder. The copy represents a host that comes back with
 // old data.
-func (s *site) copyOf(m *cluster.Member) string {
+func (s *fixture) copyOf(m *cluster.Member) string {
 	s.t.Helper()
 	to := filepath.Join(loopback.Dir(s.t), "copy")
 	if err := os.CopyFS(to, os.DirFS(m.Data)); err != nil {
@@ -183,7 +175,7 @@ func (s *site) copyOf(m *cluster.Member) string {
 }
 
 // grow joins and starts members, one after the other.
-func (s *site) grow(topology string, members ...*cluster.Member) {
+func (s *fixture) grow(topology string, members ...*cluster.Member) {
 	s.t.Helper()
 	for _, m := range members {
 		s.Join(m).OK(s.t)

@@ -19,7 +19,7 @@ import (
 
 // followers are the programs that run for long. Each has begun with only the first member.
 type followers struct {
-	*site
+	*fixture
 	renderer, verifier *cluster.Process
 	rendered           string
 	browser            *http.Client
@@ -28,8 +28,8 @@ type followers struct {
 	withContext []string
 }
 
-func startFollowers(s *site) *followers {
-	f := &followers{site: s, rendered: filepath.Join(s.Dir, "nginx.conf")}
+func startFollowers(s *fixture) *followers {
+	f := &followers{fixture: s, rendered: filepath.Join(s.Dir, "nginx.conf")}
 	f.renderer = s.Background("renderer", "endpoint", "render", "--watch", "--format", "nginx", "--out", f.rendered)
 	f.verifier = s.Background("verifier", "verify", "--watch", "--name", "office", "--interval", "1s", "--patience", "1s",
 		"--user", "probe@example.org", "--password-file", s.File("password", "test-word"))
@@ -102,7 +102,7 @@ func (f *followers) work(when string) {
 
 func TestProgramsThatRunForLongOutliveAllMembersThatTheyBeganWith(t *testing.T) {
 	require.Long(t)
-	s := newSite(t, 1)
+	s := newFixture(t, 1)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	f := startFollowers(s)
 	f.work("with the first member")

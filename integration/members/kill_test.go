@@ -29,11 +29,11 @@ func sessions(t *testing.T, a *cluster.Agent) []string {
 
 // reconnects kills a member. The agents with a session there must connect to other
 // members, and all other agents must keep their sessions.
-func (s *site) reconnects(what string, m *cluster.Member) {
+func (s *fixture) reconnects(what string, m *cluster.Member) {
 	s.t.Helper()
 	before := map[string][]string{}
 	at := 0
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		before[a.Name] = sessions(s.t, a)
 		if list := before[a.Name]; len(list) > 0 && list[len(list)-1] == m.Address {
 			at++
@@ -42,7 +42,7 @@ func (s *site) reconnects(what string, m *cluster.Member) {
 	begun := time.Now()
 	m.Kill()
 	cluster.Until(s.t, bound, what+": its agents are elsewhere", func() error {
-		for _, a := range s.agents {
+		for _, a := range s.Agents {
 			list := before[a.Name]
 			if len(list) == 0 || list[len(list)-1] != m.Address {
 				continue
@@ -55,7 +55,7 @@ func (s *site) reconnects(what string, m *cluster.Member) {
 		return nil
 	})
 	s.t.Logf("%s: %d agents had their session there; all were elsewhere %s later", what, at, time.Since(begun).Round(time.Millisecond))
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		list := before[a.Name]
 		if len(list) > 0 && list[len(list)-1] == m.Address {
 			continue
@@ -67,10 +67,10 @@ func (s *site) reconnects(what string, m *cluster.Member) {
 }
 
 // busiest returns the member with the most agent sessions.
-func (s *site) busiest(among []*cluster.Member) *cluster.Member {
+func (s *fixture) busiest(among []*cluster.Member) *cluster.Member {
 	s.t.Helper()
 	at := map[string]int{}
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		if list := sessions(s.t, a); len(list) > 0 {
 			at[list[len(list)-1]]++
 		}
@@ -80,7 +80,7 @@ func (s *site) busiest(among []*cluster.Member) *cluster.Member {
 
 func TestNoAcknowledgedWriteIsLostWhenAnyMemberIsKilled(t *testing.T) {
 	require.Real(t)
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))
 	// Each writer sends one request at a time. They use different members.

@@ -9,13 +9,14 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 // One host must not stop the other members, neither by an operator's command nor by a
 // copied data folder.
 func TestNoHostEndsAMajorityThatWorks(t *testing.T) {
 	require.Real(t)
-	s := &site{Cluster: cluster.New(t, cluster.Options{Members: 3}), t: t}
+	s := &fixture{Site: site.New(t, cluster.Options{Members: 3}), t: t}
 	stopped := s.others(s.Leader(bound))[0]
 	left := s.others(stopped)
 	file := filepath.Join(s.Dir, "roster.snapshot")

@@ -14,7 +14,7 @@ import (
 
 func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 	require.Slow(t)
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	before := s.untilHealthy("all is well", "first", 3)
 	epoch := s.epoch()
@@ -86,7 +86,7 @@ func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 }
 
 // noQuorum waits until the last member reports that there is no quorum.
-func (s *site) noQuorum(left *cluster.Member) {
+func (s *fixture) noQuorum(left *cluster.Member) {
 	s.t.Helper()
 	cluster.Until(s.t, bound, "status says that there is no quorum", func() error {
 		result := cluster.Run(s.t, append([]string{"status", "--member", left.Address}, s.UserFlags()...)...)
@@ -107,7 +107,7 @@ func (s *site) noQuorum(left *cluster.Member) {
 
 // oldMembersRefused starts the lost members with copies of their old data folders. Both must
 // stop with an instruction, and the recovered cluster must not change.
-func (s *site) oldMembersRefused(gone []*cluster.Member, kept map[*cluster.Member]string) {
+func (s *fixture) oldMembersRefused(gone []*cluster.Member, kept map[*cluster.Member]string) {
 	t := s.t
 	t.Helper()
 	value := s.label("node-4")

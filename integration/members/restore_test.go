@@ -15,9 +15,9 @@ import (
 )
 
 // addressOf returns the address of a service on a node.
-func (s *site) addressOf(node, service string) string {
+func (s *fixture) addressOf(node, service string) string {
 	s.t.Helper()
-	for _, n := range s.nodes {
+	for _, n := range s.Nodes {
 		for _, one := range n.Services {
 			if n.ID == node && one.Name == service {
 				return cluster.Targets(n)[slices.IndexFunc(n.Services, func(o cluster.Service) bool { return o.Name == service })].Address
@@ -30,7 +30,7 @@ func (s *site) addressOf(node, service string) string {
 
 // restoreAt restores a snapshot at the addresses of a lost member, and starts the new
 // member.
-func (s *site) restoreAt(lost *cluster.Member, file string) *cluster.Member {
+func (s *fixture) restoreAt(lost *cluster.Member, file string) *cluster.Member {
 	s.t.Helper()
 	m := s.NewMember(lost.Name, lost)
 	result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, m.Place()...)...).OK(s.t)
@@ -42,7 +42,7 @@ func (s *site) restoreAt(lost *cluster.Member, file string) *cluster.Member {
 
 func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 	require.Real(t)
-	s := newSite(t, 3)
+	s := newFixture(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	before := s.untilHealthy("all is well", "first", 3)
 	epoch := s.epoch()
@@ -94,14 +94,14 @@ func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 
 // oldPlace returns a member of the first group. New members use its addresses, since
 // the agents still know them.
-func (s *site) oldPlace(number int) *cluster.Member {
+func (s *fixture) oldPlace(number int) *cluster.Member {
 	return s.first[number-1]
 }
 
 // nothingStopped fails the test if an agent has stopped or drained a service.
-func (s *site) nothingStopped() {
+func (s *fixture) nothingStopped() {
 	s.t.Helper()
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		text, err := os.ReadFile(a.Log)
 		if err != nil {
 			s.t.Fatal(err)
@@ -116,7 +116,7 @@ func (s *site) nothingStopped() {
 
 // refusedRestores tries to restore damaged snapshots, and to restore into a folder that
 // is not empty.
-func (s *site) refusedRestores(file string) {
+func (s *fixture) refusedRestores(file string) {
 	t := s.t
 	whole, err := os.ReadFile(file)
 	if err != nil {
@@ -156,7 +156,7 @@ func (s *site) refusedRestores(file string) {
 
 func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 	require.Real(t)
-	s := newSite(t, 1)
+	s := newFixture(t, 1)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	file := filepath.Join(s.Dir, "roster.snapshot")
 	s.CLI("member", "snapshot", "save", file).OK(t)
@@ -164,7 +164,7 @@ func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 	s.apply("second", "node-[3-4]", "node-[1-2]")
 	s.untilHealthy("all is well", "second", 1)
 
-	watcher := cluster.Watch(t, cluster.Targets(s.nodes...), dialEvery, heartbeat)
+	watcher := cluster.Watch(t, cluster.Targets(s.Nodes...), dialEvery, heartbeat)
 	watcher.Floors(floors)
 	imap := mailclient.Hold(t, s.addressOf("node-3", "imap"))
 	lost := s.Members[0]

@@ -44,7 +44,7 @@ type writer struct {
 	longest      time.Duration
 }
 
-func (s *site) writeTo(node string) *writer {
+func (s *fixture) writeTo(node string) *writer {
 	s.t.Helper()
 	files := s.Certs("admin", "ann")
 	tls, err := identity.ClientTLS(identity.Files{CA: files.CA, Cert: files.Cert, Key: files.Key}, s.Name)
@@ -196,7 +196,7 @@ func (w *writer) end() (acked, sent int) {
 
 // kept fails the test unless the cluster has the last write: the newest acknowledged
 // one, or a newer one that got no answer.
-func (s *site) kept(w *writer) {
+func (s *fixture) kept(w *writer) {
 	s.t.Helper()
 	acked, sent := w.end()
 	label := s.label(w.node)
@@ -206,7 +206,7 @@ func (s *site) kept(w *writer) {
 }
 
 // label returns the value of the writer's label in the cluster.
-func (s *site) label(node string) string {
+func (s *fixture) label(node string) string {
 	s.t.Helper()
 	var got struct {
 		Node struct {

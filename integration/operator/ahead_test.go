@@ -38,7 +38,7 @@ func (s *fixture) restoreOlderMembers(older map[*cluster.Member]string) {
 	s.Leader(site.Bound)
 	s.untilReason("FIX_ADOPT_NODE")
 	var all []string
-	for _, n := range s.nodes {
+	for _, n := range s.Nodes {
 		all = append(all, n.ID)
 	}
 	s.UntilState("up", all...)
@@ -70,7 +70,7 @@ func (s *fixture) restoreOlderMembers(older map[*cluster.Member]string) {
 			}
 			continue
 		}
-		s.order("node", "adopt", id)
+		s.Order(site.Bound, "node", "adopt", id)
 		adopted++
 	}
 	if adopted == 0 {
@@ -79,7 +79,7 @@ func (s *fixture) restoreOlderMembers(older map[*cluster.Member]string) {
 	// In the older state, a node is drained.
 	for _, n := range s.mustStatus().Nodes {
 		if n.Drained {
-			s.order("node", "undrain", n.ID)
+			s.Order(site.Bound, "node", "undrain", n.ID)
 		}
 	}
 	s.settles("the older cluster's topology is true")

@@ -115,7 +115,7 @@ func (s *fixture) drainUnderTwoLeaders() {
 		return nil
 	})
 	dead.Start()
-	s.order("node", "undrain", leaves)
+	s.Order(site.Bound, "node", "undrain", leaves)
 	s.Until(site.Bound, leaves+" is free", func(status *cluster.Status) error {
 		if status.State != "ok" || !status.Settled {
 			return fmt.Errorf("%s: %s", status.State, status.Sentences.String())
@@ -138,7 +138,7 @@ func (s *fixture) drainCalledOff() {
 	s.CLI("node", "drain", stays, "--reason", "a mistake").OK(t)
 	dead := s.leaderDies() // the replacement may not have started yet
 	s.wanted(stays, "imap", "draining")
-	s.order("node", "undrain", stays)
+	s.Order(site.Bound, "node", "undrain", stays)
 	cluster.Until(t, site.Bound, "everything is as before", func() error { return s.Same(before, nil) })
 	dead.Start()
 	s.Until(site.Bound, "settled", func(status *cluster.Status) error {
@@ -177,7 +177,7 @@ func (s *fixture) drainThatAFloorBlocks() {
 	if err != nil || status.State == "floor_broken" || status.Settled {
 		t.Errorf("a drain that a floor blocks: %+v, %v", status, err)
 	}
-	s.order("node", "undrain", "node-4")
+	s.Order(site.Bound, "node", "undrain", "node-4")
 	s.Until(site.Bound, "settled", func(status *cluster.Status) error {
 		if status.State != "ok" || !status.Settled {
 			return fmt.Errorf("%s: %s", status.State, status.Sentences.String())

@@ -19,13 +19,12 @@ const heartbeat = time.Second
 // fixture is a site with its test.
 type fixture struct {
 	*site.Site
-	t     *testing.T
-	nodes []cluster.Node
+	t *testing.T
 }
 
 func newFixture(t *testing.T, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return &fixture{site.New(t, cluster.Options{Heartbeat: heartbeat}, nodes), t, nodes}
+	return &fixture{site.New(t, cluster.Options{Heartbeat: heartbeat}, nodes...), t}
 }
 
 // policy has timings that a test can wait for. Only replace_after is long, so that no
@@ -35,7 +34,7 @@ var policy = fmt.Sprintf("policy: {drain_delay: 0s, down_after: %s, return_after
 // node returns the node with an id.
 func (s *fixture) node(id string) cluster.Node {
 	s.t.Helper()
-	for _, n := range s.nodes {
+	for _, n := range s.Nodes {
 		if n.ID == id {
 			return n
 		}
@@ -54,18 +53,6 @@ func (s *fixture) address(node, service string) string {
 	}
 	s.t.Fatalf("there is no %s on %s", service, node)
 	return ""
-}
-
-// order runs a command until it succeeds. On a busy machine, a node may be suspect for
-// a moment.
-func (s *fixture) order(args ...string) {
-	s.t.Helper()
-	cluster.Until(s.t, site.Bound, strings.Join(args, " "), func() error {
-		if r := s.CLI(args...); r.Code != 0 {
-			return fmt.Errorf("%s", r)
-		}
-		return nil
-	})
 }
 
 // until waits until the assignments meet a condition.

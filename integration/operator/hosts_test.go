@@ -154,7 +154,7 @@ func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 		return nil
 	})
 	s.wanted(leaves, "imap", "")
-	s.order("node", "undrain", leaves)
+	s.Order(site.Bound, "node", "undrain", leaves)
 	s.settles("after the hosts' freezes")
 	s.Watcher.Repair(true)
 	return older
@@ -192,7 +192,7 @@ func (s *fixture) frozenNode() {
 	others = slices.DeleteFunc(others, func(id string) bool { return id == off })
 	file := s.File("second.yaml", hostsTopology("second", lastThree, strings.Join(others, `", "`)))
 	s.Watcher.Applied("second")
-	s.order("topology", "apply", "-f", file, "--yes", "--allow-stop")
+	s.Order(site.Bound, "topology", "apply", "-f", file, "--yes", "--allow-stop")
 	s.until("the others have moved", func(now []site.Assignment) error {
 		web, imap := site.NodesServing(now, "webdav"), site.NodesServing(now, "imap")
 		if !slices.Equal(web, others) || len(imap) != 4 || slices.ContainsFunc(now, func(d site.Assignment) bool { return d.Wanted != "serving" }) {

@@ -30,9 +30,9 @@ services:
 func TestWhatIsWrongIsRefusedInClearWordsAndChangesNothing(t *testing.T) {
 	require.Long(t)
 	t.Parallel()
-	s := &fixture{Site: site.New(t, cluster.Options{HTTP: true, Heartbeat: heartbeat}, []cluster.Node{
+	s := &fixture{Site: site.New(t, cluster.Options{HTTP: true, Heartbeat: heartbeat},
 		cluster.Builtin(t, "node-1", "a", "a1", "imap"), cluster.Builtin(t, "node-2", "a", "a2", "imap"),
-	}), t: t}
+	), t: t}
 	s.Apply("refusals", s.File("refusals.yaml", refusalsTopology+policy))
 	before := s.fingerprint()
 

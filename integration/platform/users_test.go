@@ -106,7 +106,7 @@ func (p *fixture) checkUsual(answers map[string]string) {
 func (p *fixture) staysFullInAMove(w *watcher, owner *platform.Host, want string) {
 	isOther := func(h *platform.Host) bool { return h != owner }
 	through, offers := p.Hosts[slices.IndexFunc(p.Hosts, isOther)], 0
-	p.UntilAccepted("node", "drain", owner.Name, "--deadline", "1s")
+	p.Order(platform.Bound, "node", "drain", owner.Name, "--deadline", "1s")
 	await.True(p.T, platform.Bound, "another node opens the full mailbox", func() bool {
 		offers++
 		if got := (visitor{through}).offer(accounts.Full, 100); got != want {
@@ -121,8 +121,8 @@ func (p *fixture) staysFullInAMove(w *watcher, owner *platform.Host, want string
 func (p *fixture) turnUsersOn() {
 	const pool = "name: platform\npools:\n- name: mail\n  all: true\n  services: [smtp-outbound, smtp-inbound, submission, imap, pop3, managesieve]\n"
 	p.AdoptWith("")
-	p.UntilAccepted("topology", "apply", "--yes", "-f", p.File("off.yaml", pool))
-	p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+	p.Order(platform.Bound, "topology", "apply", "--yes", "-f", p.File("off.yaml", pool))
+	p.Order(platform.Bound, append([]string{"node", "activate"}, p.Names()...)...)
 	var nodes []string
 	for _, h := range p.Hosts {
 		nodes = append(nodes, h.Net.Address)
@@ -153,6 +153,6 @@ func (p *fixture) turnUsersOn() {
 			h.Sh(strings.ReplaceAll(block.Text, "/usr/bin/roster", "/run/program"))
 		}
 	}
-	p.UntilAccepted("topology", "apply", "--yes", "--wait", "-f", on)
+	p.Order(platform.Bound, "topology", "apply", "--yes", "--wait", "-f", on)
 	cluster.Until(p.T, platform.Bound, "status is OK", p.StatusOK)
 }

@@ -74,7 +74,7 @@ func (p *fixture) applyModel(name string, pools ...string) {
 	for i, pool := range pools {
 		text += fmt.Sprintf("  - {name: pool-%d, %s}\n", i+1, pool)
 	}
-	p.UntilAccepted("topology", "apply", "--yes", "--allow-stop", "-f", p.File(name+".yaml", text))
+	p.Order(platform.Bound, "topology", "apply", "--yes", "--allow-stop", "-f", p.File(name+".yaml", text))
 }
 
 func TestVerifyPassesUnderEachModel(t *testing.T) {
@@ -91,7 +91,7 @@ func TestVerifyPassesUnderEachModel(t *testing.T) {
 	for i, model := range models {
 		p.applyModel(model.name, model.pools...)
 		if i == 0 {
-			p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+			p.Order(platform.Bound, append([]string{"node", "activate"}, p.Names()...)...)
 		}
 		p.Settled(2*platform.Bound, model.name)
 		before := p.probesConnections()

@@ -15,6 +15,7 @@ import (
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 const stepBound = 90 * time.Second
@@ -25,9 +26,9 @@ pools: [{name: mailbox, services: [imap], all: true}]
 policy: {drain_delay: 0s, down_after: 2m}
 `
 
-// site is a cluster with TLS, and one reader of the guide for each language.
-type site struct {
-	*cluster.Cluster
+// fixture is a cluster with TLS, and one reader of the guide for each language.
+type fixture struct {
+	*site.Site
 	t       *testing.T
 	readers []*reader
 	// imap has the addresses of mail-1, mail-2 and mail-3.
@@ -37,7 +38,7 @@ type site struct {
 func TestTheScriptsOfTheGuideGoOnWhenMembersFail(t *testing.T) {
 	require.Long(t)
 	require.ScriptTools(t)
-	s := newSite(t)
+	s := newFixture(t)
 
 	s.Members[0].Kill()
 	s.Leader(stepBound)
@@ -60,15 +61,15 @@ func TestTheScriptsOfTheGuideGoOnWhenMembersFail(t *testing.T) {
 	s.awaitAddresses(followers, s.imap)
 }
 
-func newSite(t *testing.T) *site {
-	s := &site{t: t, Cluster: cluster.New(t, cluster.Options{Validity: 90 * 24 * time.Hour})}
+func newFixture(t *testing.T) *fixture {
+	s := &fixture{t: t, Site: site.New(t, cluster.Options{Validity: 90 * 24 * time.Hour})}
 	var nodes []cluster.Node
 	for _, id := range []string{"mail-1", "mail-2", "mail-3"} {
 		n := cluster.Builtin(t, id, "a", "a1", "imap")
 		nodes = append(nodes, n)
 		s.imap = append(s.imap, net.JoinHostPort(loopback.Host, fmt.Sprint(n.Services[0].Port)))
 	}
-	s.StartAgents(stepBound, nodes...)
+	s.Populate(nodes...)
 	s.CLI("topology", "apply", "--yes", "--wait", "-f", s.File("first.yaml", "name: first"+unnamedTopology)).OK(t)
 	for _, language := range []string{"Shell", "Python", "Go"} {
 		s.readers = append(s.readers, newReader(t, s.Cluster, language))
@@ -77,7 +78,7 @@ func newSite(t *testing.T) *site {
 }
 
 // followGuide types the steps that end by themselves. Its topology must get the given revision.
-func (s *site) followGuide(r *reader, revision int) {
+func (s *fixture) followGuide(r *reader, revision int) {
 	t := s.t
 	cluster.Until(t, stepBound, "the status is that of the guide", func() error {
 		return r.start("Read the status").prints(r.block("Read the status", "text"))
@@ -101,7 +102,7 @@ func (s *site) followGuide(r *reader, revision int) {
 	s.undrain()
 }
 
-func (s *site) cancelDrain() {
+func (s *fixture) cancelDrain() {
 	session, drains := s.startHeldDrains()
 	defer session.Close()
 	s.undrain()
@@ -113,7 +114,7 @@ func (s *site) cancelDrain() {
 }
 
 // killMembersDuringDrain kills each member in turn, since a script may use any of them.
-func (s *site) killMembersDuringDrain(followers []*job) {
+func (s *fixture) killMembersDuringDrain(followers []*job) {
 	session, drains := s.startHeldDrains()
 	defer session.Close()
 	s.awaitAddresses(followers, s.imap[:2])
@@ -135,7 +136,7 @@ func (s *site) killMembersDuringDrain(followers []*job) {
 }
 
 // startHeldDrains returns when all scripts wait for mail-3. Its drain lasts as long as the session.
-func (s *site) startHeldDrains() (session *mailclient.IMAP, drains []*job) {
+func (s *fixture) startHeldDrains() (session *mailclient.IMAP, drains []*job) {
 	cluster.Until(s.t, stepBound, "mail-3 accepts a client", func() (err error) {
 		session, err = mailclient.Dialer{}.IMAP(s.imap[2])
 		return err
@@ -145,7 +146,7 @@ func (s *site) startHeldDrains() (session *mailclient.IMAP, drains []*job) {
 	return session, drains
 }
 
-func (s *site) undrain() {
+func (s *fixture) undrain() {
 	s.readers[0].start("Give the node back").wait().ok(s.t)
 	s.Until(stepBound, "all nodes serve", func(status *cluster.Status) error {
 		if ready := status.Ready()["imap"]; ready != len(s.imap) {
@@ -156,7 +157,7 @@ func (s *site) undrain() {
 }
 
 // restart returns when the member answers a read that needs the leader.
-func (s *site) restart(m *cluster.Member) {
+func (s *fixture) restart(m *cluster.Member) {
 	m.Start()
 	cluster.Until(s.t, stepBound, m.Name+" is back", func() error {
 		if r := s.CLI("node", "list", "--member", m.Address); r.Code != 0 {
@@ -166,20 +167,20 @@ func (s *site) restart(m *cluster.Member) {
 	})
 }
 
-func (s *site) startAll(heading string) (jobs []*job) {
+func (s *fixture) startAll(heading string) (jobs []*job) {
 	for _, r := range s.readers {
 		jobs = append(jobs, r.start(heading))
 	}
 	return jobs
 }
 
-func (s *site) awaitAddresses(followers []*job, addresses []string) {
+func (s *fixture) awaitAddresses(followers []*job, addresses []string) {
 	s.t.Helper()
 	line := "imap: " + strings.Join(slices.Sorted(slices.Values(addresses)), " ")
 	s.awaitAll(followers, "the last line is "+line, func(r result) bool { return strings.HasSuffix(r.stdout, line+"\n") })
 }
 
-func (s *site) awaitAll(jobs []*job, what string, holds func(result) bool) {
+func (s *fixture) awaitAll(jobs []*job, what string, holds func(result) bool) {
 	s.t.Helper()
 	cluster.Until(s.t, stepBound, what, func() error {
 		for _, j := range jobs {

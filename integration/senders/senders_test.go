@@ -38,7 +38,7 @@ pools: [{name: out, services: [smtp-outbound], count: 1, nodes: [mail-1]}]
 
 func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 	require.Long(t)
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}
@@ -81,7 +81,7 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 }
 
 // refuses checks that the mail of a node would bounce.
-func (s *site) refuses(node int, why string) {
+func (s *fixture) refuses(node int, why string) {
 	s.t.Helper()
 	client, err := mailclient.Dialer{Connect: s.nodes[node].host.Dial, Patience: bound}.SMTP(internet + ":25")
 	s.must(err)

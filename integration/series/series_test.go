@@ -16,6 +16,7 @@ import (
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 const (
@@ -26,31 +27,30 @@ const (
 
 func TestMain(m *testing.M) { cluster.Main(m) }
 
-// site has the nodes a and b. Each has its own copy of the program.
-type site struct {
-	*cluster.Cluster
-	t      *testing.T
-	dir    string
-	fake   []byte
-	agents map[string]*cluster.Agent
+// fixture has the nodes a and b. Each has its own copy of the program.
+type fixture struct {
+	*site.Site
+	t    *testing.T
+	dir  string
+	fake []byte
 }
 
-func (s *site) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *site) program(node string) string { return filepath.Join(s.dir, node, "stalwart") }
+func (s *fixture) program(node string) string { return filepath.Join(s.dir, node, "stalwart") }
 
 // install replaces the program of a node, as a package does.
-func (s *site) install(node, version string) {
+func (s *fixture) install(node, version string) {
 	s.must(os.WriteFile(s.program(node)+".new", fmt.Appendf(s.fake[:len(s.fake):len(s.fake)], "\nFAKE_VERSION=%s", version), 0o755))
 	s.must(os.Rename(s.program(node)+".new", s.program(node)))
 }
 
-func (s *site) processes(node string) (all []procfs.ID) {
+func (s *fixture) processes(node string) (all []procfs.ID) {
 	for _, id := range procfs.All() {
 		if line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", id.PID)); id.Program() == s.program(node) && strings.Contains(string(line), "--config") {
 			all = append(all, id)
@@ -59,7 +59,7 @@ func (s *site) processes(node string) (all []procfs.ID) {
 	return all
 }
 
-func (s *site) kill(node string) {
+func (s *fixture) kill(node string) {
 	for _, id := range s.processes(node) {
 		_ = syscall.Kill(id.PID, syscall.SIGKILL)
 		cluster.Until(s.t, bound, "it ends", func() error {
@@ -71,10 +71,10 @@ func (s *site) kill(node string) {
 	}
 }
 
-func newSite(t *testing.T, versions map[string]string) *site {
-	s := &site{t: t, dir: loopback.Dir(t), agents: map[string]*cluster.Agent{}}
+func newFixture(t *testing.T, versions map[string]string) *fixture {
+	s := &fixture{t: t, dir: loopback.Dir(t)}
 	t.Cleanup(func() { s.kill("a"); s.kill("b") }) // after the agents have ended
-	s.Cluster = cluster.New(t, cluster.Options{Members: 1, Plain: true, Heartbeat: time.Second / 2})
+	s.Site = site.New(t, cluster.Options{Members: 1, Plain: true, Heartbeat: time.Second / 2})
 	stalwart, err := program.Find(s.dir)
 	if s.must(err); stalwart.Real() {
 		t.Skip("this test needs two versions")
@@ -93,7 +93,7 @@ func newSite(t *testing.T, versions map[string]string) *site {
 			"     stalwart: {program: %s, config: %s, admin: admin, password_file: %s/password, management_port: %d, env: {FAKE_STORE: %[7]s/store}}}\n",
 			node, a.Data, s.Members[0].Address, port, s.program(node), config, s.dir, port+1), 0o600))
 		a.Start()
-		s.agents[node] = a
+		s.Agents[node] = a
 	}
 	s.Until(bound, "both register", func(status *cluster.Status) error {
 		if len(status.Nodes) < 2 {
@@ -107,7 +107,7 @@ func newSite(t *testing.T, versions map[string]string) *site {
 }
 
 // says waits until so many nodes are ready, and status has a sentence, if one is given.
-func (s *site) says(ready int, sentence ...string) *cluster.Status {
+func (s *fixture) says(ready int, sentence ...string) *cluster.Status {
 	s.t.Helper()
 	return s.Until(bound, fmt.Sprint(ready, " ready ", sentence), func(status *cluster.Status) error {
 		if status.Ready()["imap"] != ready || len(sentence) > 0 && !status.Sentences.Include(sentence[0], sentence[1:]...) {
@@ -117,7 +117,7 @@ func (s *site) says(ready int, sentence ...string) *cluster.Status {
 	})
 }
 
-func (s *site) stopped(node string) {
+func (s *fixture) stopped(node string) {
 	s.t.Helper()
 	if running := s.processes(node); len(running) > 0 {
 		s.t.Fatalf("Stalwart runs on %s: %v", node, running)
@@ -127,7 +127,7 @@ func (s *site) stopped(node string) {
 func TestOfTwoSeriesThatStartTogetherOneRuns(t *testing.T) {
 	require.Long(t)
 	t.Parallel()
-	s := newSite(t, map[string]string{"a": older, "b": newer})
+	s := newFixture(t, map[string]string{"a": older, "b": newer})
 	s.says(1, "SERIES_CONFLICT")
 	if n := len(s.processes("a")) + len(s.processes("b")); n != 1 {
 		t.Fatalf("%d processes run", n)
@@ -137,16 +137,16 @@ func TestOfTwoSeriesThatStartTogetherOneRuns(t *testing.T) {
 func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	require.Long(t)
 	t.Parallel()
-	s := newSite(t, map[string]string{"a": older, "b": "0.15.4"})
+	s := newFixture(t, map[string]string{"a": older, "b": "0.15.4"})
 	s.Settled(bound, "all")
 	if status := s.says(2, "DAEMON_VERSIONS", "stalwart"); status.State != "ok" {
 		t.Errorf("mixed versions make the state %s", status.State)
 	}
 
 	// The agent does not see the upgrade, and must still know what runs.
-	s.agents["a"].Kill()
+	s.Agents["a"].Kill()
 	s.install("a", newer)
-	s.agents["a"].Start()
+	s.Agents["a"].Start()
 	s.says(2, "NEEDS_RESTART", "a", newer)
 	t.Log(s.CLI("status"), s.CLI("node", "get", "a"))
 	s.kill("a")
@@ -157,9 +157,9 @@ func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	// Without members, only the series with the permit starts.
 	s.Members[0].Kill()
 	for _, node := range []string{"a", "b"} {
-		s.agents[node].Kill()
+		s.Agents[node].Kill()
 		s.kill(node)
-		s.agents[node].Start()
+		s.Agents[node].Start()
 	}
 	cluster.Until(t, bound, "b starts again", func() error {
 		if len(s.processes("b")) == 0 {

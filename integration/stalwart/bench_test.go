@@ -40,7 +40,7 @@ func TestBenchFaultsOfStalwart(t *testing.T) {
 	own := haproxy.Service{Name: "imap", Address: netns.Hub + ":10000", Servers: map[string]string{}, Check: haproxy.Careful("* OK"), LeastConn: true}
 	for _, n := range s.like {
 		id := n.GetId()
-		names, b.Agents, own.Servers[id] = append(names, id), append(b.Agents, s.agents[id]), s.hosts[id].Address+":143"
+		names, b.Agents, own.Servers[id] = append(names, id), append(b.Agents, s.Agents[id]), s.Hosts[id].Address+":143"
 	}
 	side := func(proxy *haproxy.Proxy, address string) outage.Side {
 		return outage.Side{

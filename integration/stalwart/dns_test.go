@@ -54,7 +54,7 @@ func changeBehindDNS(t *testing.T, nodes int, walk ...string) {
 		for service := range ports {
 			var want []string
 			for _, node := range status.Services[service].Nodes {
-				want = append(want, s.hosts[node].Address)
+				want = append(want, s.Hosts[node].Address)
 			}
 			slices.Sort(want)
 			cluster.Until(t, bound, "the secondary has the nodes of "+service, func() error {

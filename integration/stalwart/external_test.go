@@ -33,7 +33,7 @@ func (s *mailSite) cutDatabase(number int) (fix func()) {
 
 // loseDatabase begins a fault of the database for one node.
 func (s *mailSite) loseDatabase(number int, f fakestalwart.Fault) (fix func()) {
-	host := s.hosts[s.like[number-1].GetId()]
+	host := s.Hosts[s.like[number-1].GetId()]
 	if s.servers.Real() {
 		verdict := "reject with tcp reset"
 		if f == fakestalwart.DatabaseSilent {
@@ -69,7 +69,7 @@ func (s *mailSite) awaitReady(want int) {
 func (s *mailSite) awaitRefusal(node string, port int) {
 	s.t.Helper()
 	cluster.Until(s.t, bound, fmt.Sprint(node, " refuses clients at port ", port), func() error {
-		if err := dial(s.hosts[node], port); !errors.Is(err, syscall.ECONNREFUSED) {
+		if err := dial(s.Hosts[node], port); !errors.Is(err, syscall.ECONNREFUSED) {
 			return fmt.Errorf("a client gets %v", err) //nolint:errorlint // it may be nil
 		}
 		return nil
@@ -106,7 +106,7 @@ func superviseForeign(t *testing.T, drivers []string, tested ...int) *mailSite {
 pools: [{name: mail, services: [imap, jmap, smtp], all: true}]
 policy: {drain_delay: 1s, max_moving: 100%}
 `)).OK(t)
-	for node := range s.hosts {
+	for node := range s.Hosts {
 		s.awaitRefusal(node, ports["webdav"])
 	}
 	s.begin("unified")
@@ -130,7 +130,7 @@ policy: {drain_delay: 1s, max_moving: 100%}
 // drainForeign drains a node that has one session, and takes it back.
 func (s *mailSite) drainForeign(node, driver string) {
 	t, before := s.t, s.processes()[node]
-	session, err := net.Dial("tcp", net.JoinHostPort(s.hosts[node].Address, "143"))
+	session, err := net.Dial("tcp", net.JoinHostPort(s.Hosts[node].Address, "143"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,12 +157,12 @@ func (s *mailSite) drainForeign(node, driver string) {
 	s.CLI("node", "drain", node, "--wait").OK(t)
 	t.Logf("%s: the drain took %v", driver, time.Since(began).Round(time.Second/10))
 	s.awaitRefusal(node, 143)
-	s.hosts[node].Run("nft", "flush", "ruleset")
+	s.Hosts[node].Run("nft", "flush", "ruleset")
 	s.awaitRefusal(node, 143)
 	if now := s.processes()[node]; driver == "external" && !slices.Equal(now, before) || driver != "external" && len(now) > 0 {
 		t.Errorf("%s: the drained node has the processes %v, before %v", driver, now, before)
 	}
 	s.CLI("node", "undrain", node).OK(t)
 	s.settle("unified")
-	s.awaitReady(len(s.hosts))
+	s.awaitReady(len(s.Hosts))
 }

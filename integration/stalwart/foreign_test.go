@@ -29,7 +29,7 @@ const takenOver = "taken over"
 // changes the node's config, so that its agent adopts the process with this driver.
 func (s *mailSite) startForeign(n *cluster.Node, driver string) {
 	s.t.Helper()
-	d, host := n.Daemons[0], s.hosts[n.ID]
+	d, host := n.Daemons[0], s.Hosts[n.ID]
 	c := d.GetStalwart()
 	d.Driver, d.Stalwart = driver, &filev1.StalwartConfig{Admin: c.GetAdmin(), PasswordFile: c.GetPasswordFile(), Program: c.GetProgram()}
 	env := []string{"STALWART_HOSTNAME=" + c.GetHostname()}

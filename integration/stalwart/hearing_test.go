@@ -57,7 +57,7 @@ func startDeaf(t *testing.T, nodes int, before func(*pushSite)) (*pushSite, map[
 
 func (s *pushSite) expectCured(deaf map[string][]int) {
 	began := time.Now()
-	for range s.hosts { // each node's turn may take its time
+	for range s.Hosts { // each node's turn may take its time
 		s.awaitFewerOf(deaf)
 	}
 	s.awaitPart(checkpart.Hearing, "true")

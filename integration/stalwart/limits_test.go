@@ -41,7 +41,7 @@ func TestTheLimitOfConnectionsStopsAClientAndNoCheckOfHAProxy(t *testing.T) {
 	if status := s.settle("unified"); status.State != "ok" {
 		t.Errorf("the state is %s: %s", status.State, status.Sentences)
 	}
-	client := s.network.Host()
+	client := s.Network.Host()
 	await.True(t, bound, "a client reaches the limit", func() bool {
 		var greetings []*bufio.Reader
 		for range 12 {

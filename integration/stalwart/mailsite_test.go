@@ -18,6 +18,7 @@ import (
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
+	"roster/integration/rig/site"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -41,13 +42,10 @@ var paths = map[string]string{"jmap": "/jmap/session", "webdav": "/dav/cal"}
 
 // mailSite is a cluster with HAProxy in front of it. Each node runs one Stalwart.
 type mailSite struct {
-	*cluster.Cluster
+	*site.Site
 	t       *testing.T
-	network *netns.Network
 	servers *mailServers
 	like    []*v1.Node // the nodes for which presets are written
-	hosts   map[string]*netns.Host
-	agents  map[string]*cluster.Agent
 	proxy   *haproxy.Proxy
 	retries haproxy.Retries
 	preset  topology.PresetOptions
@@ -125,10 +123,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &mailSite{
-		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, network: network, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
-		preset: o.preset, hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
-	}
+	s := &mailSite{Site: site.On(t, network, cluster.Options{}), t: t, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries), preset: o.preset}
 	s.servers = newMailServers(t, s.Dir, o)
 	s.servers.purgeEvery = o.purgeEvery
 	if o.pop3 {
@@ -137,9 +132,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 	header := map[bool]v1.ProxyProtocol{true: v1.ProxyProtocol_PROXY_PROTOCOL_V2}[o.proxied]
 	var all []cluster.Node
 	for i, l := range s.like {
-		host := network.Host()
-		t.Cleanup(host.Crash)
-		s.hosts[l.GetId()] = host
+		node := s.AddHost(l.GetId())
 		services := []*filev1.ServiceConfig{{Name: "smtp-outbound"}}
 		if o.tasks {
 			services = append(services, &filev1.ServiceConfig{Name: "housekeeping"}, &filev1.ServiceConfig{Name: "indexing"})
@@ -147,16 +140,15 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		for _, name := range slices.Sorted(maps.Keys(ports)) {
 			port := ports[name]
 			services = append(services, &filev1.ServiceConfig{Name: name, Endpoints: []*filev1.EndpointConfig{
-				{Host: host.Address, Port: uint32(port), Path: paths[name], ProxyProtocol: header},
+				{Host: node.Host, Port: uint32(port), Path: paths[name], ProxyProtocol: header},
 			}})
 		}
-		all = append(all, cluster.Node{
-			ID: l.GetId(), Region: l.GetClaims().GetRegion(), Zone: l.GetClaims().GetZone(), Host: host.Address, Within: host.Argv,
-			Balancer: &filev1.BalancerConfig{Listen: ":7410", Allow: []string{netns.Hub}},
-			Daemons: []*filev1.DaemonConfig{{
-				Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
-			}},
-		})
+		node.Region, node.Zone = l.GetClaims().GetRegion(), l.GetClaims().GetZone()
+		node.Balancer = &filev1.BalancerConfig{Listen: ":7410", Allow: []string{netns.Hub}}
+		node.Daemons = []*filev1.DaemonConfig{{
+			Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
+		}}
+		all = append(all, node)
 		if o.node != nil {
 			o.node(&all[i])
 		}
@@ -164,9 +156,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 			s.startForeign(&all[i], o.drivers[i])
 		}
 	}
-	for i, a := range s.StartAgents(bound, all...) {
-		s.agents[all[i].ID] = a
-	}
+	s.Populate(all...)
 	return s
 }
 
@@ -214,7 +204,7 @@ func backend(service string) string {
 func (s *mailSite) processes() map[string][]int {
 	s.t.Helper()
 	all := make(map[string][]int)
-	for node, host := range s.hosts {
+	for node, host := range s.Hosts {
 		for _, id := range host.Processes() {
 			// Before a start of 0.16, the agent runs helpers with a random administrator.
 			if env, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id), "environ")); bytes.Contains(env, []byte("STALWART_RECOVERY_ADMIN=roster-")) {

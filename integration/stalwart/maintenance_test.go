@@ -23,7 +23,7 @@ func TestAMaintenanceWithoutACommandReplacesEveryStalwart(t *testing.T) {
 	if s == nil {
 		return
 	}
-	s.proxy.AwaitFullWeight("imap", slices.Collect(maps.Keys(s.hosts))...)
+	s.proxy.AwaitFullWeight("imap", slices.Collect(maps.Keys(s.Hosts))...)
 	waiting := newIdlers(t, s.proxy)
 	waiting.join(slices.Repeat(users, sessions/len(users))...)
 	before, clients, began := s.processes(), use(t, 0), time.Now()

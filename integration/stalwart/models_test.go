@@ -50,12 +50,12 @@ func changeModels(t *testing.T, nodes int, as string, walk ...string) {
 	sessions := newIdlers(t, s.proxy)
 	sessions.join(waiting[:12]...)
 	work := use(t, 0)
-	ids := slices.Sorted(maps.Keys(s.hosts))
+	ids := slices.Sorted(maps.Keys(s.Hosts))
 	for i, model := range walk[1:] {
 		began := time.Now()
 		s.begin(model)
 		// Another program reloads the firewall, which deletes Roster's rules.
-		s.hosts[ids[i%nodes]].Run("nft", "flush", "ruleset")
+		s.Hosts[ids[i%nodes]].Run("nft", "flush", "ruleset")
 		status := s.settle(model)
 		ended := sessions.endings()
 		for _, e := range ended {

@@ -80,7 +80,7 @@ func TestRestartKeepsTheFloors(t *testing.T) {
 		if protocol == "" {
 			protocol = service
 		}
-		for node, host := range s.hosts {
+		for node, host := range s.Hosts {
 			targets = append(targets, history.Target{
 				Node: node, Service: service, Address: net.JoinHostPort(host.Address, strconv.Itoa(port)), Protocol: protocol, Path: paths[service],
 			})

@@ -60,8 +60,8 @@ func TestANodeThatLosesItsPowerInAWriteStopsNoOther(t *testing.T) {
 	s.addWriters()
 	for _, dying := range s.like {
 		s.losePowerInAWrite(dying.GetId())
-		s.hosts[dying.GetId()].Run("ip", "link", "set", "eth0", "up")
-		s.agents[dying.GetId()].Start()
+		s.Hosts[dying.GetId()].Run("ip", "link", "set", "eth0", "up")
+		s.Agents[dying.GetId()].Start()
 		s.awaitReady(len(s.like))
 	}
 }
@@ -87,13 +87,13 @@ func (s *mailSite) addWriters() {
 // losePowerInAWrite switches a node off. No write on another node may fail, and no other node may
 // become sick. It returns once PostgreSQL has no transaction of the node left.
 func (s *mailSite) losePowerInAWrite(node string) {
-	host := s.hosts[node]
+	host := s.Hosts[node]
 	sessions := fmt.Sprintf("SELECT count(*) FROM pg_stat_activity WHERE client_addr = '%s'", host.Address)
 	const writes = 9 // the pool has ten connections, and the agent's check needs one
 	doomed := loginsAt(s.t, host, writes, writingUsers[0])
 	others := &writers{t: s.t}
 	defer others.stop()
-	for name, other := range s.hosts {
+	for name, other := range s.Hosts {
 		if name != node {
 			others.add(name, loginsAt(s.t, other, 1, writingUsers...))
 		}

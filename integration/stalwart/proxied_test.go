@@ -28,7 +28,7 @@ func TestBadLoginsThroughHAProxyBanOnlyTheirClient(t *testing.T) {
 	if s == nil {
 		return
 	}
-	guesser, other := s.network.Host(), s.network.Host()
+	guesser, other := s.Network.Host(), s.Network.Host()
 	for tries := 0; ; tries++ {
 		greeted, err := logIn(guesser, fmt.Sprintf("guess-%d@example.test", tries), "wrong")
 		if !greeted && tries >= 40 {

@@ -50,7 +50,7 @@ func newPushSite(t *testing.T, network *netns.Network, nodes int) *pushSite {
 // listPush adds the service to the config of each agent.
 func (s *pushSite) listPush() {
 	s.t.Helper()
-	for _, a := range s.agents {
+	for _, a := range s.Agents {
 		text, err := os.ReadFile(a.Config)
 		lines := strings.SplitAfter(string(text), "\n")
 		at := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, "smtp-outbound") })
@@ -61,7 +61,7 @@ func (s *pushSite) listPush() {
 		a.Stop()
 		a.Start()
 	}
-	for node := range s.agents {
+	for node := range s.Agents {
 		cluster.Until(s.t, bound, node+" has registered again", func() error {
 			var got struct {
 				Node struct {
@@ -142,7 +142,7 @@ func (s *pushSite) expectFrom(when, node string) {
 	})
 	want := map[string][]string{}
 	for _, user := range s.users {
-		want[user] = []string{s.hosts[node].Address}
+		want[user] = []string{s.Hosts[node].Address}
 	}
 	if got := s.pushes(); !reflect.DeepEqual(got, want) {
 		s.t.Fatalf("%s, pushes came from %v, want %v", when, got, want)
@@ -193,10 +193,10 @@ func TestEachPushArrivesOnceAlsoAfterItsNodeIsLost(t *testing.T) {
 	}
 	before := s.processes()
 	delete(before, first)
-	s.hosts[first].Crash()
+	s.Hosts[first].Crash()
 	second := s.expectOnce("after the loss", first)
 
-	s.agents[first].Start()
+	s.Agents[first].Start()
 	s.expectFrom("beside its stand-in", first)
 	s.settle("once")
 	third := s.expectOnce("after the return", "")

@@ -30,7 +30,7 @@ func TestARebootedNodeHasItsGateBeforeItsDaemon(t *testing.T) {
 	sessions.join(waiting...)
 
 	node := status.Services["imap"].Nodes[0]
-	host, agent := s.hosts[node], s.agents[node]
+	host, agent := s.Hosts[node], s.Agents[node]
 	var closed []int
 	for service, port := range ports {
 		if !slices.Contains(status.Services[service].Nodes, node) {

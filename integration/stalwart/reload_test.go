@@ -79,7 +79,7 @@ func TestStatusNamesTheSettingThatStopsAFailover(t *testing.T) {
 	}
 	s.awaitFirstFinding("ok")
 
-	s.hosts[sender].Crash()
+	s.Hosts[sender].Crash()
 	delete(processes, sender)
 	s.Until(bound, "a stand-in fails", func(now *cluster.Status) error {
 		if !now.Sentences.Include(reasons.ServiceNotReady, "smtp-outbound") {

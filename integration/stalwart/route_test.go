@@ -69,8 +69,8 @@ func TestWithTheManualsRouteOnlyTheSendingNodesSend(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := far.got(t, subjects); got[s.hosts[sender].Address] != len(subjects) {
-			t.Errorf("%s is %s, and the mail came from %v", sender, s.hosts[sender].Address, got)
+		if got := far.got(t, subjects); got[s.Hosts[sender].Address] != len(subjects) {
+			t.Errorf("%s is %s, and the mail came from %v", sender, s.Hosts[sender].Address, got)
 		}
 	}
 }

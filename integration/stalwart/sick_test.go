@@ -68,7 +68,7 @@ func TestASickNodeGetsNoClientsUnlessAllAreSick(t *testing.T) {
 	stop := logInOften(t)
 	fix, began := s.cutDatabase(2), time.Now()
 	cluster.Until(t, bound, "the sick node refuses clients", func() error {
-		if err := dial(s.hosts[sick], 143); !errors.Is(err, syscall.ECONNREFUSED) {
+		if err := dial(s.Hosts[sick], 143); !errors.Is(err, syscall.ECONNREFUSED) {
 			return fmt.Errorf("a client gets %v", err) //nolint:errorlint // it may be nil
 		}
 		return nil

@@ -61,7 +61,7 @@ func (s *mailSite) awaitPart(part, want string) {
 		if (status.State == "ok") != (want == "true") {
 			return fmt.Errorf("the state is %s", status.State)
 		}
-		for node := range s.hosts {
+		for node := range s.Hosts {
 			if is := s.partOf(node, part); is.Value != want {
 				return fmt.Errorf("%s has %v", node, is)
 			}

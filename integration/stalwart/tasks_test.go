@@ -150,7 +150,7 @@ func TestADrainThatCutsADeliverySaysSoAndLeavesAnEvent(t *testing.T) {
 	if err := submit(netns.Hub, "zoe@example.net", "stuck"); err != nil {
 		t.Fatal(err)
 	}
-	for id, host := range s.hosts {
+	for id, host := range s.Hosts {
 		if far.got(t, []string{"stuck"})[host.Address] > 0 {
 			node = id
 		}
@@ -175,7 +175,7 @@ func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 	if s == nil {
 		return
 	}
-	processes, sender := s.processes(), s.hosts[status.Services["smtp-outbound"].Nodes[0]].Address
+	processes, sender := s.processes(), s.Hosts[status.Services["smtp-outbound"].Nodes[0]].Address
 	s.awaitRunning("outboundMta", status.Services["smtp-outbound"].Nodes)
 	subjects := numbered("submitted", 40)
 	for some := range slices.Chunk(subjects, 5) {
@@ -190,7 +190,7 @@ func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 	// A process that began without the task would block after 1,024.
 	flood, began := numbered("inbound", map[bool]int{false: 1100, true: 3000}[s.servers.Real()]), time.Now()
 	for some := range slices.Chunk(flood, 10) {
-		c, err := otherServer.SMTP(net.JoinHostPort(s.hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
+		c, err := otherServer.SMTP(net.JoinHostPort(s.Hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,8 +235,8 @@ func (s *mailSite) awaitRunning(task string, nodes []string) {
 // purges returns how often each node has scheduled the purge of accounts.
 func (s *mailSite) purges() map[string]int {
 	all := map[string]int{}
-	for node := range s.hosts {
-		log, _ := os.ReadFile(filepath.Join(s.agents[node].Data, "daemons", "stalwart", "output.log"))
+	for node := range s.Hosts {
+		log, _ := os.ReadFile(filepath.Join(s.Agents[node].Data, "daemons", "stalwart", "output.log"))
 		if n := strings.Count(string(log), `"purgeAccounts"`); n > 0 {
 			all[node] = n
 		}
@@ -277,7 +277,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	if s == nil {
 		return
 	}
-	all, processes := slices.Sorted(maps.Keys(s.hosts)), s.processes()
+	all, processes := slices.Sorted(maps.Keys(s.Hosts)), s.processes()
 	s.awaitRunning("taskScheduler", all) // the topology names no task
 	s.finds("4001")
 
@@ -317,7 +317,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 
 	began := time.Now()
-	s.hosts[chores[0]].Crash()
+	s.Hosts[chores[0]].Crash()
 	var heir []string
 	s.Until(bound, "another node has housekeeping", func(now *cluster.Status) error {
 		if heir = slices.DeleteFunc(now.Services["housekeeping"].Nodes, func(id string) bool { return id == chores[0] }); len(heir) != 1 {

@@ -48,7 +48,7 @@ func (s *mailSite) upgrade() {
 		s.Leader(bound)
 	}
 	for _, n := range s.like {
-		a := s.agents[n.GetId()]
+		a := s.Agents[n.GetId()]
 		a.Stop()
 		a.Start()
 		s.AwaitAgents(bound, a)
@@ -133,7 +133,7 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	stop()
 
 	stop = s.staysOK()
-	for node := range s.hosts {
+	for node := range s.Hosts {
 		for _, part := range []string{checkpart.Hearing, checkpart.MemoryWrite, checkpart.StoreWrite} {
 			mayPass := node != onlyReads || part != checkpart.StoreWrite
 			cluster.Until(t, bound, fmt.Sprintf("%s has a result on %s", part, node), func() error {
@@ -153,7 +153,7 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	if ended := sessions.endings(); len(ended) > 0 {
 		t.Errorf("sessions have ended: %v", ended)
 	}
-	if now := s.processes(); !reflect.DeepEqual(now, processes) || len(now) != len(s.hosts) {
+	if now := s.processes(); !reflect.DeepEqual(now, processes) || len(now) != len(s.Hosts) {
 		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
 	}
 }

@@ -51,7 +51,7 @@ func startVerified(t *testing.T, model string, proxied bool) *verifiedSite {
 		return nil
 	}
 	flags := []string{"--user", ann, "--password-file", s.File("probe", password), "--tls-ca", caFile, "--tls-name", publicName}
-	return &verifiedSite{mailSite: s, office: s.network.Host(), flags: flags}
+	return &verifiedSite{mailSite: s, office: s.Network.Host(), flags: flags}
 }
 
 func useTLS(n *cluster.Node) {

@@ -60,7 +60,7 @@ func TestVerifyPassesUnderEachModelAndWithinTheDefaultLimits(t *testing.T) {
 	for range roundsOverLimit {
 		s.passesEverywhere("with the exemption", status)
 	}
-	s.reachesLimit("from another host", s.network.Host())
+	s.reachesLimit("from another host", s.Network.Host())
 	s.accountIs(before)
 }
 
@@ -141,7 +141,7 @@ func (s *verifiedSite) exemptOffice() {
 		}
 	}
 	script = strings.ReplaceAll(script, ":8080/", ":18080/") // JMAP has TLS at this site
-	s.hosts[s.like[0].GetId()].Run("sh", "-ec", own.Replace(script))
+	s.Hosts[s.like[0].GetId()].Run("sh", "-ec", own.Replace(script))
 	cluster.Until(s.t, bound, "the exemption is in force", func() error {
 		round := s.verify("after the recipe", s.office)
 		if round.Code == 1 {

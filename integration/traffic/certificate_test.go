@@ -26,7 +26,7 @@ func usual(imap, smtp *filev1.DaemonConfig) {
 }
 
 // withTLS gives both daemons the certificate in a folder. The agent must find the files itself.
-func (s *site) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
+func (s *fixture) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 	return func(imap, smtp *filev1.DaemonConfig) {
 		certificate, key := testcert.New(testcert.Month).Write(dir)
 		path := imap.GetProcess().GetArgv()[3]
@@ -51,7 +51,7 @@ func loginWithTLS(t *testing.T, address string) *mailclient.IMAP {
 
 func TestCertificatesOfDovecotAndPostfixExpireAndAreRenewed(t *testing.T) {
 	require.Real(t)
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}

@@ -30,7 +30,7 @@ func (n *node) ready(t *testing.T, service string) int {
 func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}
@@ -89,7 +89,7 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}

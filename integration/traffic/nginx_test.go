@@ -19,7 +19,7 @@ import (
 )
 
 // httpsCert returns a file with some certificate and its key.
-func (s *site) httpsCert() string {
+func (s *fixture) httpsCert() string {
 	s.t.Helper()
 	both, err := os.ReadFile(s.Admin().Cert)
 	must(s.t, err)
@@ -59,7 +59,7 @@ func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T
 	require.Long(t)
 	require.Nginx(t)
 	t.Parallel() // it waits most of the time
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}

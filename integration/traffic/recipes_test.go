@@ -33,11 +33,11 @@ func recipe(t *testing.T, page, text string) string {
 type balancerHost struct {
 	*systemd.Host
 	on *netns.Host
-	s  *site
+	s  *fixture
 }
 
 // bootBalancer boots the system in a folder. If root is empty, that is this machine's.
-func (s *site) bootBalancer(root string) balancerHost {
+func (s *fixture) bootBalancer(root string) balancerHost {
 	files := map[string]string{
 		"/usr/bin/roster": cluster.Binary(s.t), "/etc/haproxy/site.pem": s.httpsCert(),
 		"/usr/lib/systemd/system/roster-render.service": "../../scripts/packages/units/roster-render.service",
@@ -47,7 +47,7 @@ func (s *site) bootBalancer(root string) balancerHost {
 		must(s.t, err)
 		files[to] = string(text)
 	}
-	lb := balancerHost{on: s.network.Host(), s: s}
+	lb := balancerHost{on: s.Network.Host(), s: s}
 	if root == "" {
 		lb.Host = systemd.Boot(s.t, lb.on, files)
 	} else {
@@ -73,7 +73,7 @@ func TestTwoBalancersShareAnAddressOnDebian13(t *testing.T) {
 	require.Slow(t)
 	require.Debian(t)
 	root := systemd.Install(t, "trixie", "haproxy,keepalived,iproute2,nginx-light,libnginx-mod-stream")
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}
@@ -125,7 +125,7 @@ func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
 	if envoy == "" {
 		t.Skip("set ROSTER_TEST_ENVOY to the path of Envoy")
 	}
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}

@@ -17,7 +17,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	require.Systemd(t)
 	require.HAProxy(t)
 	t.Parallel() // it waits most of the time
-	s := newSite(t)
+	s := newFixture(t)
 	if s == nil {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // boot boots a container with the files below root and Roster's units.
-func (s *site) boot(root, name string) *host {
+func (s *fixture) boot(root, name string) *host {
 	s.t.Helper()
 	files := map[string]string{
 		"/etc/hosts":                          "127.0.0.1 localhost " + name + "\n",
@@ -21,7 +21,7 @@ func (s *site) boot(root, name string) *host {
 		must(s.t, err)
 		files["/usr/lib/systemd/system/"+unit] = string(text)
 	}
-	on := s.network.Host()
+	on := s.Network.Host()
 	system := systemd.BootSharing(s.t, root, s.shared, on, files, "console.service")
 	h := &host{t: s.t, name: name, address: on.Address, reboot: system.Reboot}
 	h.powerOff = func() {
@@ -34,9 +34,9 @@ func (s *site) boot(root, name string) *host {
 }
 
 // addContainer adds a host on which Dovecot runs, and no agent yet.
-func (s *site) addContainer(root string) *host { return s.addContainerAs(root, s.nextName()) }
+func (s *fixture) addContainer(root string) *host { return s.addContainerAs(root, s.nextName()) }
 
-func (s *site) addContainerAs(root, name string) *host {
+func (s *fixture) addContainerAs(root, name string) *host {
 	s.t.Helper()
 	h := s.boot(root, name)
 	s.configure(h, "maildir")
@@ -46,7 +46,7 @@ func (s *site) addContainerAs(root, name string) *host {
 }
 
 // addNodes adds containers with active agents.
-func (s *site) addNodes(root string, count int) {
+func (s *fixture) addNodes(root string, count int) {
 	s.t.Helper()
 	for range count {
 		h := s.addContainer(root)

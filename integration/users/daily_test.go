@@ -8,6 +8,7 @@ import (
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/integration/rig/systemd"
 )
 
@@ -17,11 +18,11 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 	for _, release := range []string{"bookworm", "trixie"} {
 		t.Run(release, func(t *testing.T) {
 			root := systemd.Install(t, release, "unattended-upgrades,"+dovecotPackages)
-			s := newSite(t, demand{users: 8})
+			s := newFixture(t, demand{users: 8})
 			if s == nil {
 				return
 			}
-			s.run("sqlite3", s.shared+"/users.db", "DELETE FROM users WHERE email NOT GLOB 'user[0-7]@*'")
+			site.Exec(s.t, "sqlite3", s.shared+"/users.db", "DELETE FROM users WHERE email NOT GLOB 'user[0-7]@*'")
 			s.addNodes(root, 2)
 			s.turnOn()
 			s.awaitOK()
@@ -38,23 +39,23 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 }
 
 // followDaily follows a section of the page on daily work.
-func (s *site) followDaily(section string) {
+func (s *fixture) followDaily(section string) {
 	s.t.Helper()
 	local := strings.NewReplacer("chgrp vmail", "chgrp nogroup", "vmail", "nobody", "ann@example.org", accounts.User(0))
 	for _, b := range manual.Guide(s.t, "mail-servers/dovecot-daily-work.md") {
 		if b.Text = local.Replace(b.Text); b.Section == section {
-			(&reader{site: s, rest: []manual.GuideBlock{b}}).followTo("")
+			(&reader{fixture: s, rest: []manual.GuideBlock{b}}).followTo("")
 		}
 	}
 }
 
 // forUsers returns a script that runs commands with $u for each user.
-func (s *site) forUsers(commands string) string {
+func (s *fixture) forUsers(commands string) string {
 	return fmt.Sprintf("for u in user{0..%d}@%s; do %s; done", s.users-1, accounts.Domain, commands)
 }
 
 // exposures checks the warnings for a config as the guide of 0.3.0 had it, and then hides the password.
-func (s *site) exposures(h *host) {
+func (s *fixture) exposures(h *host) {
 	out := h.sh("roster agent check -o json")
 	for _, code := range exposureCodes {
 		if !strings.Contains(out, code) {
@@ -69,7 +70,7 @@ func (s *site) exposures(h *host) {
 	}
 }
 
-func (s *site) nightlyJobs(h *host) {
+func (s *fixture) nightlyJobs(h *host) {
 	s.followDaily("Nightly jobs")
 	h.sh(s.forUsers(`doveadm mailbox create -u $u Trash; for box in Trash INBOX; do echo "Subject: $u" | doveadm save -u $u -m $box; done`))
 	has := func(count string) {
@@ -83,7 +84,7 @@ func (s *site) nightlyJobs(h *host) {
 	h.fails("/usr/local/sbin/each-user test {} != " + accounts.User(3))
 }
 
-func (s *site) backups(h, other *host) {
+func (s *fixture) backups(h, other *host) {
 	for _, n := range s.nodes {
 		n.sh("mkdir -p /shared/backup /mnt/backup; mount --bind /shared/backup /mnt/backup")
 	}
@@ -95,7 +96,7 @@ func (s *site) backups(h, other *host) {
 	h.fails(s.forUsers("doveadm backup -u $u maildir:/mnt/backup/mail/$u"))
 }
 
-func (s *site) certificateHook(h *host) {
+func (s *fixture) certificateHook(h *host) {
 	const hook = "/etc/letsencrypt/renewal-hooks/deploy/dovecot"
 	const servesFile = `test "$(openssl s_client -connect 127.0.0.1:993 </dev/null | openssl x509)" = "$(cat /etc/dovecot/private/dovecot.pem)"`
 	s.followDaily("Certificate hooks")
@@ -108,7 +109,7 @@ func (s *site) certificateHook(h *host) {
 	s.everyUserWorks(h)
 }
 
-func (s *site) otherAccounts(h *host) {
+func (s *fixture) otherAccounts(h *host) {
 	const asOwner = "cd /; runuser -u nobody -- "
 	h.sh(asOwner + "doveconf -nP >/root/seen; ! grep walnut /root/seen")
 	h.sh(asOwner + "doveadm pw -p secret")
@@ -140,7 +141,7 @@ echo 'deb [trusted=yes] copy:/srv/packages ./' >/etc/apt/sources.list
 echo 'Unattended-Upgrade { Origins-Pattern { "site=*"; }; OnlyOnACPower "false"; };' >/etc/apt/apt.conf.d/99test
 apt-get update`
 
-func (s *site) upgrades(h *host) {
+func (s *fixture) upgrades(h *host) {
 	s.followDaily("Unattended upgrades")
 	h.sh(twoPackages)
 	h.sh(`unattended-upgrade -v; test "$(dpkg-query -Wf '${Version}' dovecot-extra editor-extra)" = 12`)

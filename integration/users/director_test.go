@@ -53,7 +53,7 @@ func TestAClusterBehindADirectorTurnsItOnAndOffWithoutTwoWriters(t *testing.T) {
 	require.Slow(t)
 	require.Debian(t)
 	root := systemd.Install(t, "bookworm", dovecotPackages)
-	s := newSite(t, fullDemand)
+	s := newFixture(t, fullDemand)
 	if s == nil {
 		return
 	}

@@ -70,7 +70,7 @@ userdb sql {
 `
 
 // configure changes Debian's config of Dovecot to the platform's users on the shared store. It knows nothing of Roster.
-func (s *site) configure(h *host, format string) {
+func (s *fixture) configure(h *host, format string) {
 	s.t.Helper()
 	h.write("/etc/dovecot/conf.d/10-auth.conf", "!include "+databasesConf)
 	settings, user := settings23, "%u"
@@ -94,7 +94,7 @@ func (h *host) guard() {
 }
 
 // turnOn takes nodes with active agents to one node for each user, behind HAProxy.
-func (s *site) turnOn() {
+func (s *fixture) turnOn() {
 	s.t.Helper()
 	s.apply("")
 	for _, h := range s.nodes {

@@ -53,7 +53,7 @@ func (h *host) fails(script string) string {
 func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
 	require.Slow(t)
 	require.Fences(t)
-	s := newSite(t, smallDemand)
+	s := newFixture(t, smallDemand)
 	if s == nil {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, smallDemand, func(s *site, root string) {
+	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		s.addNodes(root, 3)
 		s.turnOn()
 		s.start(netns.Hub)
@@ -59,7 +59,7 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 }
 
 // editsStopNothing makes a harmful edit without a reload, and reloads one that puts no mailbox at risk.
-func (s *site) editsStopNothing(h *host) {
+func (s *fixture) editsStopNothing(h *host) {
 	names := func(code string) bool { return strings.Contains(s.CLI("status", "-o", "json").Stdout, code) }
 	warns := func(code string) {
 		s.await("status names "+code, func(status) bool { return names(code) && !names(reasons.NeedsReload) })
@@ -80,7 +80,7 @@ func (s *site) editsStopNothing(h *host) {
 }
 
 // refuses checks that a user gets only temporary errors through a node.
-func (s *site) refuses(through *host, user string) {
+func (s *fixture) refuses(through *host, user string) {
 	s.t.Helper()
 	if _, err := use(through.address, user, 5*time.Second); err == nil || strings.Contains(err.Error(), "AUTHENTICATIONFAILED") {
 		s.t.Errorf("the login of %s through %s must fail temporarily: %v", user, through.name, err)
@@ -92,7 +92,7 @@ func (s *site) refuses(through *host, user string) {
 
 func TestAHostThatBootsWithoutMembersOpensNoUser(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, smallDemand, func(s *site, root string) {
+	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		s.addNodes(root, 3)
 		s.turnOn()
 		s.start(netns.Hub)
@@ -127,7 +127,7 @@ func TestAHostThatBootsWithoutMembersOpensNoUser(t *testing.T) {
 	})
 }
 
-func (s *site) loseWithoutFence(h *host) {
+func (s *fixture) loseWithoutFence(h *host) {
 	s.t.Helper()
 	s.awaitOwners(s.nodes...)
 	if result := s.CLI("node", "fenced", h.name); result.Code == 0 {

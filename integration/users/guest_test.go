@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/integration/rig/netns"
+	"roster/integration/rig/site"
 )
 
 const (
@@ -40,13 +41,13 @@ type guest struct {
 }
 
 // bootGuest boots user-mode Linux with the files below root. Its changes to them outlast a power cut.
-func (s *site) bootGuest(root, name string, number int, options ...string) *guest {
+func (s *fixture) bootGuest(root, name string, number int, options ...string) *guest {
 	s.t.Helper()
 	dir := filepath.Join(s.Dir, name)
-	s.run("sh", "-ec", `mkdir "$0"; mount -t tmpfs none "$0"; cd "$0"; mkdir -p upper/shared work root
+	site.Exec(s.t, "sh", "-ec", `mkdir "$0"; mount -t tmpfs none "$0"; cd "$0"; mkdir -p upper/shared work root
 		mount -t overlay overlay -o "lowerdir=$1,upperdir=upper,workdir=work" root; mount --bind "$2" root/shared
 		ip tuntap add "$3" mode tap; ip link set "$3" master hub up`, dir, root, s.shared, name)
-	s.t.Cleanup(func() { s.run("umount", "--lazy", dir) })
+	s.t.Cleanup(func() { site.Exec(s.t, "umount", "--lazy", dir) })
 	must(s.t, os.WriteFile(dir+"/root/init", []byte(guestInit), 0o755))
 	log, err := os.Create(filepath.Join(s.shared, "log", name+".kernel"))
 	must(s.t, err)
@@ -77,7 +78,7 @@ func (s *site) bootGuest(root, name string, number int, options ...string) *gues
 
 // processor chooses one for a guest. Each of its system calls is a switch between two processes, which is
 // slow across processors.
-func (s *site) processor(number int) string {
+func (s *fixture) processor(number int) string {
 	var allowed unix.CPUSet
 	must(s.t, unix.SchedGetaffinity(0, &allowed))
 	var all []string
@@ -129,10 +130,10 @@ daemons:
 `
 
 // addGuests boots an NFS server with ext4, and three nodes with active agents that mount it.
-func (s *site) addGuests(root, format string) (guests []*guest, power *powerSwitch) {
+func (s *fixture) addGuests(root, format string) (guests []*guest, power *powerSwitch) {
 	s.t.Helper()
 	disk := filepath.Join(s.Dir, "disk")
-	s.run("truncate", "--size=1G", disk)
+	site.Exec(s.t, "truncate", "--size=1G", disk)
 	server := s.bootGuest(root, "nfs", 20, "ubdb="+disk)
 	server.sh(fmt.Sprintf(`mkfs.ext4 -q /dev/ubdb; mount -o nobarrier /dev/ubdb /srv; chmod 777 /srv
 		modprobe nfsd; mount -t nfsd nfsd /proc/fs/nfsd

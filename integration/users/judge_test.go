@@ -14,7 +14,7 @@ import (
 )
 
 // none fails the test if a list is not empty.
-func (s *site) none(what string, list []string) {
+func (s *fixture) none(what string, list []string) {
 	s.t.Helper()
 	if len(list) > 0 {
 		s.t.Errorf("%s: %s", what, examples(list))
@@ -26,14 +26,14 @@ func examples(list []string) string {
 }
 
 // start starts the clients, and waits until each idler has had the time to log in.
-func (s *site) start(front string) {
+func (s *fixture) start(front string) {
 	s.t.Helper()
 	s.load = startLoad(s.t.Context(), front, s.demand)
 	s.serve(s.idlers)
 }
 
 // serve waits for so many further messages.
-func (s *site) serve(messages int) {
+func (s *fixture) serve(messages int) {
 	s.t.Helper()
 	s.load.note(func(t *tally) { messages += t.accepted })
 	cluster.Until(s.t, bound, "messages are accepted", func() (err error) {
@@ -47,7 +47,7 @@ func (s *site) serve(messages int) {
 }
 
 // phase runs a step under load, and returns what its clients saw. No message may bounce.
-func (s *site) phase(name string, step func()) (seen tally) {
+func (s *fixture) phase(name string, step func()) (seen tally) {
 	s.t.Helper()
 	began := time.Now()
 	step()
@@ -60,7 +60,7 @@ func (s *site) phase(name string, step func()) (seen tally) {
 }
 
 // planned runs a step in which no login may fail, and no session may end without a goodbye.
-func (s *site) planned(name string, step func()) tally {
+func (s *fixture) planned(name string, step func()) tally {
 	s.t.Helper()
 	seen := s.phase(name, step)
 	s.none(name+": failed logins", seen.failedLogins)
@@ -69,7 +69,7 @@ func (s *site) planned(name string, step func()) tally {
 }
 
 // draining is like planned. But as in any drain, drain_timeout cuts the idlers that came in through that node.
-func (s *site) draining(name string, step func()) tally {
+func (s *fixture) draining(name string, step func()) tally {
 	s.t.Helper()
 	seen := s.phase(name, step)
 	s.none(name+": failed logins", seen.failedLogins)
@@ -79,19 +79,19 @@ func (s *site) draining(name string, step func()) tally {
 }
 
 // outage runs a step in which a host fails. That host may have stored a message without saying so.
-func (s *site) outage(name string, step func()) {
+func (s *fixture) outage(name string, step func()) {
 	s.t.Helper()
 	s.excused = append(s.excused, s.phase(name, step).unanswered...)
 }
 
-func (s *site) stop() {
+func (s *fixture) stop() {
 	s.t.Helper()
 	s.phase("the end", s.load.end)
 	s.load.running.Wait()
 }
 
 // judge ends the load, and checks the mailboxes, the watcher and Dovecot's logs.
-func (s *site) judge() {
+func (s *fixture) judge() {
 	s.t.Helper()
 	s.stop()
 	faults, extra := s.load.audit(s.load.front)
@@ -111,7 +111,7 @@ var damaged = regexp.MustCompile(`(?im)^.*(corrupt|broken (file|index|mail|physi
 	`reappeared|stale (nfs )?file|uidvalidity changed|indexid|synchronization error|panic:).*`)
 
 // damage returns the lines in which a Dovecot complains about its files.
-func (s *site) damage() (lines []string) {
+func (s *fixture) damage() (lines []string) {
 	s.t.Helper()
 	for _, h := range s.nodes {
 		text, err := os.ReadFile(filepath.Join(s.shared, "log", h.name+".dovecot"))
@@ -124,7 +124,7 @@ func (s *site) damage() (lines []string) {
 }
 
 // everyUserWorks opens each mailbox, through these nodes in turn.
-func (s *site) everyUserWorks(through ...*host) {
+func (s *fixture) everyUserWorks(through ...*host) {
 	s.t.Helper()
 	for i := range s.users {
 		_, err := use(through[i%len(through)].address, accounts.User(i), patience)
@@ -133,7 +133,7 @@ func (s *site) everyUserWorks(through ...*host) {
 }
 
 // awaitUsers waits until each of these users has changed a mailbox through a node.
-func (s *site) awaitUsers(through *host, users []string) {
+func (s *fixture) awaitUsers(through *host, users []string) {
 	s.t.Helper()
 	for _, user := range users {
 		cluster.Until(s.t, bound, user+" is back", func() error {
@@ -151,7 +151,7 @@ func (s *site) awaitUsers(through *host, users []string) {
 
 // awaitIdlers waits until all idlers are on these hosts. An idler sends nothing, so it logs in again
 // only if its connection to a lost host was closed.
-func (s *site) awaitIdlers(hosts ...*host) {
+func (s *fixture) awaitIdlers(hosts ...*host) {
 	s.t.Helper()
 	cluster.Until(s.t, patience, "all idlers have a session", func() error {
 		var open []string
@@ -168,7 +168,7 @@ func (s *site) awaitIdlers(hosts ...*host) {
 }
 
 // usersOn returns the users that a host has open. There must be some.
-func (s *site) usersOn(h *host) (users []string) {
+func (s *fixture) usersOn(h *host) (users []string) {
 	s.t.Helper()
 	cluster.Until(s.t, bound, h.name+" has users", func() error {
 		lines, err := h.ask(patience, "/open", "")

@@ -16,12 +16,12 @@ import (
 var nfsDemand = demand{users: 24, idlers: 12, pause: time.Second, most: 10}
 
 // onNFS runs a test for each format of mailboxes.
-func onNFS(t *testing.T, test func(*site, []*guest, *powerSwitch)) {
+func onNFS(t *testing.T, test func(*fixture, []*guest, *powerSwitch)) {
 	require.Debian(t)
 	root := systemd.Install(t, "bookworm", guestPackages)
 	for _, format := range []string{"maildir", "mdbox"} {
 		t.Run(format, func(t *testing.T) {
-			if s := newSite(t, nfsDemand); s != nil {
+			if s := newFixture(t, nfsDemand); s != nil {
 				guests, power := s.addGuests(root, format)
 				test(s, guests, power)
 			}
@@ -33,7 +33,7 @@ func onNFS(t *testing.T, test func(*site, []*guest, *powerSwitch)) {
 // it is only printed.
 func TestWithoutTheKeyUsersAreOnTwoHostsOfNFS(t *testing.T) {
 	require.Soak(t)
-	onNFS(t, func(s *site, _ []*guest, _ *powerSwitch) {
+	onNFS(t, func(s *fixture, _ []*guest, _ *powerSwitch) {
 		s.apply("")
 		s.balance()
 		s.start(netns.Hub)
@@ -52,7 +52,7 @@ func TestWithoutTheKeyUsersAreOnTwoHostsOfNFS(t *testing.T) {
 
 func TestMailboxesOnNFSOutliveMovesAndLostHosts(t *testing.T) {
 	require.Slow(t)
-	onNFS(t, func(s *site, guests []*guest, power *powerSwitch) {
+	onNFS(t, func(s *fixture, guests []*guest, power *powerSwitch) {
 		s.turnOn()
 		s.start(netns.Hub)
 		s.planned("a node is cut off from the members", func() { s.cutOff(s.nodes[1]) })
@@ -77,20 +77,20 @@ func TestMailboxesOnNFSOutliveMovesAndLostHosts(t *testing.T) {
 }
 
 // cutOff drops the packets between a node and the members for a while. Its users must stay there.
-func (s *site) cutOff(h *host) {
+func (s *fixture) cutOff(h *host) {
 	s.t.Helper()
 	_, port, err := net.SplitHostPort(s.Members[0].Address)
 	must(s.t, err)
-	s.network.Cut(port, &netns.Host{Address: h.address})
+	s.Network.Cut(port, &netns.Host{Address: h.address})
 	s.await("it is down", func(st status) bool { return st.down[h.name] })
 	s.keepsItsGroups(h, 15*time.Second)
 	s.everyUserWorks(s.nodes...)
-	s.network.Fix(port, &netns.Host{Address: h.address})
+	s.Network.Fix(port, &netns.Host{Address: h.address})
 	s.await("it is back", func(st status) bool { return !st.down[h.name] && st.Settled })
 }
 
 // freeze stops a host for longer than its lease, while no fence works.
-func (s *site) freeze(g *guest, power *powerSwitch) {
+func (s *fixture) freeze(g *guest, power *powerSwitch) {
 	s.t.Helper()
 	users := s.usersOn(g.host)
 	power.broken.Store(true)
@@ -109,7 +109,7 @@ func (s *site) freeze(g *guest, power *powerSwitch) {
 }
 
 // cutPower powers the last node off, while it has a lock on the index of a user.
-func (s *site) cutPower(h *host) {
+func (s *fixture) cutPower(h *host) {
 	s.t.Helper()
 	users := s.usersOn(h)
 	// Dovecot holds its locks only for moments. On NFS, flock takes the same kind of lock.
@@ -121,7 +121,7 @@ func (s *site) cutPower(h *host) {
 	s.everyUserWorks(s.nodes[:2]...)
 }
 
-func (s *site) keepsItsGroups(h *host, d time.Duration) {
+func (s *fixture) keepsItsGroups(h *host, d time.Duration) {
 	s.t.Helper()
 	cluster.HoldsFor(s.t, d, h.name+" keeps its groups", func() error {
 		st, err := s.status()

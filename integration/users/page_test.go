@@ -10,6 +10,7 @@ import (
 
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/integration/rig/systemd"
 )
 
@@ -17,7 +18,7 @@ func TestThePageLeadsToTheFirstFailover(t *testing.T) {
 	require.Long(t)
 	require.Systemd(t)
 	t.Parallel() // it waits most of the time
-	if s := newSite(t, smallDemand); s != nil {
+	if s := newFixture(t, smallDemand); s != nil {
 		followPage(s, "/")
 	}
 }
@@ -26,7 +27,7 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 	require.Slow(t)
 	require.Debian(t)
 	root := systemd.Install(t, "trixie", dovecotPackages)
-	if s := newSite(t, smallDemand); s != nil {
+	if s := newFixture(t, smallDemand); s != nil {
 		followPage(s, root)
 	}
 }
@@ -40,14 +41,14 @@ const adminContext = `current: mail
 contexts: [{name: mail, members: ["%s"], ca: /shared/ca.pem, cert: /shared/certificate.pem, key: /shared/certificate.pem}]
 `
 
-func followPage(s *site, root string) {
+func followPage(s *fixture, root string) {
 	for range 3 {
 		s.addContainer(root)
 	}
 	power := s.powerSwitch(fenceAgent)
-	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
+	site.Exec(s.t, "cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
-	r := &reader{site: s, rest: manual.Guide(s.t, page)}
+	r := &reader{fixture: s, rest: manual.Guide(s.t, page)}
 	// The site has its member already. Package platform follows the part on quota.
 	r.rest = slices.DeleteFunc(r.rest, func(b manual.GuideBlock) bool {
 		return b.Section == "Start the members" || b.Section == "If Postfix asks quota-status"
@@ -106,7 +107,7 @@ func followPage(s *site, root string) {
 
 // reader follows the page from its top.
 type reader struct {
-	*site
+	*fixture
 	rest  []manual.GuideBlock
 	token string
 	// lost is the host that is off. newAddresses are those that the nodes have come to trust.

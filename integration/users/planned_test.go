@@ -16,12 +16,12 @@ var (
 )
 
 // onBothVersions runs a test with the Dovecots of Debian 12 and 13. root has the files of a host.
-func onBothVersions(t *testing.T, d demand, test func(s *site, root string), prepare ...func(*site)) {
+func onBothVersions(t *testing.T, d demand, test func(s *fixture, root string), prepare ...func(*fixture)) {
 	require.Debian(t)
 	for _, release := range []string{"bookworm", "trixie"} {
 		t.Run(release, func(t *testing.T) {
 			root := systemd.Install(t, release, dovecotPackages)
-			if s := newSite(t, d, prepare...); s != nil {
+			if s := newFixture(t, d, prepare...); s != nil {
 				test(s, root)
 			}
 		})
@@ -30,7 +30,7 @@ func onBothVersions(t *testing.T, d demand, test func(s *site, root string), pre
 
 const dovecotPackages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-sqlite,iproute2"
 
-func (s *site) drain(h *host, others ...*host) {
+func (s *fixture) drain(h *host, others ...*host) {
 	s.t.Helper()
 	countStarts := "grep -c 'master: .* starting up' /shared/log/" + h.name + ".dovecot"
 	before := h.sh(countStarts)
@@ -46,7 +46,7 @@ func (s *site) drain(h *host, others ...*host) {
 
 func TestNoLoginFailsInADrainANewNodeAndAMaintenance(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, fullDemand, func(s *site, root string) {
+	onBothVersions(t, fullDemand, func(s *fixture, root string) {
 		s.addNodes(root, 4)
 		s.turnOn()
 		s.start(netns.Hub)
@@ -73,7 +73,7 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 	require.Long(t)
 	require.Systemd(t)
 	t.Parallel() // it waits most of the time
-	s := newSite(t, smallDemand)
+	s := newFixture(t, smallDemand)
 	if s == nil {
 		return
 	}
@@ -103,7 +103,7 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 
 func TestADovecotThatHangsInADrainIsNoticed(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, smallDemand, func(s *site, root string) {
+	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		s.addNodes(root, 3)
 		s.turnOn()
 		s.start(netns.Hub)
@@ -136,7 +136,7 @@ func TestADovecotThatHangsInADrainIsNoticed(t *testing.T) {
 
 func TestWithoutTheKeyTheWatcherSeesUsersOnTwoHosts(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, smallDemand, func(s *site, root string) {
+	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		s.addNodes(root, 2)
 		s.apply("")
 		s.balance()

@@ -15,13 +15,13 @@ import (
 // exposureCodes are the warnings of `roster agent check` that the guide avoids.
 var exposureCodes = []string{"PEER_PORTS_OPEN", "TRUSTS_OTHER_HOSTS", "DOVEADM_PASSWORD_READABLE"}
 
-func (s *site) awaitInStatus(text string) {
+func (s *fixture) awaitInStatus(text string) {
 	s.t.Helper()
 	s.await("status has "+text, func(status) bool { return strings.Contains(s.CLI("status", "-o", "json").Stdout, text) })
 }
 
 // refusesStrangers checks that the balancer's address reaches none of the peer ports that are in use.
-func (s *site) refusesStrangers(h *host) {
+func (s *fixture) refusesStrangers(h *host) {
 	s.t.Helper()
 	for _, port := range []int{7430, 7431, 7434, 7435} {
 		h.until("exec 3<>/dev/tcp/" + h.address + "/" + strconv.Itoa(port))
@@ -36,7 +36,7 @@ func (s *site) refusesStrangers(h *host) {
 }
 
 // checkProtection checks a node that has followed the guide.
-func (s *site) checkProtection(h *host, power *powerSwitch) {
+func (s *fixture) checkProtection(h *host, power *powerSwitch) {
 	s.t.Helper()
 	s.refusesStrangers(h)
 	out := h.sh("roster agent check -o json; roster status -o json")
@@ -53,7 +53,7 @@ func (s *site) checkProtection(h *host, power *powerSwitch) {
 func TestABrokenFenceIsFoundAndThePortsStayProtected(t *testing.T) {
 	require.Slow(t)
 	require.Systemd(t)
-	s := newSite(t, smallDemand)
+	s := newFixture(t, smallDemand)
 	if s == nil {
 		return
 	}

@@ -7,14 +7,15 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 // Users move in each mixed state: between old and new agents, and between Dovecots that have loaded
 // the old and the new include.
 func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 	require.Slow(t)
-	onBothVersions(t, smallDemand, func(s *site, root string) {
-		s.run("install", s.current, s.shared+"/bin/current")
+	onBothVersions(t, smallDemand, func(s *fixture, root string) {
+		site.Exec(s.t, "install", s.current, s.shared+"/bin/current")
 		s.addNodes(root, 3)
 		s.turnOn()
 		s.start(netns.Hub)
@@ -44,21 +45,21 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 }
 
 // fromRelease makes a site begin with a release.
-func fromRelease(version string) func(*site) {
-	return func(s *site) {
+func fromRelease(version string) func(*fixture) {
+	return func(s *fixture) {
 		s.current = cluster.Binary(s.t)
 		old, _ := cluster.Release(s.t, "../..", version)
 		s.t.Setenv("ROSTER_BINARY", old)
 	}
 }
 
-func (s *site) awaitOK() {
+func (s *fixture) awaitOK() {
 	s.t.Helper()
 	s.await("status is OK", func(st status) bool { return st.State == "ok" && st.Settled })
 }
 
 // upgrade replaces the agent of a host. Its Dovecot must run on, and no client may notice.
-func (s *site) upgrade(h *host) {
+func (s *fixture) upgrade(h *host) {
 	s.t.Helper()
 	const process = "systemctl show -P MainPID dovecot"
 	before := h.sh(process)
@@ -75,7 +76,7 @@ func (s *site) upgrade(h *host) {
 	}
 }
 
-func (s *site) moveAwayAndBack(h *host, others ...*host) {
+func (s *fixture) moveAwayAndBack(h *host, others ...*host) {
 	s.t.Helper()
 	s.draining("a drain of "+h.name, func() { s.drain(h, others...) })
 	s.planned("the return of "+h.name, func() {

@@ -10,7 +10,7 @@ import (
 func TestAMoveOfTheVerifiersAccountFailsNoRound(t *testing.T) {
 	require.Slow(t)
 	require.Systemd(t)
-	s := newSite(t, smallDemand)
+	s := newFixture(t, smallDemand)
 	if s == nil {
 		return
 	}

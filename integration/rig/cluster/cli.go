@@ -107,6 +107,18 @@ func (c *Cluster) CLI(args ...string) Result {
 	return RunWith(c.t, c.environment(), args...)
 }
 
+// Order repeats a command until it succeeds. Members refuse some commands before the first reports
+// have arrived, and on a busy machine a node may be suspect for a moment.
+func (c *Cluster) Order(bound time.Duration, args ...string) {
+	c.t.Helper()
+	Until(c.t, bound, "the command succeeds", func() error {
+		if result := c.CLI(args...); result.Code != 0 {
+			return errors.New(result.String())
+		}
+		return nil
+	})
+}
+
 // CLIOf is like CLI with another build of roster.
 func (c *Cluster) CLIOf(program string, args ...string) Result {
 	c.t.Helper()

@@ -32,6 +32,7 @@ import (
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
 //go:embed scripts
@@ -127,7 +128,7 @@ func New(t *testing.T, options Options) *Platform {
 			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), options.Configure, script("start"))
 		})
 	}
-	p.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})
+	p.Cluster = site.On(t, network, site.OwnAuthority()).Cluster
 	p.Must(starting.Wait())
 	return p
 }

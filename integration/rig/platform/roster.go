@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -73,21 +72,10 @@ func (p *Platform) AdoptWith(edit string) {
 func (p *Platform) Serve() {
 	p.T.Helper()
 	file := p.File("platform.yaml", "name: platform\npools: [{name: mail, all: true, services: [smtp-outbound, "+strings.Join(Services(), ", ")+"]}]\n")
-	p.UntilAccepted("topology", "apply", "--yes", "-f", file)
-	p.UntilAccepted(append([]string{"node", "activate"}, p.Names()...)...)
+	p.Order(Bound, "topology", "apply", "--yes", "-f", file)
+	p.Order(Bound, append([]string{"node", "activate"}, p.Names()...)...)
 	p.Settled(Bound, "platform")
 	cluster.Until(p.T, Bound, "status is OK", p.StatusOK)
-}
-
-// UntilAccepted repeats a command that members refuse before the first checks have ended.
-func (p *Platform) UntilAccepted(args ...string) {
-	p.T.Helper()
-	cluster.Until(p.T, Bound, "the command is accepted", func() error {
-		if result := p.CLI(args...); result.Code != 0 {
-			return errors.New(result.String())
-		}
-		return nil
-	})
 }
 
 // Balance starts HAProxy with the rendered config, and waits until it uses all nodes.

@@ -1,7 +1,11 @@
-// Package site has what several tests of whole clusters need: mail hosts, a checker that watches
-// them, timings that a test can wait for, and functions that read the assignments. It uses only the
-// binary and its commands, and must not know what a test checks. A Site belongs to one test, whose
-// goroutines may all call its methods.
+// Package site is the way to make a cluster with mail hosts for a test. It also has a checker that
+// watches them, timings that a test can wait for, and functions that read the assignments. It uses
+// only the binary and its commands, and must not know what a test checks.
+//
+// New makes a site on loopback. Enter makes one in its own network, where AddHost gives each node
+// a host. Populate starts the agents. A suite embeds a Site, and adds only its own daemons.
+//
+// A Site belongs to one test. Only the test's own goroutine may add hosts and nodes.
 package site
 
 import (
@@ -13,6 +17,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/netns"
 )
 
 // These timings are as short as a topology allows, so that a test can wait for each of
@@ -38,26 +43,35 @@ type Site struct {
 	t    *testing.T
 	beat time.Duration
 
-	// Agents has the agent of each node.
+	// Network is nil on loopback. Hosts has those of AddHost, by node.
+	Network *netns.Network
+	Hosts   map[string]*netns.Host
+	// Nodes are those of Populate, in their order. Agents has the agent of each node.
+	Nodes   []cluster.Node
 	Agents  map[string]*cluster.Agent
 	Watcher *cluster.Watcher
 	Events  *cluster.Events
 }
 
 // New starts members and one agent for each node, and waits until all nodes are up.
-func New(t *testing.T, options cluster.Options, nodes []cluster.Node) *Site {
+func New(t *testing.T, options cluster.Options, nodes ...cluster.Node) *Site {
 	t.Helper()
-	s := &Site{Cluster: cluster.New(t, options), t: t, beat: options.Heartbeat, Agents: map[string]*cluster.Agent{}}
-	s.beat = cmp.Or(s.beat, Heartbeat)
-	s.Populate(nodes)
+	s := &Site{
+		Cluster: cluster.New(t, options), t: t, beat: cmp.Or(options.Heartbeat, Heartbeat),
+		Hosts: map[string]*netns.Host{}, Agents: map[string]*cluster.Agent{},
+	}
+	if len(nodes) > 0 {
+		s.Populate(nodes...)
+	}
 	return s
 }
 
-// Populate starts one agent for each node and waits until all nodes are up.
-func (s *Site) Populate(nodes []cluster.Node) {
+// Populate starts one agent for each node and waits until these nodes are up.
+func (s *Site) Populate(nodes ...cluster.Node) {
 	s.t.Helper()
-	for i, a := range s.StartAgents(Bound, nodes...) {
-		s.Agents[nodes[i].ID] = a
+	s.Nodes = append(s.Nodes, nodes...)
+	for _, a := range s.StartAgents(Bound, nodes...) {
+		s.Agents[a.Node.ID] = a
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -28,12 +29,11 @@ const (
 	imapFront  = netns.Hub + ":143"
 )
 
-// site is a cluster whose nodes are added one by one. Its balancer is at netns.Hub.
-type site struct {
-	*cluster.Cluster
-	t       *testing.T
-	network *netns.Network
-	nodes   []*node
+// fixture is a cluster whose nodes are added one by one. Its balancer is at netns.Hub.
+type fixture struct {
+	*site.Site
+	t     *testing.T
+	nodes []*node
 }
 
 type node struct {
@@ -42,15 +42,15 @@ type node struct {
 	dovecot, smtp *daemons.Instance
 }
 
-// newSite returns nil in the test's own process, which runs the test again in its own network.
-func newSite(t *testing.T) *site {
+// newFixture returns nil in the test's own process, which runs the test again in its own network.
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	require.Daemons(t)
-	network, inside := netns.Enter(t)
-	if !inside {
+	s := site.Enter(t, site.OwnAuthority())
+	if s == nil {
 		return nil
 	}
-	return &site{Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour}), t: t, network: network}
+	return &fixture{Site: s, t: t}
 }
 
 func must(t *testing.T, err error) {
@@ -83,12 +83,12 @@ DavLockDB DIR/lock
 
 // add starts a node with Dovecot, Postfix, Apache for WebDAV, and the built-in JMAP server.
 // Dovecot has no gate. The functions change the configs of Dovecot and Postfix.
-func (s *site) add(region string, changes ...func(imap, smtp *filev1.DaemonConfig)) *node {
+func (s *fixture) add(region string, changes ...func(imap, smtp *filev1.DaemonConfig)) *node {
 	t := s.t
 	t.Helper()
 	id := fmt.Sprintf("mail-%d", len(s.nodes)+1)
-	n := &node{host: s.network.Host()}
-	t.Cleanup(n.host.Crash)
+	config := s.AddHost(id)
+	n := &node{host: s.Hosts[id]}
 	var err error
 	n.dovecot, err = daemons.Dovecot(filepath.Join(s.Dir, id+"-imap"), id+"-imap", n.host.Address, 143)
 	must(t, err)
@@ -109,18 +109,18 @@ func (s *site) add(region string, changes ...func(imap, smtp *filev1.DaemonConfi
 	for _, change := range changes {
 		change(imap, smtp)
 	}
-	n.Agent = s.StartAgents(bound, cluster.Node{
-		ID: id, Region: region, Host: n.host.Address, Within: n.host.Argv,
-		Balancer: &filev1.BalancerConfig{Listen: n.host.Address + ":7410", Allow: []string{netns.Hub + "/24"}},
-		Services: []cluster.Service{{Name: "jmap", Port: 8080, Path: "/jmap"}},
-		Daemons:  []*filev1.DaemonConfig{imap, smtp, apache},
-	})[0]
+	config.Region = region
+	config.Balancer = &filev1.BalancerConfig{Listen: n.host.Address + ":7410", Allow: []string{netns.Hub + "/24"}}
+	config.Services = []cluster.Service{{Name: "jmap", Port: 8080, Path: "/jmap"}}
+	config.Daemons = []*filev1.DaemonConfig{imap, smtp, apache}
+	s.Populate(config)
+	n.Agent = s.Agents[id]
 	s.nodes = append(s.nodes, n)
 	return n
 }
 
 // apply applies a topology with these pools, and waits until it has settled.
-func (s *site) apply(name, pools string) *cluster.Status {
+func (s *fixture) apply(name, pools string) *cluster.Status {
 	s.t.Helper()
 	file := s.File(name+".yaml", "name: "+name+"\npolicy: {drain_delay: 2s, max_moving: 100%}\npools: ["+pools+"]\n")
 	s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(s.t)

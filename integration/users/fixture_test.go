@@ -20,14 +20,14 @@ import (
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 )
 
-// site is a cluster with Dovecots on one store. Members, balancer and clients are at netns.Hub.
-type site struct {
-	*cluster.Cluster
+// fixture is a cluster with Dovecots on one store. Members, balancer and clients are at netns.Hub.
+type fixture struct {
+	*site.Site
 	demand
-	t       *testing.T
-	network *netns.Network
+	t *testing.T
 	// shared is the folder that all hosts see as /shared.
 	shared  string
 	nodes   []*host
@@ -40,9 +40,9 @@ type site struct {
 	current string
 }
 
-// newSite returns nil in the test's own process, which runs the test again in its own network.
+// newFixture returns nil in the test's own process, which runs the test again in its own network.
 // prepare runs before the member starts.
-func newSite(t *testing.T, d demand, prepare ...func(*site)) *site {
+func newFixture(t *testing.T, d demand, prepare ...func(*fixture)) *fixture {
 	t.Helper()
 	require.HAProxy(t)
 	require.Daemons(t)
@@ -50,24 +50,22 @@ func newSite(t *testing.T, d demand, prepare ...func(*site)) *site {
 	if !inside {
 		return nil
 	}
-	s := &site{demand: d, t: t, network: network, watcher: &watcher{visits: map[string][]*visit{}}}
-	// A bridge takes the lowest address of its ports, so a new host could cut the others off.
-	s.run("ip", "link", "set", "hub", "address", "02:00:00:00:00:01")
+	s := &fixture{demand: d, t: t, watcher: &watcher{visits: map[string][]*visit{}}}
 	for _, step := range prepare {
 		step(s)
 	}
-	s.Cluster = cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour})
+	s.Site = site.On(t, network, site.OwnAuthority())
 	s.shared = filepath.Join(s.Dir, "shared")
 	self, err := os.Executable()
 	must(t, err)
-	s.run("install", "-D", self, s.shared+"/bin/console")
-	s.run("install", cluster.Binary(t), s.shared+"/bin/roster")
-	s.run("install", "-d", "-m", "777", s.shared+"/mail", s.shared+"/log")
+	site.Exec(s.t, "install", "-D", self, s.shared+"/bin/console")
+	site.Exec(s.t, "install", cluster.Binary(t), s.shared+"/bin/roster")
+	site.Exec(s.t, "install", "-d", "-m", "777", s.shared+"/mail", s.shared+"/log")
 	must(t, accounts.WriteSQLite(s.shared, "/shared"))
 	// On a disk, each fsync would wait for the writes of other tests.
-	s.run("mount", "-t", "tmpfs", "-o", "mode=777", "none", s.shared+"/mail")
+	site.Exec(s.t, "mount", "-t", "tmpfs", "-o", "mode=777", "none", s.shared+"/mail")
 	t.Cleanup(func() {
-		s.run("umount", "--lazy", s.shared+"/mail")
+		site.Exec(s.t, "umount", "--lazy", s.shared+"/mail")
 		if t.Failed() {
 			out, _ := exec.Command("sh", "-c", `cd "$0"/log; for f in *; do grep -Hv Info: $f | tail -n 12; done`, s.shared).Output()
 			t.Logf("ends of the logs in %s:\n%s", s.shared, out)
@@ -76,17 +74,10 @@ func newSite(t *testing.T, d demand, prepare ...func(*site)) *site {
 	return s
 }
 
-func (s *site) run(argv ...string) {
-	s.t.Helper()
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
-		s.t.Fatalf("%s: %v\n%s", strings.Join(argv, " "), err, out)
-	}
-}
-
-func (s *site) nextName() string { return fmt.Sprintf("mail-%d", len(s.nodes)+1) }
+func (s *fixture) nextName() string { return fmt.Sprintf("mail-%d", len(s.nodes)+1) }
 
 // watch adds a host to the nodes, and lets the watcher look at it.
-func (s *site) watch(h *host, pause time.Duration) {
+func (s *fixture) watch(h *host, pause time.Duration) {
 	s.nodes = append(s.nodes, h)
 	var running sync.WaitGroup
 	running.Go(func() { s.watcher.watch(s.t.Context(), h, pause) })
@@ -94,18 +85,13 @@ func (s *site) watch(h *host, pause time.Duration) {
 }
 
 // must repeats a command until it succeeds, since the report that it needs may still be on its way.
-func (s *site) must(args ...string) {
+func (s *fixture) must(args ...string) {
 	s.t.Helper()
-	await.Within(s.t, patience, time.Second, "a command succeeds", func() error {
-		if result := s.CLI(args...); result.Code != 0 {
-			return fmt.Errorf("%s", result)
-		}
-		return nil
-	})
+	s.Order(patience, args...)
 }
 
 // topology returns the command that applies a pool of all nodes so far. users may be empty.
-func (s *site) topology(users string) []string {
+func (s *fixture) topology(users string) []string {
 	if users != "" {
 		users = ", users: " + users
 	}
@@ -117,14 +103,14 @@ policy: {drain_delay: 2s, return_after: 10s}
 	return []string{"topology", "apply", "-f", file, "--yes"}
 }
 
-func (s *site) apply(users string) {
+func (s *fixture) apply(users string) {
 	s.t.Helper()
 	s.must(s.topology(users)...)
 	s.Settled(bound, "mail")
 }
 
 // balance starts HAProxy with the rendered config.
-func (s *site) balance() {
+func (s *fixture) balance() {
 	s.t.Helper()
 	s.proxy = haproxy.Follow(s.t, s.Background, haproxy.AsRendered, "--bind", netns.Hub, "--port", "lmtp=24")
 	s.proxy.Await("imap", names(s.nodes)...)
@@ -152,7 +138,7 @@ type status struct {
 	down   map[string]bool
 }
 
-func (s *site) status() (st status, err error) {
+func (s *fixture) status() (st status, err error) {
 	var list struct {
 		Nodes []struct {
 			ID, State string
@@ -170,7 +156,7 @@ func (s *site) status() (st status, err error) {
 	return st, err
 }
 
-func (s *site) await(what string, holds func(status) bool) {
+func (s *fixture) await(what string, holds func(status) bool) {
 	s.t.Helper()
 	err := await.Holds(bound, time.Second, func() error {
 		st, err := s.status()
@@ -185,7 +171,7 @@ func (s *site) await(what string, holds func(status) bool) {
 }
 
 // awaitOwners waits until these nodes share all groups evenly.
-func (s *site) awaitOwners(owners ...*host) {
+func (s *fixture) awaitOwners(owners ...*host) {
 	s.t.Helper()
 	s.await(fmt.Sprint(names(owners), " have all groups"), func(st status) bool {
 		sum := 0
@@ -200,7 +186,7 @@ func (s *site) awaitOwners(owners ...*host) {
 }
 
 // long runs a command that takes minutes.
-func (s *site) long(args ...string) {
+func (s *fixture) long(args ...string) {
 	s.t.Helper()
 	p := s.Background(args[0], args...)
 	await.True(s.t, 3*bound, strings.Join(args, " "), func() bool { return !p.Running() })
@@ -232,7 +218,7 @@ func (h *host) installSwitch(path string) {
 }
 
 // powerSwitch serves switchOff for the nodes so far, and installs that script on them.
-func (s *site) powerSwitch(path string) *powerSwitch {
+func (s *fixture) powerSwitch(path string) *powerSwitch {
 	s.t.Helper()
 	p, nodes := &powerSwitch{}, slices.Clone(s.nodes)
 	mux := http.NewServeMux()

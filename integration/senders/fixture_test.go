@@ -18,6 +18,7 @@ import (
 	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/site"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -58,34 +59,34 @@ type node struct {
 	postfix *daemons.Instance
 }
 
-// site has four nodes that can send. front gives its mail to the first one that answers.
-type site struct {
-	*cluster.Cluster
+// fixture has four nodes that can send. front gives its mail to the first one that answers.
+type fixture struct {
+	*site.Site
 	t               *testing.T
 	nodes           map[int]node
 	front, receiver *daemons.Instance
 }
 
-// newSite returns nil in the test's own process, which runs the test again in its own network.
-func newSite(t *testing.T) *site {
+// newFixture returns nil in the test's own process, which runs the test again in its own network.
+func newFixture(t *testing.T) *fixture {
 	require.Daemons(t)
 	require.NameServers(t)
-	network, inside := netns.Enter(t)
-	if !inside {
+	entered := site.Enter(t, site.OwnAuthority())
+	if entered == nil {
 		return nil
 	}
-	s := &site{Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour}), t: t, nodes: map[int]node{}}
-	s.run("ip", "address", "add", internet+"/24", "dev", "hub")
+	s := &fixture{Site: entered, t: t, nodes: map[int]node{}}
+	site.Exec(s.t, "ip", "address", "add", internet+"/24", "dev", "hub")
 	resolver := s.File("resolv.conf", "nameserver "+internet+"\n")
 	s.must(os.Chmod(resolver, 0o644))
-	s.run("mount", "--bind", resolver, "/etc/resolv.conf") // the test has its own mounts
+	site.Exec(s.t, "mount", "--bind", resolver, "/etc/resolv.conf") // the test has its own mounts
 	s.start("knotd", "-c", s.File("knot.conf", strings.ReplaceAll(knotConf, "DIR", s.Dir)))
 	s.publish(records)
 	s.Members[0].Replace(cluster.Binary(t), "--dns-listen", "127.0.0.1:5300", "--dns-allow-transfer", "127.0.0.1", "--dns-notify", "127.0.0.1")
 	s.Leader(bound)
 	var relays []string
 	for number := 1; number <= 4; number++ {
-		s.add(number, network.Host())
+		s.add(number)
 		relays = append(relays, "["+s.nodes[number].host.Address+"]:2525")
 	}
 	var err error
@@ -96,34 +97,36 @@ func newSite(t *testing.T) *site {
 	s.configure(s.receiver, "smtpd_peername_lookup=yes", "unknown_client_reject_code=550",
 		"smtpd_recipient_restrictions=reject_unknown_client_hostname, check_policy_service inet:"+s.serveSPF())
 	for _, i := range []*daemons.Instance{s.front, s.receiver} {
-		s.run("postfix", "-c", i.Dir, "check")
+		site.Exec(s.t, "postfix", "-c", i.Dir, "check")
 		s.start(i.Command.GetArgv()...)
 	}
 	return s
 }
 
 // add starts a node. Its agent must find the address from the route, and ignore /etc/hosts.
-func (s *site) add(number int, host *netns.Host) {
+func (s *fixture) add(number int) {
 	id, address := fmt.Sprint("mail-", number), fmt.Sprint("192.0.2.1", number)
-	s.t.Cleanup(host.Crash)
+	sender := s.AddHost(id)
+	host := s.Hosts[id]
 	host.Run("ip", "address", "add", address+"/24", "dev", "eth0")
 	host.Run("ip", "route", "add", "default", "via", internet)
 	postfix, err := daemons.Outbound(filepath.Join(s.Dir, id+"-out"), id, host.Address, 2525, "")
 	s.must(err)
 	s.configure(postfix, "inet_interfaces=all", "smtp_dns_support_level=enabled")
-	s.run("postfix", "-c", postfix.Dir, "check") // creates the queue
+	site.Exec(s.t, "postfix", "-c", postfix.Dir, "check") // creates the queue
 	config := postfix.Config()
 	config.Preset = "postfix"
 	hosts := s.File(id+".hosts", address+" "+id+".example.test\n")
-	within := func(argv ...string) []string {
+	sender.Within = func(argv ...string) []string {
 		return append(host.Argv("sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, hosts), argv...)
 	}
-	agents := s.StartAgents(bound, cluster.Node{ID: id, Region: "a", Host: host.Address, Within: within, Daemons: []*filev1.DaemonConfig{config}})
-	s.nodes[number] = node{agents[0], host, postfix}
+	sender.Region, sender.Daemons = "a", []*filev1.DaemonConfig{config}
+	s.Populate(sender)
+	s.nodes[number] = node{s.Agents[id], host, postfix}
 }
 
 // serveSPF answers the policy requests of the receiver, and returns its address.
-func (s *site) serveSPF() string {
+func (s *fixture) serveSPF() string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
 	s.t.Cleanup(func() { _ = listener.Close() })
@@ -148,14 +151,14 @@ func (s *site) serveSPF() string {
 	return listener.Addr().String()
 }
 
-func (s *site) publish(records string) {
+func (s *fixture) publish(records string) {
 	s.File("root.zone", fmt.Sprintf("$TTL 1\n. SOA mx.example.test. ann.example.test. %d 9 9 999 1\n. NS mx.example.test.\n%s\n", len(records), records))
 	cluster.Until(s.t, bound, "Knot loads the zone", func() error {
 		return exec.Command("knotc", "-s", filepath.Join(s.Dir, "knot.sock"), "-b", "zone-reload", ".").Run()
 	})
 }
 
-func (s *site) submit(subject string) {
+func (s *fixture) submit(subject string) {
 	for range messages {
 		cluster.Until(s.t, bound, "the front takes a message", func() error {
 			return mailclient.SendMail(netns.Hub+":25", "zoe@example.test", subject)
@@ -164,7 +167,7 @@ func (s *site) submit(subject string) {
 }
 
 // arrives waits until the receiver has all messages of a step from one node. So none has bounced.
-func (s *site) arrives(subject string, from int) {
+func (s *fixture) arrives(subject string, from int) {
 	s.t.Helper()
 	cluster.Until(s.t, bound, "the "+subject+" messages arrive", func() error {
 		all, err := s.receiver.Delivered()
@@ -179,36 +182,27 @@ func (s *site) arrives(subject string, from int) {
 	s.awaitQueue(s.nodes[from].postfix, 0)
 }
 
-func (s *site) awaitQueue(i *daemons.Instance, want int) {
+func (s *fixture) awaitQueue(i *daemons.Instance, want int) {
 	s.t.Helper()
 	cluster.Until(s.t, bound, fmt.Sprintf("%s has %d messages", i.Name, want), func() error {
-		if list := s.run("postqueue", "-c", i.Dir, "-j"); strings.Count(list, "queue_id") != want {
+		if list := site.Exec(s.t, "postqueue", "-c", i.Dir, "-j"); strings.Count(list, "queue_id") != want {
 			return fmt.Errorf("its queue is %s", list)
 		}
 		return nil
 	})
 }
 
-func (s *site) lose(number int) {
+func (s *fixture) lose(number int) {
 	s.nodes[number].Kill()
 	s.nodes[number].host.Crash()
 }
 
-func (s *site) configure(i *daemons.Instance, settings ...string) {
-	s.run(append([]string{"postconf", "-c", i.Dir}, settings...)...)
+func (s *fixture) configure(i *daemons.Instance, settings ...string) {
+	site.Exec(s.t, append([]string{"postconf", "-c", i.Dir}, settings...)...)
 	s.must(os.Chtimes(filepath.Join(i.Dir, "main.cf"), time.Time{}, time.Now().Add(-time.Minute))) // Postfix waits for a new file
 }
 
-func (s *site) run(argv ...string) string {
-	s.t.Helper()
-	out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput()
-	if err != nil {
-		s.t.Fatalf("%v: %v: %s", argv, err, out)
-	}
-	return string(out)
-}
-
-func (s *site) start(argv ...string) {
+func (s *fixture) start(argv ...string) {
 	log, err := os.CreateTemp(s.Dir, "output")
 	s.must(err)
 	cmd := exec.CommandContext(s.t.Context(), argv[0], argv[1:]...)
@@ -223,7 +217,7 @@ func (s *site) start(argv ...string) {
 	})
 }
 
-func (s *site) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
