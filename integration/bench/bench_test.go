@@ -133,7 +133,7 @@ func idle(t *testing.T, c *cluster.Cluster, length time.Duration) []Figure {
 	for _, m := range c.Members {
 		cpu -= processorTime(t, m.PID())
 	}
-	pause.For(t.Context(), length)
+	pause.For(t.Context(), length) // the time that is measured
 	for _, m := range c.Members {
 		cpu, kib = cpu+processorTime(t, m.PID()), kib+kibibytes(t, m.PID(), "RssAnon")
 	}
@@ -185,7 +185,7 @@ func fanOut(t *testing.T, addresses []string, fleet *load.Fleet, size size) []Fi
 		name := fmt.Sprintf("round-%d", round)
 		source := fmt.Sprintf("name: %s\npools:\n  - {name: all, services: [%s], all: true}\npolicy: {max_moving: 100%%}\n",
 			name, strings.Join(load.FleetServices[:round], ", "))
-		pause.For(t.Context(), size.rest())
+		pause.For(t.Context(), size.rest()) // each measurement has a quiet machine
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		began := time.Now()
 		_, err := v1.NewTopologyServiceClient(conn).ApplyTopology(ctx, &v1.ApplyTopologyRequest{
@@ -199,7 +199,7 @@ func fanOut(t *testing.T, addresses []string, fleet *load.Fleet, size size) []Fi
 		if round > 1 { // the first placement waits for nodes that may still register
 			toFirst, whole, spread = append(toFirst, first.Sub(began)), append(whole, last.Sub(began)), append(spread, last.Sub(first))
 		}
-		pause.For(t.Context(), size.rest())
+		pause.For(t.Context(), size.rest()) // each measurement has a quiet machine
 		await.Within(t, 2*time.Minute, size.rest(), name+" settles", func() error {
 			status, err := getStatus(t, addresses, false)
 			if err == nil && (!status.GetSettled() || status.GetTopology().GetName() != name) {

@@ -30,7 +30,7 @@ func (u *usage) observe(t *testing.T, pid, seconds int) {
 	t.Helper()
 	before := processorTime(t, pid)
 	for range seconds {
-		pause.For(t.Context(), time.Second)
+		pause.For(t.Context(), time.Second) // the time between two samples
 		u.memory, u.samples = u.memory+kibibytes(t, pid, "VmRSS"), u.samples+1
 	}
 	u.cpu += processorTime(t, pid) - before

@@ -19,7 +19,7 @@ func TestAMailHostIsCloned(t *testing.T) {
 		copyTo(s.t, first.Data, clone.Data)
 		clone.Start()
 		s.untilReason("TWO_AGENTS", "mail-1", s.hosts["mail-1"].Address, host.Address)
-		<-time.After(s.between(10*time.Second, 30*time.Second))
+		keepFault(s.between(10*time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		clone.Kill()
 		s.UntilState("up", "mail-1")
@@ -37,7 +37,7 @@ func TestAMemberIsCloned(t *testing.T) {
 		clone := s.Moved(m, data, at(host))
 		clone.Start()
 		s.untilReason("MEMBER_TWICE", m.Name, m.RaftAddress, host.Address)
-		<-time.After(s.between(10*time.Second, 30*time.Second))
+		keepFault(s.between(10*time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		if clone.Running() {
 			clone.Kill()

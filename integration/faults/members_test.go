@@ -1,11 +1,13 @@
 package faults
 
 import (
+	"errors"
 	"math"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/site"
@@ -64,10 +66,10 @@ func diskOf(m *cluster.Member) string { return filepath.Dir(m.Data) }
 // endsWithin waits until a member has stopped without a signal, and reports whether it
 // did.
 func (s *testbed) endsWithin(m *cluster.Member, bound time.Duration) bool {
-	for deadline := time.Now().Add(bound); m.Running(); <-time.After(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			return false
+	return await.Holds(bound, 50*time.Millisecond, func() error {
+		if m.Running() {
+			return errors.New("it runs")
 		}
-	}
-	return true
+		return nil
+	}) == nil
 }

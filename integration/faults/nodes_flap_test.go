@@ -10,7 +10,7 @@ func TestANodeFlaps(t *testing.T) {
 	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		for range 3 {
 			s.KillAgents("it flaps", "mail-1")
-			<-time.After(s.between(time.Second, 15*time.Second))
+			keepFault(s.between(time.Second, 15*time.Second))
 			s.Revive("mail-1")
 			s.Watcher.Healed("mail-1")
 		}

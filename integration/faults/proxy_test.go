@@ -98,7 +98,7 @@ func (w *proxies) copy(from io.Reader, to io.Writer, alive *atomic.Bool) {
 	go func() {
 		defer close(written)
 		for p := range pieces {
-			<-time.After(time.Until(p.due))
+			time.Sleep(time.Until(p.due)) // the delay of the network
 			if alive.Load() {
 				_, _ = to.Write(p.text) // the reader notices a closed connection
 			}

@@ -21,7 +21,7 @@ func TestASnapshotIsRestoredBesideAMajority(t *testing.T) {
 		result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, restored.Place()...)...)
 		if result.Code == 0 {
 			restored.Start()
-			<-time.After(10 * time.Second)
+			keepFault(10 * time.Second)
 			s.load.Reaches(10)
 			if restored.Running() {
 				restored.Stop()

@@ -118,3 +118,8 @@ func runScenario(t *testing.T, sc scenario) {
 	}
 	s.Verdict()
 }
+
+// keepFault lets a fault last for some time.
+func keepFault(length time.Duration) {
+	time.Sleep(length) // the time is the point, so there is no state to wait for
+}

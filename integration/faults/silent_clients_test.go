@@ -21,7 +21,7 @@ func TestSilentClientsConnectToEveryPort(t *testing.T) {
 			for i := 0; i < len(conns); i += 2 {
 				_, _ = conns[i].Write([]byte{22}) // the member may have closed it, which is right
 			}
-			<-time.After(time.Second)
+			time.Sleep(time.Second) // the pace of the clients
 		}
 		s.load.Reaches(10)
 		closeAll(conns)

@@ -9,7 +9,7 @@ import (
 func TestTheNetworkIsSlow(t *testing.T) {
 	runScenario(t, scenario{runs: 10, wired: true, fault: func(s *testbed) {
 		s.proxies.delay.Store(int64(s.between(5*time.Millisecond, 60*time.Millisecond)))
-		<-time.After(10 * time.Second)
+		keepFault(10 * time.Second)
 		s.load.Reaches(10)
 		s.proxies.delay.Store(0)
 	}})

@@ -70,27 +70,27 @@ func (s *testbed) transientFaults() []func(*cluster.Member, time.Duration) {
 	return []func(*cluster.Member, time.Duration){
 		func(m *cluster.Member, length time.Duration) { // suspend it
 			m.Signal(syscall.SIGSTOP)
-			<-time.After(length)
+			keepFault(length)
 			m.Signal(syscall.SIGCONT)
 		},
 		func(m *cluster.Member, length time.Duration) { // cut it off from the other members
 			fix := s.isolate(m)
-			<-time.After(length)
+			keepFault(length)
 			fix()
 		},
 		func(m *cluster.Member, length time.Duration) { // the other members cannot reach it
 			fix := s.hosts[m.Name].Refuse(memberPorts, s.hostsOf(s.others(m)...)...)
-			<-time.After(length)
+			keepFault(length)
 			fix()
 		},
 		func(m *cluster.Member, length time.Duration) { // cut off an agent from it
 			fix := s.hosts["mail-1"].Refuse("", s.hosts[m.Name])
-			<-time.After(length)
+			keepFault(length)
 			fix()
 		},
 		func(m *cluster.Member, length time.Duration) { // open connections that send nothing
 			conns := s.silent(20, m)
-			<-time.After(length)
+			keepFault(length)
 			closeAll(conns)
 		},
 	}

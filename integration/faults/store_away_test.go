@@ -35,7 +35,7 @@ func TestTheStoreIsAway(t *testing.T) {
 		for _, node := range now {
 			s.Watcher.Fault("its store is away", node)
 			s.setStoreAway(node, true)
-			<-time.After(time.Second)
+			time.Sleep(time.Second) // the nodes lose it one after the other
 		}
 		s.setStoreAway("", true)
 		s.untilReason("SAFE_MODE_ON")

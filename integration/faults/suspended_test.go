@@ -10,7 +10,7 @@ func TestAMemberIsSuspended(t *testing.T) {
 	runScenario(t, scenario{runs: 30, slice: 1, fault: func(s *testbed) {
 		m := s.any()
 		m.Signal(syscall.SIGSTOP)
-		<-time.After(s.between(200*time.Millisecond, 30*time.Second))
+		keepFault(s.between(200*time.Millisecond, 30*time.Second))
 		m.Signal(syscall.SIGCONT)
 	}})
 }

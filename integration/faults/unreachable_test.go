@@ -11,7 +11,7 @@ func TestAMemberCanSendAndIsNotReachable(t *testing.T) {
 	runScenario(t, scenario{runs: 20, slice: 1, fault: func(s *testbed) {
 		m := s.any()
 		fix := s.hosts[m.Name].Refuse(memberPorts, s.hostsOf(s.others(m)...)...)
-		<-time.After(s.between(5*time.Second, 30*time.Second))
+		keepFault(s.between(5*time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		fix()
 	}})
@@ -22,7 +22,7 @@ func TestNothingReachesAMember(t *testing.T) {
 	runScenario(t, scenario{runs: 20, fault: func(s *testbed) {
 		m := s.any()
 		fix := s.hosts[m.Name].Refuse("", s.hostsOf(s.others(m)...)...)
-		<-time.After(s.between(time.Second, 30*time.Second))
+		keepFault(s.between(time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		fix()
 	}})

@@ -118,7 +118,7 @@ func TestProgramsThatRunForLongOutliveAllMembersThatTheyBeganWith(t *testing.T) 
 		return nil
 	})
 	f.work("with both members")
-	time.Sleep(5 * time.Second) // the pace of an operator
+	time.Sleep(5 * time.Second) // the pace of an operator, in which all programs must learn of the new member
 	s.CLI("member", "leave", old.Name, "--yes").OK(t)
 	gone(t, old)
 	s.Members = s.others(old)

@@ -56,7 +56,7 @@ func measureCost(t *testing.T, h *platform.Host) string {
 	seconds := must(strconv.Atoi(cmp.Or(os.Getenv("ROSTER_BENCH_SECONDS"), "60")))
 	pause.For(t.Context(), 10*time.Second) // the agent finishes its start
 	before := costSoFar(t, h)
-	pause.For(t.Context(), time.Duration(seconds)*time.Second)
+	pause.For(t.Context(), time.Duration(seconds)*time.Second) // the time that is measured
 	after := costSoFar(t, h)
 
 	long := after.at.Sub(before.at)

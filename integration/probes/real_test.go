@@ -133,8 +133,8 @@ func tenMinutes(t *testing.T, asked []probeCase) {
 	end := time.Now().Add(10 * time.Minute)
 	for i, q := range asked {
 		all.Go(func() {
-			time.Sleep(time.Duration(i) * 500 * time.Millisecond)
-			for ; time.Now().Before(end); time.Sleep(10 * time.Second) {
+			time.Sleep(time.Duration(i) * 500 * time.Millisecond)        // the probes do not begin together
+			for ; time.Now().Before(end); time.Sleep(10 * time.Second) { // the pace of an agent
 				if err := prober.Check(t.Context(), q.endpoint); (err == nil) != q.right {
 					t.Errorf("%v: %v", q.endpoint, err)
 				}

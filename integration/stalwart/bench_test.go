@@ -71,9 +71,9 @@ func TestANodeWithASlowDatabaseStaysCalm(t *testing.T) {
 		go func() { failed <- outage.Repeat(t.Context(), long, time.Second, func() error { return useIMAP(ann) }) }()
 		for len(failed) == 0 {
 			fix := s.loseDatabase(1, fakestalwart.DatabaseSilent)
-			time.Sleep(2 * time.Second)
+			time.Sleep(2 * time.Second) // the length of the stall
 			fix()
-			time.Sleep(8 * time.Second)
+			time.Sleep(8 * time.Second) // the time between two stalls
 		}
 		t.Logf("%d of %d operations failed", len(<-failed), long/time.Second)
 	})

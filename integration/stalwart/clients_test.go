@@ -156,7 +156,7 @@ func (c *clients) loop(service string, once func(int) error) {
 				c.failed.Add(1)
 				c.t.Errorf("%s: operation %d failed after %v: %v", service, n, time.Since(began), err)
 			}
-			time.Sleep(pace)
+			time.Sleep(pace) // the pace of a client
 		}
 	})
 }

@@ -29,7 +29,7 @@ func TestTheLimitOfConnectionsStopsAClientAndNoCheckOfHAProxy(t *testing.T) {
 	services := slices.Sorted(maps.Keys(ports))
 	before := s.proxy.TimesDown(services...)
 	reloads := s.proxy.Reloads()
-	pause.For(t.Context(), watch)
+	pause.For(t.Context(), watch) // nothing may happen in this time
 	down := s.proxy.TimesDown(services...) - before
 	t.Logf("in %s, %d servers went down %d times", watch, o.nodes*len(services), down)
 	if down != 0 {

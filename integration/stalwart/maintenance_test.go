@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/integration/rig/require"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,9 +29,7 @@ func TestAMaintenanceWithoutACommandReplacesEveryStalwart(t *testing.T) {
 	before, clients, began := s.processes(), use(t, 0), time.Now()
 
 	run := s.Background("maintenance", "maintenance", "run", "--yes", "--bake", "30s")
-	for run.Running() && time.Since(began) < 10*bound {
-		pause.For(t.Context(), time.Second)
-	}
+	await.True(t, 10*bound, "the maintenance ends", func() bool { return !run.Running() })
 	if code := run.ExitCode(); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, run.Output())
 	}

@@ -187,7 +187,7 @@ func (w *writers) start() {
 	for c, node := range w.sessions {
 		w.running.Go(func() {
 			defer func() { _ = c.Close() }()
-			for ; !w.done.Load(); time.Sleep(time.Second / 2) {
+			for ; !w.done.Load(); time.Sleep(time.Second / 2) { // the pace of a client
 				began := time.Now()
 				if err := c.Append(savedMessage); err != nil {
 					w.t.Errorf("a write on %s failed after %v: %v", node, time.Since(began), err)

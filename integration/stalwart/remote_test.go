@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/textproto"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -68,9 +69,21 @@ func (r *remote) serve(conn net.Conn) {
 			r.mu.Lock()
 			r.senders[header.Get("Subject")] = append(r.senders[header.Get("Subject")], conn.RemoteAddr().(*net.TCPAddr).IP.String())
 			r.mu.Unlock()
-			time.Sleep(time.Duration(r.confirmAfter.Load()))
+			time.Sleep(time.Duration(r.confirmAfter.Load())) // a slow server
 		}
 	}
+}
+
+// heardFrom reports whether a message has come from an address.
+func (r *remote) heardFrom(address string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, from := range r.senders {
+		if slices.Contains(from, address) {
+			return true
+		}
+	}
+	return false
 }
 
 // got waits for messages, and returns the address from which each came. The test fails for a second copy.

@@ -18,6 +18,7 @@ import (
 
 	"roster/agent/daemon/stalwart"
 	"roster/fsm/topology"
+	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
@@ -88,9 +89,7 @@ func (s *mailSite) awaitEmptyQueue() {
 func (s *mailSite) maintain() (output string) {
 	s.t.Helper()
 	run := s.Background("maintenance", "maintenance", "run", "--yes", "--bake", "2s")
-	for began := time.Now(); run.Running() && time.Since(began) < 5*bound; {
-		pause.For(s.t.Context(), time.Second)
-	}
+	await.True(s.t, 5*bound, "the maintenance ends", func() bool { return !run.Running() })
 	if code := run.ExitCode(); code != 0 {
 		s.t.Fatalf("exit code %d\n%s", code, run.Output())
 	}
@@ -119,7 +118,7 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	}
 	far.confirmAfter.Store(int64(confirmAfter))
 	stop := keepSubmitting(t)
-	pause.For(t.Context(), confirmAfter)
+	await.True(t, bound, "node-1 is in a delivery", func() bool { return far.heardFrom(s.Hosts["node-1"].Address) })
 
 	began := time.Now()
 	warnsOfPublishing(t, s.CLI("node", "drain", "node-1", "--wait", "--timeout", "2m").OK(t).Stdout)
@@ -131,7 +130,7 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	warnsOfPublishing(t, s.maintain())
 	took, sent := time.Since(began), stop()
 	t.Logf("the maintenance took %v; %d messages came from %v", took.Round(time.Second), len(sent), far.got(t, sent))
-	pause.For(t.Context(), confirmAfter)
+	pause.For(t.Context(), confirmAfter) // the remote server confirms the last message so late
 	s.awaitEmptyQueue()
 	if status := s.settle("unified"); status.Sentences.Include(reasons.AgentWarns, stalwart.WarnStopCut) {
 		t.Errorf("a stop cut work: %v", status.Sentences)
@@ -294,7 +293,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	shown := manual.Read(t, "../..", "docs/operate/stalwart-tasks.md").Examples()[0]
 	shown.Check(t, s.Shell(shown.Commands).OK(t).Stdout)
-	pause.For(t.Context(), 2*time.Second) // the reloads
+	pause.For(t.Context(), 2*time.Second) // nothing shows when the nodes have reloaded their roles
 	before := s.purges()
 	s.finds("4002", "4003", "4004")
 	s.UntilLoad(bound, "no task waits", func(l *cluster.Load) error {
@@ -306,7 +305,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 		}
 		return nil
 	})
-	pause.For(t.Context(), 5*time.Second)
+	pause.For(t.Context(), 5*time.Second) // no other node may schedule one in this time
 	for node, n := range s.purges() {
 		if node != chores[0] && n != before[node] {
 			t.Errorf("%s has scheduled a purge too", node)

@@ -145,7 +145,7 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 		}
 	}
 	watch, _ := time.ParseDuration(os.Getenv("ROSTER_CALM"))
-	pause.For(t.Context(), watch)
+	pause.For(t.Context(), watch) // nothing may happen in this time
 	t.Logf("%s has %v\n%s", onlyReads, s.partOf(onlyReads, checkpart.StoreWrite), s.CLI("status", "--check").OK(t).Stdout)
 
 	stop()

@@ -1,10 +1,12 @@
 package users
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -113,10 +115,14 @@ func TestADovecotThatHangsInADrainIsNoticed(t *testing.T) {
 			s.proxy.Await("imap", names(s.nodes[1:])...)
 			s.proxy.Await("lmtp", names(s.nodes[1:])...)
 			s.must("freeze", "--reason", "keep the users", "--for", "1h")
-			time.Sleep(20 * time.Second) // longer than the agent needs to find a hang
-			if st, err := s.status(); err != nil || st.Offline > 0 || st.groups[h.name] == 0 {
-				s.t.Fatalf("before the hang: %+v, %v", st, err)
-			}
+			// This is longer than the agent needs to find a hang.
+			cluster.HoldsFor(s.t, 20*time.Second, "before the hang, the host keeps its users", func() error {
+				st, err := s.status()
+				if err == nil && (st.Offline > 0 || st.groups[h.name] == 0) {
+					return fmt.Errorf("%+v", st)
+				}
+				return err
+			})
 		})
 		s.outage("the hang", func() {
 			h.sh("systemctl kill --signal STOP dovecot")

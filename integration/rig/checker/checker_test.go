@@ -158,7 +158,7 @@ func untilRecords(t *testing.T, dir string, wanted int, is func(history.Record) 
 		if err == nil && count >= wanted {
 			return
 		}
-		<-time.After(5 * time.Millisecond)
+		time.Sleep(5 * time.Millisecond) // the checker's tests may not import await
 	}
 	t.Fatalf("the log never had %d of the records", wanted)
 }

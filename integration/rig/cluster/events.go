@@ -136,7 +136,7 @@ func (w *Watcher) started(event Event) {
 // HoldsFor fails the test if ok returns an error within this time.
 func HoldsFor(t testing.TB, d time.Duration, what string, ok func() error) {
 	t.Helper()
-	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(pace) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(pace) { // the pace of the checks
 		if err := ok(); err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}

@@ -151,7 +151,7 @@ func (w *Watcher) Applied(text string) {
 func (w *Watcher) Expect(text string, counts map[string]int) {
 	w.t.Helper()
 	w.mark(history.Record{Mark: history.MarkExpect, Text: text, Counts: counts})
-	<-time.After(5 * w.interval)
+	time.Sleep(5 * w.interval) // its log does not show a dial that changes nothing
 }
 
 // Verdict ends the watch and runs `checker verify` with these additional flags. The
@@ -160,7 +160,7 @@ func (w *Watcher) Verdict(flags ...string) {
 	w.t.Helper()
 	// A target whose last dial failed counts as silent until the end. So the checker
 	// dials each target a few more times.
-	<-time.After(10 * w.interval)
+	time.Sleep(10 * w.interval) // its log does not show these dials
 	w.mu.Lock()
 	w.over = true
 	w.mu.Unlock()

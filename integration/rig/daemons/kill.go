@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"roster/integration/rig/await"
 )
 
 // killBound is how long a daemon may take to end.
@@ -56,15 +58,21 @@ func (i *Instance) Kill() error {
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("end %s: %w", i.Name, err)
 	}
-	for deadline := time.Now().Add(killBound); time.Now().Before(deadline); <-time.After(20 * time.Millisecond) {
-		if left := ofSession(session); len(left) == 0 {
+	err = await.Holds(killBound, 20*time.Millisecond, func() error {
+		left := ofSession(session)
+		if len(left) == 0 {
 			return nil
-		} else if sessionOf(pid) == 0 {
+		}
+		if sessionOf(pid) == 0 {
 			// The first process has ended, so it cannot end the others any more.
 			for _, p := range left {
 				_ = syscall.Kill(p, syscall.SIGKILL) // it may have ended already
 			}
 		}
+		return fmt.Errorf("%v still run", left)
+	})
+	if err == nil {
+		return nil
 	}
 	for _, p := range ofSession(session) {
 		_ = syscall.Kill(p, syscall.SIGKILL) // it may have ended already

@@ -145,7 +145,7 @@ func (a *agent) run(ctx context.Context) {
 			failures = 0
 		}
 		a.members = append(a.members[1:], a.members[0])
-		pause.For(ctx, pause.Jitter(pause.Doubled(200*time.Millisecond, 2*time.Second, failures)))
+		pause.For(ctx, pause.Jitter(pause.Doubled(200*time.Millisecond, 2*time.Second, failures))) // backoff
 	}
 }
 

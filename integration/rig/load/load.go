@@ -119,7 +119,7 @@ func (l *Load) write(ctx, calls context.Context, api *client.Client, r *register
 			}
 		}
 		before, index = request, answer.GetIndex()
-		pause.For(ctx, rest)
+		pause.For(ctx, rest) // the pace of a client
 	}
 }
 
@@ -133,7 +133,7 @@ func (r *register) send(ctx context.Context, nodes v1.NodeServiceClient, request
 			return answer, true
 		}
 		r.failed(err)
-		pause.For(ctx, rest)
+		pause.For(ctx, rest) // the pace of a client
 	}
 	return nil, false
 }
@@ -152,7 +152,7 @@ func (l *Load) read(ctx context.Context, api *client.Client, number int) {
 		} else if ctx.Err() == nil {
 			r.failed(err)
 		}
-		pause.For(ctx, rest)
+		pause.For(ctx, rest) // the pace of a client
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 )
 
@@ -203,10 +204,10 @@ func (h *Host) Crash() {
 		// The ports of a process stay open until its last thread has ended. The process
 		// may not be listed any more at that time.
 		for _, id := range ids {
-			for threads := 2; threads > 1; time.Sleep(time.Millisecond) {
-				all, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", id))
-				threads = len(all)
-			}
+			await.True(h.network.t, time.Minute, "a killed process ends", func() bool {
+				threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", id))
+				return len(threads) <= 1
+			})
 		}
 	}
 	h.Run("nft", "flush", "ruleset")

@@ -122,7 +122,7 @@ func (p *Phones) After(within time.Duration, users []string, change func(user st
 		return nil
 	}
 	_ = await.Holds(within, 20*time.Millisecond, read) // the caller judges the result
-	time.Sleep(quiet)
+	time.Sleep(quiet)                                  // a further push would arrive in this time
 	_ = read()
 	return got, nil
 }

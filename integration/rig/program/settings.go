@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/internal/host/freeport"
 )
 
@@ -46,10 +47,8 @@ func (p Program) Prepare(file, password string, environment []string, do func(Se
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 	}()
-	for end := time.Now().Add(startWithin); dial("127.0.0.1", port) != nil; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			return errors.New("Stalwart does not open its port for recovery") //nolint:staticcheck // a name
-		}
+	if err := await.Holds(startWithin, 20*time.Millisecond, func() error { return dial("127.0.0.1", port) }); err != nil {
+		return fmt.Errorf("the port for recovery does not open: %w", err)
 	}
 	return do(Settings{"http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), password})
 }

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/internal/host/freeport"
 )
 
@@ -77,16 +78,14 @@ func StartStores(host string) (s Stores, stop func(), err error) {
 	for _, cmd := range running {
 		err = errors.Join(err, cmd.Start())
 	}
-	for end := time.Now().Add(startWithin); err == nil; time.Sleep(50 * time.Millisecond) {
-		if err = errors.Join(s.sql("SELECT 1"), dial(host, s.Redis)); err == nil {
-			return s, stop, nil
-		}
-		if time.Now().Before(end) {
-			err = nil
-		}
+	if err == nil {
+		err = await.Holds(startWithin, 50*time.Millisecond, func() error { return errors.Join(s.sql("SELECT 1"), dial(host, s.Redis)) })
 	}
-	stop()
-	return s, nil, err
+	if err != nil {
+		stop()
+		return s, nil, err
+	}
+	return s, stop, nil
 }
 
 // NewDatabase creates one more empty database.
