@@ -16,7 +16,6 @@
 //   - worker*.go bring one daemon to its goal. Each step observes, lets package decide choose, and acts.
 //   - probe*.go probe one service.
 //   - watchers.go lists the watchers of a daemon.
-//   - figures*.go measure the load of each daemon, for the heartbeats.
 //   - secrets.go removes secrets from all that leaves the agent.
 package agent
 
@@ -37,6 +36,7 @@ import (
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/link"
+	"roster/agent/internal/measure"
 	"roster/agent/internal/secrets"
 	"roster/agent/internal/tick"
 	"roster/agent/internal/watch"
@@ -85,7 +85,7 @@ type Agent struct {
 	monitor         *monitor.Monitor
 	secrets         *secrets.Keeper
 	daemons         map[string]*daemonState // by name
-	meters          map[string]*meter       // by service
+	meters          measure.Meters
 	freezing        sync.Mutex
 	started         chan struct{}
 	workers         []*worker
@@ -108,7 +108,7 @@ func New(cfg Config) (*Agent, error) {
 
 		servingInterval: servingInterval,
 		ticks:           new(tick.Clock),
-		started:         make(chan struct{}), meters: make(map[string]*meter),
+		started:         make(chan struct{}), meters: measure.Meters{},
 	}
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
@@ -251,6 +251,11 @@ func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 func (a *Agent) Held() (epoch, generation uint64) {
 	h := a.monitor.Heartbeat()
 	return h.GetEpoch(), h.GetGeneration()
+}
+
+// figures returns the figures for the reports of a heartbeat.
+func (a *Agent) figures(reports []*v1.ServiceReport) *v1.Figures {
+	return a.meters.Figures(reports, a.cfg.Figures)
 }
 
 // stateOf returns the state in which the worker last found a service.

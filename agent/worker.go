@@ -19,6 +19,7 @@ import (
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/measure"
 	"roster/agent/internal/watch"
 	"roster/agent/probe"
 	"roster/proto/enum"
@@ -54,7 +55,7 @@ type worker struct {
 	builtin  bool // the config names the builtin driver
 	server   mailserver.Server
 	prober   *probe.Prober
-	meter    *meter
+	meter    *measure.Meter
 	spec     daemon.Spec
 	watchers *watch.List
 	state    *daemonState
@@ -119,7 +120,11 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 		}
 	}
 	watched := a.watchedDaemon(d, spec, w.driver)
-	w.server, w.software, w.prober, w.meter = watched.Server, watched.Software, watched.Prober, a.newMeter(d, spec, w.driver)
+	w.server, w.software, w.prober = watched.Server, watched.Software, watched.Prober
+	w.meter = measure.NewMeter(measure.MeterConfig{
+		Daemon: d, Spec: spec, Driver: w.driver, StateOf: a.stateOf, ProbeInterval: a.cfg.ProbeInterval, Ticks: a.ticks, Log: a.log,
+	})
+	a.meters.Add(w.meter)
 	if err := w.openCheck(d, spec); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -157,13 +162,20 @@ func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 	}
 	for _, run := range []func(context.Context){
 		w.run,
-		w.meter.run,
+		w.measure,
 		w.health.RunChecks,
 		w.gate.Run,
 	} {
 		wait.Go(func() { run(ctx) })
 	}
 	w.watchers.Start(ctx, wait)
+}
+
+// measure runs the meter, unless the host is simulated.
+func (w *worker) measure(ctx context.Context) {
+	if w.a.cfg.Probe == nil {
+		w.meter.Run(ctx)
+	}
 }
 
 // run calls step repeatedly until ctx ends.

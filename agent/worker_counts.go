@@ -46,7 +46,7 @@ func (c *quickCounts) withdraw() {
 // counts that cost less.
 func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 	defer w.counts.withdraw()
-	if open, many := w.meter.clients.Load().Crowd(); many && w.rests() {
+	if open, many := w.meter.Crowd(); many && w.rests() {
 		w.counts.sessions.Store(&open)
 	}
 	counter, has := mailserver.As[mailserver.QuickCounter](w.server)

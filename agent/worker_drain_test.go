@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/measure"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -298,7 +299,7 @@ func (c *counter) Observe(context.Context) (daemon.Observation, error) {
 
 func TestAQueueIsEmptyAfterTwoCountsOfZero(t *testing.T) {
 	driver := &counter{}
-	w := &worker{driver: driver, meter: &meter{}, goal: decide.Goal{Services: map[string]decide.Request{"smtp-inbound": {Wanted: draining}}}}
+	w := &worker{driver: driver, meter: new(measure.Meter), goal: decide.Goal{Services: map[string]decide.Request{"smtp-inbound": {Wanted: draining}}}}
 	const unknown = -1
 	for i, c := range []struct{ counted, want int }{{0, unknown}, {0, 0}, {12, 12}, {0, 12}, {11, 11}, {unknown, unknown}, {0, unknown}, {0, 0}} {
 		if driver.queued = nil; c.counted != unknown {

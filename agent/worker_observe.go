@@ -70,7 +70,7 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 		return w.assumeUnchanged(err), err
 	}
 	w.unseen = false
-	w.meter.observed(seen)
+	w.meter.Observed(seen)
 	was := w.queued
 	if w.queued = nil; !seen.Running {
 		return seen, nil

@@ -2,7 +2,7 @@
 // time, and the numbers that an operator's commands print. It reads the kernel, so it works with
 // every driver and needs no setting of a daemon. It must not know members or assignments.
 //
-// Begin reading at Clients, CPU and Command. Linux only.
+// Begin reading at Meter.Run. Linux only.
 package measure
 
 import (

@@ -1,7 +1,8 @@
-package agent
+package measure
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -10,8 +11,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/daemon/sockets"
 	"roster/agent/internal/config"
-	"roster/agent/internal/measure"
+	"roster/agent/internal/tick"
 	"roster/internal/load/metric"
 	traits "roster/internal/mail/service"
 	"roster/proto/readable"
@@ -20,7 +22,7 @@ import (
 )
 
 // measuredFor is how long a measurement is used if the next one does not come.
-const measuredFor = 3 * measure.Interval
+const measuredFor = 3 * Interval
 
 // sharedQueue is a driver whose daemon may keep its queue in a store that other nodes reach too.
 type sharedQueue interface {
@@ -33,15 +35,27 @@ type taskQueue interface {
 	CountTasks(ctx context.Context, service string) (uint32, error)
 }
 
-// meter measures the load of one daemon. It runs beside the worker, so that a slow measurement
+// MeterConfig describes the daemon of a Meter.
+type MeterConfig struct {
+	Daemon *filev1.DaemonConfig
+	Spec   daemon.Spec
+	// Driver is the one inside any gate.
+	Driver daemon.Driver
+	// StateOf returns the state in which the worker last found a service.
+	StateOf func(service string) v1.ServiceState
+	// ProbeInterval is the longest pause between two observations.
+	ProbeInterval time.Duration
+	Ticks         *tick.Clock
+	Log           *slog.Logger
+}
+
+// Meter measures the load of one daemon. It runs beside the worker, so that a slow measurement
 // delays no probe and no change.
-type meter struct {
-	a      *Agent
-	config *filev1.DaemonConfig
-	spec   daemon.Spec
+type Meter struct {
+	cfg MeterConfig
 	// shared is nil unless the driver counts a shared queue.
 	shared  sharedQueue
-	clients atomic.Pointer[measure.Clients]
+	clients atomic.Pointer[Clients]
 
 	mu sync.Mutex
 	// seen is the worker's last observation.
@@ -60,26 +74,27 @@ type measurement struct {
 	err   error
 }
 
-func (a *Agent) newMeter(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) *meter {
-	m := &meter{a: a, config: d, spec: spec, measured: make(map[figureKey]measurement)}
-	if q, can := driver.(sharedQueue); can && q.SharesQueue() {
+// NewMeter returns the meter of a daemon. It starts nothing.
+func NewMeter(cfg MeterConfig) *Meter {
+	m := &Meter{cfg: cfg, measured: make(map[figureKey]measurement)}
+	if q, can := cfg.Driver.(sharedQueue); can && q.SharesQueue() {
 		m.shared = q
-	}
-	for _, name := range spec.Names() {
-		a.meters[name] = m
 	}
 	return m
 }
 
-// observed takes the counts from a driver's observation.
-func (m *meter) observed(seen daemon.Observation) {
+// Crowd is Clients.Crowd for the daemon's ports.
+func (m *Meter) Crowd() (sockets.Sessions, bool) { return m.clients.Load().Crowd() }
+
+// Observed takes the counts from a driver's observation.
+func (m *Meter) Observed(seen daemon.Observation) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.seen, m.seenTime = daemon.Observation{PID: seen.PID, Queued: seen.Queued, Services: maps.Clone(seen.Services)}, time.Now()
 }
 
 // figures returns what is known about a service. If a metric has two figures, the first is better.
-func (m *meter) figures(service string) (all []*v1.Figure) {
+func (m *Meter) figures(service string) (all []*v1.Figure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for key, one := range m.measured {
@@ -87,7 +102,7 @@ func (m *meter) figures(service string) (all []*v1.Figure) {
 			all = append(all, &v1.Figure{Metric: key.metric, Value: one.value, Store: one.store})
 		}
 	}
-	if time.Since(m.seenTime) <= m.a.cfg.ProbeInterval+measuredFor {
+	if time.Since(m.seenTime) <= m.cfg.ProbeInterval+measuredFor {
 		if n := m.seen.Services[service].Sessions; n != nil {
 			all = append(all, &v1.Figure{Metric: metric.Sessions, Value: float64(*n)})
 		}
@@ -100,29 +115,29 @@ func (m *meter) figures(service string) (all []*v1.Figure) {
 }
 
 // store returns the name of the shared store with the daemon's queue, or "".
-func (m *meter) store() string {
-	switch storage := m.config.GetStorage(); {
+func (m *Meter) store() string {
+	switch storage := m.cfg.Daemon.GetStorage(); {
 	case config.IsSharedStorage(storage):
 		return readable.Line(storage, metric.MaxStore)
 	case m.shared != nil:
-		return config.SoftwareName(m.config)
+		return config.SoftwareName(m.cfg.Daemon)
 	}
 	return ""
 }
 
 // put stores a measurement. It logs an error once, until the figure is known again.
-func (m *meter) put(service, name string, one measurement) {
+func (m *Meter) put(service, name string, one measurement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	key := figureKey{service, name}
 	if one.at = time.Now(); one.err != nil && m.measured[key].err == nil {
-		m.a.log.Warn("a figure cannot be measured", "service", service, "metric", name, "error", one.err)
+		m.cfg.Log.Warn("a figure cannot be measured", "service", service, "metric", name, "error", one.err)
 	}
 	m.measured[key] = one
 }
 
 // putMean stores a mean with two decimals. It forgets the last one if value is nil.
-func (m *meter) putMean(service, name string, value *float64) {
+func (m *Meter) putMean(service, name string, value *float64) {
 	if value != nil {
 		m.put(service, name, measurement{value: math.Round(100**value) / 100})
 		return

@@ -1,4 +1,4 @@
-package agent
+package measure
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/config"
-	"roster/agent/internal/measure"
 	"roster/internal/load/metric"
 	"roster/internal/mail/background"
 	traits "roster/internal/mail/service"
@@ -16,37 +15,34 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// run measures until ctx ends.
-func (m *meter) run(ctx context.Context) {
-	if m.a.cfg.Probe != nil {
-		return // the host is simulated
-	}
+// Run measures until ctx ends.
+func (m *Meter) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { m.countClients(ctx) })
-	cpu := &measure.CPU{Spec: m.spec, Unit: m.config.GetDriver() == DriverSystemd}
+	cpu := &CPU{Spec: m.cfg.Spec, Unit: m.cfg.Daemon.GetDriver() == config.DriverSystemd}
 	running.Go(func() {
-		m.repeat(ctx, measure.Interval, m.spec.Names(), func(serving []string) { m.measureCPU(cpu, serving) })
+		m.repeat(ctx, Interval, m.cfg.Spec.Names(), func(serving []string) { m.measureCPU(cpu, serving) })
 	})
 	if m.shared != nil { // less often, since all nodes ask the same database
 		running.Go(func() {
-			withQueue := slices.DeleteFunc(m.spec.Names(), func(name string) bool { return !traits.Of(name).Queues })
-			m.repeat(ctx, 2*measure.Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving, m.shared.CountQueue) })
+			withQueue := slices.DeleteFunc(m.cfg.Spec.Names(), func(name string) bool { return !traits.Of(name).Queues })
+			m.repeat(ctx, 2*Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving, m.shared.CountQueue) })
 		})
 	}
-	for _, s := range m.spec.Services {
+	for _, s := range m.cfg.Spec.Services {
 		if q, can := m.shared.(taskQueue); can && s.GetTask() && slices.Contains(background.Queued(), s.GetName()) {
 			count := func(ctx context.Context) (uint32, error) { return q.CountTasks(ctx, s.GetName()) }
 			running.Go(func() {
-				m.repeat(ctx, 2*measure.Interval, []string{s.GetName()}, func(serving []string) { m.countSharedQueue(ctx, serving, count) })
+				m.repeat(ctx, 2*Interval, []string{s.GetName()}, func(serving []string) { m.countSharedQueue(ctx, serving, count) })
 			})
 		}
 	}
-	for _, s := range m.config.GetServices() {
+	for _, s := range m.cfg.Daemon.GetServices() {
 		for _, own := range s.GetMetrics() {
 			running.Go(func() {
-				m.repeat(ctx, measure.Interval, []string{s.GetName()}, func([]string) {
-					if value, err := measure.Command(ctx, m.spec, s.GetName(), own); ctx.Err() == nil {
+				m.repeat(ctx, Interval, []string{s.GetName()}, func([]string) {
+					if value, err := Command(ctx, m.cfg.Spec, s.GetName(), own); ctx.Err() == nil {
 						m.put(s.GetName(), own.GetName(), measurement{value: value, store: own.GetStore(), err: err})
 					}
 				})
@@ -56,26 +52,26 @@ func (m *meter) run(ctx context.Context) {
 }
 
 // repeat calls do at an interval with those of the services that serve, if there is one.
-func (m *meter) repeat(ctx context.Context, interval time.Duration, services []string, do func(serving []string)) {
+func (m *Meter) repeat(ctx context.Context, interval time.Duration, services []string, do func(serving []string)) {
 	for wait := time.Duration(0); pause.For(ctx, wait); {
 		serving := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
-			return m.a.stateOf(name) != v1.ServiceState_SERVICE_STATE_SERVING
+			return m.cfg.StateOf(name) != v1.ServiceState_SERVICE_STATE_SERVING
 		})
-		if wait = m.a.ticks.Until(time.Second); len(serving) > 0 {
-			next := time.Now().Add(m.a.ticks.Until(interval))
+		if wait = m.cfg.Ticks.Until(time.Second); len(serving) > 0 {
+			next := time.Now().Add(m.cfg.Ticks.Until(interval))
 			do(serving)
 			wait = max(time.Second, time.Until(next))
 		}
 	}
 }
 
-func (m *meter) pid() int {
+func (m *Meter) pid() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return int(m.seen.PID)
 }
 
-func (m *meter) measureCPU(cpu *measure.CPU, serving []string) {
+func (m *Meter) measureCPU(cpu *CPU, serving []string) {
 	var share *float64
 	if percent, known := cpu.Share(m.pid()); known {
 		share = &percent
@@ -85,8 +81,8 @@ func (m *meter) measureCPU(cpu *measure.CPU, serving []string) {
 	}
 }
 
-func (m *meter) countSharedQueue(ctx context.Context, serving []string, count func(context.Context) (uint32, error)) {
-	within, cancel := context.WithTimeout(ctx, measure.CommandWithin)
+func (m *Meter) countSharedQueue(ctx context.Context, serving []string, count func(context.Context) (uint32, error)) {
+	within, cancel := context.WithTimeout(ctx, CommandWithin)
 	defer cancel()
 	n, err := count(within)
 	for _, service := range serving {
@@ -97,29 +93,29 @@ func (m *meter) countSharedQueue(ctx context.Context, serving []string, count fu
 }
 
 // countClients counts the sessions and new connections of the services with ports, until ctx ends.
-func (m *meter) countClients(ctx context.Context) {
+func (m *Meter) countClients(ctx context.Context) {
 	var ports []uint32
 	var services []string
-	for _, s := range m.spec.Services {
+	for _, s := range m.cfg.Spec.Services {
 		if len(s.GetEndpoints()) > 0 {
-			ports, services = append(ports, sockets.Ports(s, m.spec.Services)...), append(services, s.GetName())
+			ports, services = append(ports, sockets.Ports(s, m.cfg.Spec.Services)...), append(services, s.GetName())
 		}
 	}
 	if len(ports) == 0 {
 		return
 	}
-	clients, err := measure.WatchClients(ports, m.spec.Endpoints(nil))
+	clients, err := WatchClients(ports, m.cfg.Spec.Endpoints(nil))
 	if err != nil {
-		m.a.log.Warn("new connections cannot be counted", "daemon", m.spec.Name, "error", err)
+		m.cfg.Log.Warn("new connections cannot be counted", "daemon", m.cfg.Spec.Name, "error", err)
 		return
 	}
 	defer clients.Close()
 	m.clients.Store(clients)
 	// The operator's command knows better what a session is.
-	countsSessions := len(config.Commands(m.config)["sessions"]) == 0
-	m.repeat(ctx, measure.Interval/2, services, func(serving []string) {
-		all := m.spec.Services
-		if m.config.GetDriver() != DriverBuiltin { // that one listens only at its endpoints
+	countsSessions := len(config.Commands(m.cfg.Daemon)["sessions"]) == 0
+	m.repeat(ctx, Interval/2, services, func(serving []string) {
+		all := m.cfg.Spec.Services
+		if m.cfg.Daemon.GetDriver() != config.DriverBuiltin { // that one listens only at its endpoints
 			all, _ = sockets.Complete(all, m.pid())
 		}
 		for _, s := range all {
