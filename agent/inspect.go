@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/health/report"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/measure"
@@ -111,9 +112,10 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	prober := in.Prober
 	prober.OnHandshake = func(h probe.Handshake) { in.Handshakes = append(in.Handshakes, h) }
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(a.cfg.settings()) // the agent knows whether a port has ever answered
+	refusesBalancers := func() bool { return server.RefusesBalancers(ctx, a.cfg.Balancer.GetAllow()) }
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), a.refusesBalancers(ctx, server))
+		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), refusesBalancers)
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
@@ -158,10 +160,10 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.
 		}
 		all, results = append(all, one), append(results, err)
 	}
-	for _, err := range markNotTried(results, nil, refusesBalancers) {
+	for _, err := range report.MarkNotTried(results, nil, refusesBalancers) {
 		switch {
 		case errors.Is(err, probe.ErrUnknown):
-			c.Notices = append(c.Notices, unclearProbe(err))
+			c.Notices = append(c.Notices, report.UnclearProbe(err))
 		case err != nil && (c.GetRunning() || !errors.Is(err, probe.ErrRefused)):
 			c.Faults = append(c.Faults, err.Error())
 		}

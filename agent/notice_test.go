@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/health/report"
 	"roster/agent/probe"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -98,15 +99,6 @@ func TestAKeptDaemonThatDoesNotStartIsAWarning(t *testing.T) {
 	}
 }
 
-func TestAPortThatNeverTrustedThisHostOnlyWarnsIfTheBalancerMayUseIt(t *testing.T) {
-	for _, refuses := range []bool{false, true} {
-		n := unclearProbe(worstProbe(markNotTried([]error{probe.ErrDistrusted, nil}, nil, func() bool { return refuses })))
-		if unknown := n.GetUnknown() == v1.Observed_OBSERVED_HEALTH; unknown != refuses || n.GetAdvice() == refuses {
-			t.Errorf("it refuses the balancer: %v; %v", refuses, n)
-		}
-	}
-}
-
 // keepsBans is the driver of a daemon such as Stalwart.
 type keepsBans struct{ daemon.Driver }
 
@@ -128,7 +120,7 @@ func TestABanIsNotSuspectedDuringASlowStart(t *testing.T) {
 		for _, starts := range []bool{true, false} {
 			advance(45 * time.Second)
 			got := r.report("imap").GetNotices()
-			if len(got) != 1 || got[0].GetUnknown() != v1.Observed_OBSERVED_HEALTH || (got[0].GetCode() == mayStillStart) != starts {
+			if len(got) != 1 || got[0].GetUnknown() != v1.Observed_OBSERVED_HEALTH || (got[0].GetCode() == report.MayStillStart) != starts {
 				t.Errorf("it may still start: %v; the notices are %v", starts, got)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/health/envelope"
 	"roster/agent/internal/health/monitor"
+	"roster/agent/internal/health/report"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/watch"
 	"roster/agent/probe"
@@ -100,16 +101,16 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 		return nil, 0
 	}
 	usual := s.a.cfg.ProbeInterval
-	if p.Err == nil || errors.Is(p.Err, errNotTried) {
+	if p.Err == nil || errors.Is(p.Err, report.ErrPortNotTried) {
 		usual = s.a.servingInterval
 	}
 	s.probes = s.probes.After(p)
 	r, pause := d.Probed(is, c, p, s.probes, usual)
 	if s.next = p.Ended.Add(pause); p.Err != nil && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
 		decide.AddDetail(r, diagnosis.Of(p.Err))
-		r.Notices = []*v1.Notice{unclearProbe(p.Err)}
+		r.Notices = []*v1.Notice{report.UnclearProbe(p.Err)}
 		if s.probes.MayStillStart(p.Ended) {
-			r.Notices = []*v1.Notice{unclearStart(p.Err)}
+			r.Notices = []*v1.Notice{report.UnclearStart(p.Err)}
 		}
 	}
 	return r, pause
@@ -149,7 +150,8 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		results = append(results, err)
 	}
-	return worstProbe(markNotTried(results, s.answeredPorts, s.a.refusesBalancers(ctx, s.server)))
+	refusesBalancers := func() bool { return s.server.RefusesBalancers(ctx, s.a.cfg.Balancer.GetAllow()) }
+	return report.WorstProbe(report.MarkNotTried(results, s.answeredPorts, refusesBalancers))
 }
 
 // acceptsBeside reports whether another endpoint of the service accepts connections.

@@ -99,3 +99,9 @@ type ProxyJudge interface {
 	// addresses and networks, and is empty if the agent knows none.
 	RefusesBalancers(ctx context.Context, balancers []string) bool
 }
+
+// RefusesBalancers asks the ProxyJudge of a server. Without one, it reports false.
+func (s Server) RefusesBalancers(ctx context.Context, balancers []string) bool {
+	judge, knows := As[ProxyJudge](s)
+	return knows && judge.RefusesBalancers(ctx, balancers)
+}
