@@ -131,7 +131,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 			c.Notices = append(c.Notices, n.Notice)
 		}
 	}
-	if err := a.inspectHealth(ctx, c, spec, checkedDaemon{d, spec.Services, server, prober, nil}); err != nil {
+	if err := a.inspectHealth(ctx, c, spec, in.Daemon); err != nil {
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {

@@ -13,7 +13,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
 	"roster/agent/internal/health/checkrecord"
+	"roster/agent/internal/health/defaultcheck"
 	"roster/agent/internal/health/report"
+	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/users"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
@@ -24,11 +26,11 @@ import (
 )
 
 // inspectHealth runs each check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, d checkedDaemon) error {
+func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, d watch.Daemon) error {
 	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
 	runs := c.GetRunning() || slices.ContainsFunc(c.GetServices(), answers)
 	var results []error
-	if cfg, has := config.Check(c.GetConfig(), spec, d.server); has {
+	if cfg, has := config.Check(c.GetConfig(), spec, d.Server); has {
 		own, err := check.New(cfg, spec.Services)
 		if err != nil {
 			return fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -39,7 +41,11 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 			results = append(results, a.inspectOwnCheck(ctx, c, own))
 		}
 	}
-	for _, p := range a.defaultCheck(d).parts {
+	whole := defaultcheck.Of(defaultcheck.Daemon{
+		Config: d.Config, Services: spec.Services, Server: d.Server, Prober: d.Prober,
+		ProbesReplaced: a.cfg.Probe != nil, ServingInterval: a.servingInterval,
+	})
+	for _, p := range whole.Parts {
 		err := a.inspectPart(ctx, p, spec, runs)
 		for _, s := range c.GetServices() {
 			if p.Service == "" || p.Service == s.GetName() {

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"roster/agent/check"
@@ -10,10 +11,12 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/health/checkrecord"
+	"roster/agent/internal/health/defaultcheck"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/jsonfile"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
+	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -56,11 +59,14 @@ func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec d
 
 // openParts passes the parts of the daemon's default check to the monitor.
 func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
-	whole := w.a.defaultCheck(checkedDaemon{d, spec.Services, w.server, w.prober, w.awaitStep})
+	whole := defaultcheck.Of(defaultcheck.Daemon{
+		Config: d, Services: spec.Services, Server: w.server, Prober: w.prober, ProbeNow: w.awaitStep,
+		ProbesReplaced: w.a.cfg.Probe != nil, ServingInterval: w.a.servingInterval,
+	})
 	for _, s := range w.services {
-		s.envelope = whole.envelopes[s.name]
+		s.envelope = whole.Envelopes[s.name]
 	}
-	parts := whole.parts
+	parts := whole.Parts
 	if len(parts) == 0 {
 		return nil
 	}
@@ -128,4 +134,28 @@ func activityOf(d decide.Daemon, plan decide.Plan) monitor.Activity {
 		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open
 	})
 	return is
+}
+
+// attempt returns the circumstances in which the running agent tries a part now.
+func (a *Agent) attempt() checkpart.Attempt {
+	is := checkpart.Attempt{Observes: a.observer || !a.held.Acts()}
+	for _, d := range a.daemons {
+		if users := d.health.Report().GetUsers(); usergroup.On(users.GetGrouping()) {
+			is.Owns = owner(users.GetGrouping(), usergroup.From(users.GetOwned()))
+		}
+	}
+	return is
+}
+
+// owner returns the function for checkpart.Attempt.Owns. A server may drop the domain of a name, so a
+// name must be in an owned group both with and without it.
+func owner(by v1.Grouping, owned usergroup.Set) func(string) bool {
+	return func(user string) bool {
+		user = strings.ToLower(user)
+		local, _, _ := strings.Cut(user, "@")
+		if by == v1.Grouping_GROUPING_BY_NAME && !owned.Has(usergroup.Of(by, local)) {
+			return false
+		}
+		return owned.Has(usergroup.Of(by, user))
+	}
 }
