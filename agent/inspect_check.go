@@ -17,6 +17,7 @@ import (
 	"roster/agent/internal/health/report"
 	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/users"
+	"roster/agent/internal/worker/stray"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
 	"roster/internal/users/usergroup"
@@ -73,9 +74,9 @@ func (a *Agent) inspectIdleRuns(c *filev1.DaemonCheck, cfg check.Config) (forbid
 		return true
 	}
 	fingerprint := checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile)
-	err := readIdleRuns(filepath.Join(a.cfg.Dir, "daemons", c.GetName()), fingerprint, slog.New(slog.DiscardHandler)).warning(c.GetName())
+	err := stray.ReadIdleRuns(filepath.Join(a.cfg.Dir, "daemons", c.GetName()), fingerprint, slog.New(slog.DiscardHandler)).Warning(c.GetName())
 	if err != nil {
-		c.Notices = append(c.Notices, diagnosis.Of(err).Advice(warnCheckStarts))
+		c.Notices = append(c.Notices, diagnosis.Of(err).Advice(stray.WarnCheckStarts))
 	}
 	return err != nil
 }

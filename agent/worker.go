@@ -21,6 +21,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
 	"roster/agent/internal/watch"
+	"roster/agent/internal/worker/stray"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -71,7 +72,7 @@ type worker struct {
 	keptMail      mark
 	deliversSince time.Time
 	// idle is nil unless the operator's check may run on the stopped daemon.
-	idle *idleRuns
+	idle *stray.IdleRuns
 	// formerUnit ran the daemon before the agent did, or is nil. withoutHeader is takeover.WithoutHeader.
 	formerUnit    *formerunit.Unit
 	withoutHeader procfs.ID
@@ -197,7 +198,7 @@ func (w *worker) run(ctx context.Context) {
 		if w.watchers.WatchesStopped() && !w.process.runs {
 			pause = min(pause, lookAtStoppedEvery)
 		}
-		if w.idle != nil && w.idle.get().AwaitsStart(time.Now()) {
+		if w.idle != nil && w.idle.Get().AwaitsStart(time.Now()) {
 			pause = min(pause, lookAtStoppedEvery)
 		}
 		// The driver may say that the daemon runs although its process has ended: systemd needs

@@ -97,7 +97,7 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		return
 	}
 	if w.idle != nil && !w.process.runs && want.Runs() {
-		w.idle.update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
+		w.idle.Update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
 	}
 	w.retry.tried(want)
 	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {

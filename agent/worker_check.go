@@ -13,7 +13,7 @@ import (
 	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/health/defaultcheck"
 	"roster/agent/internal/health/monitor"
-	"roster/agent/internal/jsonfile"
+	"roster/agent/internal/worker/stray"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -43,15 +43,15 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec daemon.Spec) error {
 	cfg, has := config.IdleCheck(d, w.server)
 	if !has {
-		_ = jsonfile.Remove(idleRunsPath(spec.Dir)) // a file that stays only keeps its command from a new try
+		stray.Forget(spec.Dir)
 		return nil
 	}
 	idle, err := check.New(cfg, spec.Services)
 	if err != nil {
 		return err
 	}
-	w.idle, c.IsCommand = readIdleRuns(spec.Dir, c.Fingerprint, w.a.log), true
-	if !w.idle.get().StartsDaemon {
+	w.idle, c.IsCommand = stray.ReadIdleRuns(spec.Dir, c.Fingerprint, w.a.log), true
+	if !w.idle.Get().StartsDaemon {
 		c.Idle, c.Observe = func(ctx context.Context) error { return w.runIdle(ctx, idle.Once) }, w.awaitIdle
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/agent/internal/worker/stray"
 	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -181,7 +182,7 @@ func TestAgentCheckStartsNoStoppedDaemon(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warns := slices.ContainsFunc(found.GetDaemons()[0].GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnCheckStarts })
+		warns := slices.ContainsFunc(found.GetDaemons()[0].GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == stray.WarnCheckStarts })
 		if h.count("check") != checks || warns != wantWarning {
 			t.Fatalf("%d checks: %v", h.count("check")-checks, found)
 		}

@@ -1,4 +1,4 @@
-package agent
+package stray
 
 import (
 	"slices"
@@ -10,8 +10,8 @@ import (
 	"roster/agent/internal/host/pidwatch"
 )
 
-// startOfProcess returns when the process of a daemon began, and who has started it. pid may be 0.
-func startOfProcess(spec daemon.Spec, pid int64) decide.Start {
+// StartOfProcess returns when the process of a daemon began, and who has started it. pid may be 0.
+func StartOfProcess(spec daemon.Spec, pid int64) decide.Start {
 	id, err := procfs.Find(int(pid))
 	if err != nil {
 		id = new(pidwatch.Search).Listener(spec)
@@ -44,8 +44,8 @@ func originOf(id procfs.ID) decide.Origin {
 	return decide.UnknownOrigin
 }
 
-// checkLeftProcess reports whether a check that began at some time has a process that is still alive.
-func checkLeftProcess(began time.Time) bool {
+// CheckLeftProcess reports whether a check that began at some time has a process that is still alive.
+func CheckLeftProcess(began time.Time) bool {
 	return slices.ContainsFunc(procfs.All(), func(id procfs.ID) bool {
 		return exactStart(id).After(began.Add(-time.Second)) && originOf(id) == decide.FromCheck
 	})
