@@ -4,19 +4,15 @@
 // folder and the drivers. It must not know how members decide, and never
 // imports server or fsm.
 //
-// Begin reading at Agent.Run. It starts all goroutines and waits for them. This package connects three
-// packages below internal/, which do not import each other:
+// Begin reading at Agent.Run. It starts all goroutines and waits for them. This package connects these
+// packages below internal/:
 //
 //   - config reads the config, and derives claims, drivers and checks from it.
 //   - link talks to the members, and holds the newest set with a goal for each daemon.
-//   - monitor runs the checks, keeps the reports, and keeps clients from a service that is not ready.
-//
-// Its own work is with the daemons:
-//
-//   - worker*.go bring one daemon to its goal. Each step observes, lets package decide choose, and acts.
-//   - probe*.go probe one service.
-//   - watchers.go lists the watchers of a daemon.
-//   - secrets.go removes secrets from all that leaves the agent.
+//   - worker brings one daemon to its goal; see workers.go.
+//   - watch follows further aspects of a daemon; see watchers.go.
+//   - health/monitor runs the checks, keeps the reports, and keeps clients from a service that is not ready.
+//   - secrets removes secrets from all that leaves the agent.
 package agent
 
 import (
@@ -41,6 +37,7 @@ import (
 	"roster/agent/internal/tick"
 	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/users/peerports"
+	"roster/agent/internal/worker"
 	"roster/internal/host/filelock"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -84,11 +81,11 @@ type Agent struct {
 	held            *link.HeldSet
 	monitor         *monitor.Monitor
 	secrets         *secrets.Keeper
-	daemons         map[string]*daemonState // by name
+	daemons         map[string]*worker.State // by name
 	meters          measure.Meters
 	freezing        sync.Mutex
 	started         chan struct{}
-	workers         []*worker
+	workers         []*worker.Worker
 	watchers        []*watch.List // of each worker
 }
 
@@ -119,11 +116,11 @@ func New(cfg Config) (*Agent, error) {
 	}
 	a.modes, a.claims = modes, config.Claims(cfg.settings(), modes)
 	a.monitor, a.secrets = monitor.New(a.claims.GetServices()), config.Secrets(cfg.settings())
-	a.daemons = a.newDaemonStates(cfg.Daemons)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
 	a.held = a.link.Held()
+	a.daemons = worker.NewStates(cfg.Daemons, a.held, a.monitor)
 	return a, nil
 }
 
@@ -145,7 +142,7 @@ func (a *Agent) linkConfig() link.Config {
 func (a *Agent) Run(ctx context.Context) (err error) {
 	defer func() {
 		for _, w := range a.workers {
-			err = errors.Join(err, w.driver.Close())
+			err = errors.Join(err, w.Close())
 		}
 	}()
 	lock, instance, err := openFolder(a.cfg.Dir)
@@ -164,8 +161,9 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
 	}
+	host := a.workerHost()
 	for _, d := range a.cfg.Daemons {
-		w, err := a.newWorker(d, table)
+		w, err := a.openDaemon(d, table, host)
 		if err != nil {
 			return fmt.Errorf("agent: %w", err)
 		}
@@ -184,7 +182,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	wait.Go(func() { answerBalancers(ctx) })
 	wait.Go(func() { a.monitor.Save(ctx, saved) })
 	for _, w := range a.workers {
-		w.start(ctx, &wait)
+		w.Start(ctx, &wait)
 	}
 	wait.Go(func() { a.secrets.Run(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })

@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/health/report"
+	"roster/agent/internal/worker"
 	"roster/agent/probe"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -85,7 +86,7 @@ func TestAKeptDaemonThatDoesNotStartIsAWarning(t *testing.T) {
 			r.net.member(t, "127.0.0.1:1").sendSet(set(1, "a", serving))
 			r.start()
 			warns := func() bool {
-				return slices.ContainsFunc(r.report("b").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnNotKept })
+				return slices.ContainsFunc(r.report("b").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == worker.WarnNotKept })
 			}
 			r.waitFor("it warns", warns)
 			for range 300 {

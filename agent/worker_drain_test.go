@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,9 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/daemon"
-	"roster/agent/internal/decide"
-	"roster/agent/internal/measure"
+	"roster/agent/internal/worker"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -271,7 +268,7 @@ func TestAFailedStartIsTriedAgainAtOnceWhereAnOperatorAsksForIt(t *testing.T) {
 		r.start()
 		advance(20 * time.Minute)
 		got := r.report("imap")
-		if wait := time.Until(got.GetRetryTime().AsTime()); got.GetState() != isFailing || wait < 0 || wait > longestBackoff {
+		if wait := time.Until(got.GetRetryTime().AsTime()); got.GetState() != isFailing || wait < 0 || wait > worker.LongestBackoff {
 			t.Fatalf("imap: %v", got)
 		}
 		r.waitFor("a try", func() bool { return time.Until(r.report("imap").GetRetryTime().AsTime()) > 20*time.Second })
@@ -285,32 +282,4 @@ func TestAFailedStartIsTriedAgainAtOnceWhereAnOperatorAsksForIt(t *testing.T) {
 			t.Fatalf("it waited for %s", took)
 		}
 	})
-}
-
-// counter is a driver whose daemon runs and has a queue.
-type counter struct {
-	daemon.Driver
-	queued *uint32
-}
-
-func (c *counter) Observe(context.Context) (daemon.Observation, error) {
-	return daemon.Observation{Running: true, Queued: c.queued}, nil
-}
-
-func TestAQueueIsEmptyAfterTwoCountsOfZero(t *testing.T) {
-	driver := &counter{}
-	w := &worker{driver: driver, meter: new(measure.Meter), goal: decide.Goal{Services: map[string]decide.Request{"smtp-inbound": {Wanted: draining}}}}
-	const unknown = -1
-	for i, c := range []struct{ counted, want int }{{0, unknown}, {0, 0}, {12, 12}, {0, 12}, {11, 11}, {unknown, unknown}, {0, unknown}, {0, 0}} {
-		if driver.queued = nil; c.counted != unknown {
-			driver.queued = new(uint32(c.counted))
-		}
-		got := unknown
-		if seen, _ := w.look(t.Context()); seen.Queued != nil {
-			got = int(*seen.Queued)
-		}
-		if got != c.want {
-			t.Errorf("look %d: %d messages, want %d", i+1, got, c.want)
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/worker"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
@@ -99,7 +100,7 @@ func TestAnAgentRefusesDrainIdleByTheProtocolWhateverTheName(t *testing.T) {
 			r.start()
 			r.keepsSession(name)
 			r.until("it says why", func() bool {
-				return slices.ContainsFunc(r.report(name).GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnDrainIdle })
+				return slices.ContainsFunc(r.report(name).GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == worker.WarnDrainIdle })
 			})
 		})
 	}

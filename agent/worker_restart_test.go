@@ -124,7 +124,7 @@ func TestAtTheMomentOfActingTheGoalIsComparedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := a.newWorker(r.cfg.Daemons[0], nil)
+	w, err := a.openDaemon(r.cfg.Daemons[0], nil, a.workerHost())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestAtTheMomentOfActingTheGoalIsComparedAgain(t *testing.T) {
 	if err := a.link.Accept(set(8), false); err != nil {
 		t.Fatal(err)
 	}
-	if w.step(t.Context(), goal); r.driver.callLog() != "" {
+	if w.Step(t.Context(), goal); r.driver.callLog() != "" {
 		t.Fatalf("acted on generation 7 while 8 is held: %s", r.driver.callLog())
 	}
 }

@@ -63,7 +63,7 @@ func TestTheBeginOfADrainThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
 		free()
 		advance(2 * decide.CountEvery)
-		if d := jsonfile.ReadMap[drainStart](path, r.cfg.Logger); len(d.Values) != 1 {
+		if d := jsonfile.ReadMap[struct{ Began time.Time }](path, r.cfg.Logger); len(d.Values) != 1 {
 			t.Errorf("on disk: %v", d.Values)
 		}
 	})

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -14,15 +14,15 @@ import (
 // it shows before a drain needs it.
 const quickCountsFor = 6
 
-// quickCounts has the counts that a worker offers to its driver. It has none except during an observation, so
+// Counts has the counts that a worker offers to its driver. It has none except during an observation, so
 // a stop always counts for itself. The zero value is ready, and safe for concurrent use.
-type quickCounts struct {
+type Counts struct {
 	sessions atomic.Pointer[sockets.Sessions]
 	queued   atomic.Pointer[uint32]
 }
 
 // Sessions is for daemon.Spec.KnownSessions.
-func (c *quickCounts) Sessions() (open sockets.Sessions, known bool) {
+func (c *Counts) Sessions() (open sockets.Sessions, known bool) {
 	if offered := c.sessions.Load(); offered != nil {
 		return *offered, true
 	}
@@ -30,21 +30,21 @@ func (c *quickCounts) Sessions() (open sockets.Sessions, known bool) {
 }
 
 // Queue is for daemon.Spec.KnownQueue.
-func (c *quickCounts) Queue() (messages uint32, known bool) {
+func (c *Counts) Queue() (messages uint32, known bool) {
 	if offered := c.queued.Load(); offered != nil {
 		return *offered, true
 	}
 	return 0, false
 }
 
-func (c *quickCounts) withdraw() {
+func (c *Counts) withdraw() {
 	c.sessions.Store(nil)
 	c.queued.Store(nil)
 }
 
 // askDriver observes the daemon. While no change waits for its sessions and messages, it offers the driver
 // counts that cost less.
-func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
+func (w *Worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 	defer w.counts.withdraw()
 	if open, many := w.meter.Crowd(); many && w.rests() {
 		w.counts.sessions.Store(&open)
@@ -62,9 +62,9 @@ func (w *worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 	seen, err := w.driver.Observe(ctx)
 	w.quickCountsUntil = time.Time{}
 	if seen.Queued != nil {
-		w.quickCountsUntil = time.Now().Add(quickCountsFor * w.a.cfg.ProbeInterval)
+		w.quickCountsUntil = time.Now().Add(quickCountsFor * w.host.ProbeInterval)
 	}
 	return seen, err
 }
 
-func (w *worker) rests() bool { return w.goal.Rests(w.spec.Names(), w.a.stateOf) }
+func (w *Worker) rests() bool { return w.goal.Rests(w.spec.Names(), w.host.stateOf) }

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -17,14 +17,14 @@ import (
 // One of them may be broken or frozen, and the daemon can still do a part of its work.
 const neededWithin = 15 * time.Second
 
-// daemonState is the part of a daemon's state that the workers of other daemons read. It says whether
+// State is the part of a daemon's state that the workers of other daemons read. It says whether
 // the daemon must run.
-type daemonState struct {
-	a           *Agent
+type State struct {
+	goals       Goals
 	name        string
 	keepRunning bool
 	// needs and dependents are the daemons that it needs and that need it, also through others.
-	needs, dependents []*daemonState
+	needs, dependents []*State
 	// changed has one element if the state of a dependent has changed.
 	changed chan struct{}
 	// observed is false until the first put.
@@ -32,14 +32,14 @@ type daemonState struct {
 	health                             *monitor.Daemon
 }
 
-// newDaemonStates returns the state of each daemon. The config has no cycle of needs.
-func (a *Agent) newDaemonStates(daemons []*filev1.DaemonConfig) map[string]*daemonState {
-	all, direct := make(map[string]*daemonState), make(map[string][]string)
+// NewStates returns the state of each daemon, by name. The config has no cycle of needs.
+func NewStates(daemons []*filev1.DaemonConfig, goals Goals, health *monitor.Monitor) map[string]*State {
+	all, direct := make(map[string]*State), make(map[string][]string)
 	for _, d := range daemons {
 		direct[config.NameOf(d)] = d.GetNeeds()
-		all[config.NameOf(d)] = &daemonState{
-			a: a, name: config.NameOf(d), keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, changed: make(chan struct{}, 1),
-			health: a.monitor.Daemon(config.NameOf(d)),
+		all[config.NameOf(d)] = &State{
+			goals: goals, name: config.NameOf(d), keepRunning: d.GetKeepRunning() || d.GetDriver() == config.DriverExternal, changed: make(chan struct{}, 1),
+			health: health.Daemon(config.NameOf(d)),
 		}
 	}
 	for _, own := range daemons {
@@ -56,7 +56,7 @@ func (a *Agent) newDaemonStates(daemons []*filev1.DaemonConfig) map[string]*daem
 }
 
 // put stores whether the daemon runs, whether it should, whether it has work, and whether it certainly does not run.
-func (d *daemonState) put(runs, shouldRun, hasWork, down bool) {
+func (d *State) put(runs, shouldRun, hasWork, down bool) {
 	d.health.PutDown(down)
 	if d.observed.Load() && d.runs.Load() == runs && d.shouldRun.Load() == shouldRun && d.hasWork.Load() == hasWork {
 		return
@@ -71,12 +71,12 @@ func (d *daemonState) put(runs, shouldRun, hasWork, down bool) {
 }
 
 // need says why the daemon must run without a service.
-func (d *daemonState) need() (need decide.Need) {
+func (d *State) need() (need decide.Need) {
 	if hasUsers, _ := d.health.Users(); hasUsers {
 		return decide.Need{Why: "its users have not moved yet", Sure: true, InUse: true, HasUsers: true}
 	}
 	for _, other := range d.dependents {
-		goal, _ := d.a.held.GoalOf(other.name) // its worker may not have seen the newest set yet
+		goal, _ := d.goals.GoalOf(other.name) // its worker may not have seen the newest set yet
 		if other.hasWork.Load() || goal.Starts() {
 			return decide.Need{Why: other.name + " needs it", Sure: true, InUse: true}
 		}
@@ -98,10 +98,10 @@ func (d *daemonState) need() (need decide.Need) {
 
 // awaitNeeds waits until the daemons that it needs are running, and reports whether it has waited.
 // If Postfix gets a client before Dovecot runs, it refuses that port for a minute.
-func (d *daemonState) awaitNeeds(ctx context.Context) (waited bool) {
+func (d *State) awaitNeeds(ctx context.Context) (waited bool) {
 	ctx, cancel := context.WithTimeout(ctx, neededWithin)
 	defer cancel()
-	for ctx.Err() == nil && slices.ContainsFunc(d.needs, func(other *daemonState) bool { return !other.runs.Load() }) {
+	for ctx.Err() == nil && slices.ContainsFunc(d.needs, func(other *State) bool { return !other.runs.Load() }) {
 		pause.For(ctx, decide.QuickProbe)
 		waited = true
 	}
@@ -109,7 +109,7 @@ func (d *daemonState) awaitNeeds(ctx context.Context) (waited bool) {
 }
 
 // unsafe returns the value of decide.Daemon.Unsafe.
-func (d *daemonState) unsafe() string {
+func (d *State) unsafe() string {
 	if _, block := d.health.Users(); block.Gone {
 		return block.Why.Cause
 	}
@@ -117,7 +117,7 @@ func (d *daemonState) unsafe() string {
 }
 
 // Wake makes the daemon's worker take its next step now.
-func (d *daemonState) Wake() {
+func (d *State) Wake() {
 	select {
 	case d.changed <- struct{}{}:
 	default:

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 var errCheckStarts = errors.New("it starts the daemon")
 
 // runIdle runs the command on the stopped daemon, and records when it ran.
-func (w *worker) runIdle(ctx context.Context, command func(context.Context) error) error {
+func (w *Worker) runIdle(ctx context.Context, command func(context.Context) error) error {
 	if w.idle.Get().StartsDaemon {
 		return errCheckStarts
 	}
@@ -23,13 +23,13 @@ func (w *worker) runIdle(ctx context.Context, command func(context.Context) erro
 	isFirst := w.idle.Update(record).First == run
 	err := command(ctx)
 	run.Ended = time.Now()
-	run.LeftProcess = isFirst && w.a.cfg.Host == nil && stray.CheckLeftProcess(run.Began)
+	run.LeftProcess = isFirst && !w.host.Simulated && stray.CheckLeftProcess(run.Began)
 	w.idle.Update(func(r decide.IdleRuns) decide.IdleRuns { return r.WithEnd(run) })
 	return err
 }
 
 // awaitIdle returns when the worker has looked at the daemon again, and a command may run on it.
-func (w *worker) awaitIdle(ctx context.Context) {
+func (w *Worker) awaitIdle(ctx context.Context) {
 	w.awaitStep(ctx)
 	if wait := time.Until(w.idle.Get().NotBefore); wait > 0 && pause.For(ctx, wait) {
 		w.awaitStep(ctx)
@@ -37,7 +37,7 @@ func (w *worker) awaitIdle(ctx context.Context) {
 }
 
 // withStray adds to the facts whether the operator's check has started the daemon.
-func (w *worker) withStray(d decide.Daemon) decide.Daemon {
+func (w *Worker) withStray(d decide.Daemon) decide.Daemon {
 	if w.idle == nil {
 		return d
 	}
@@ -46,7 +46,7 @@ func (w *worker) withStray(d decide.Daemon) decide.Daemon {
 		return r.After(d, func() decide.Start { return w.startOf(d.Seen) })
 	})
 	if is.StartsDaemon && !was.StartsDaemon {
-		w.a.log.Warn("the check command has started the stopped daemon", "daemon", w.name, "pid", d.Seen.PID)
+		w.host.Log.Warn("the check command has started the stopped daemon", "daemon", w.name, "pid", d.Seen.PID)
 		w.health.EndIdleCheck()
 	}
 	d.Stray = is.Stray
@@ -54,8 +54,8 @@ func (w *worker) withStray(d decide.Daemon) decide.Daemon {
 	return d
 }
 
-func (w *worker) startOf(seen daemon.Observation) decide.Start {
-	if w.a.cfg.Host != nil { // a simulated process is not in the kernel's table
+func (w *Worker) startOf(seen daemon.Observation) decide.Start {
+	if w.host.Simulated { // a simulated process is not in the kernel's table
 		return decide.Start{Time: seen.Started}
 	}
 	return stray.StartOfProcess(w.spec, seen.PID)

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 )
 
 // openCheck passes the check of the operator or the driver to the monitor, if there is one.
-func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
+func (w *Worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	cfg, has := config.Check(d, spec, w.server)
 	if !has {
 		return nil
@@ -40,7 +40,7 @@ func (w *worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 }
 
 // openIdle lets a check run on the stopped daemon, if it can do that and has not started the daemon.
-func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec daemon.Spec) error {
+func (w *Worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec daemon.Spec) error {
 	cfg, has := config.IdleCheck(d, w.server)
 	if !has {
 		stray.Forget(spec.Dir)
@@ -50,7 +50,7 @@ func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec d
 	if err != nil {
 		return err
 	}
-	w.idle, c.IsCommand = stray.ReadIdleRuns(spec.Dir, c.Fingerprint, w.a.log), true
+	w.idle, c.IsCommand = stray.ReadIdleRuns(spec.Dir, c.Fingerprint, w.host.Log), true
 	if !w.idle.Get().StartsDaemon {
 		c.Idle, c.Observe = func(ctx context.Context) error { return w.runIdle(ctx, idle.Once) }, w.awaitIdle
 	}
@@ -58,10 +58,10 @@ func (w *worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec d
 }
 
 // openParts passes the parts of the daemon's default check to the monitor.
-func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
+func (w *Worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	whole := defaultcheck.Of(defaultcheck.Daemon{
 		Config: d, Services: spec.Services, Server: w.server, Prober: w.prober, ProbeNow: w.awaitStep,
-		ProbesReplaced: w.a.cfg.Probe != nil, ServingInterval: w.a.servingInterval,
+		ProbesReplaced: w.host.Probe != nil, ServingInterval: w.host.ServingInterval,
 	})
 	for _, s := range w.services {
 		s.envelope = whole.Envelopes[s.name]
@@ -71,7 +71,7 @@ func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 		return nil
 	}
 	names := slice.Map(parts, func(p checkpart.Part) string { return p.Name })
-	added := checkrecord.Added(config.CheckRecord(spec.Dir), names, config.RanBefore(w.a.cfg.settings()))
+	added := checkrecord.Added(config.CheckRecord(spec.Dir), names, w.host.RanBefore)
 	for _, p := range parts {
 		if p.Try == nil {
 			w.health.AddCheck(monitor.CheckConfig{Part: p})
@@ -89,20 +89,20 @@ func (w *worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 }
 
 // attempt adds what depends on the daemon to the circumstances of a part.
-func (w *worker) attempt() checkpart.Attempt {
-	is := w.a.attempt()
+func (w *Worker) attempt() checkpart.Attempt {
+	is := w.host.attempt()
 	is.MayReplace = func() bool {
-		goal, _ := w.a.held.GoalOf(w.name)
-		return goal.AllowsReplacement(w.a.cfg.NeverStop)
+		goal, _ := w.host.Goals.GoalOf(w.name)
+		return goal.AllowsReplacement(w.host.NeverStop)
 	}
 	is.RepairRefusal = func() string {
-		ack, arrived := w.a.monitor.LastAck()
+		ack, arrived := w.host.Monitor.LastAck()
 		return decide.RepairRefusal(ack, time.Since(arrived))
 	}
 	return is
 }
 
-func (w *worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {
+func (w *Worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {
 	c = monitor.CheckConfig{
 		Interval: cfg.Interval, Fingerprint: checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
 		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE,
@@ -115,7 +115,7 @@ func (w *worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckCo
 }
 
 // awaitStep makes the worker observe and probe its daemon again, and waits for that.
-func (w *worker) awaitStep(ctx context.Context) {
+func (w *Worker) awaitStep(ctx context.Context) {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
 	select {
@@ -137,9 +137,9 @@ func activityOf(d decide.Daemon, plan decide.Plan) monitor.Activity {
 }
 
 // attempt returns the circumstances in which the running agent tries a part now.
-func (a *Agent) attempt() checkpart.Attempt {
-	is := checkpart.Attempt{Observes: a.observer || !a.held.Acts()}
-	for _, d := range a.daemons {
+func (h *Host) attempt() checkpart.Attempt {
+	is := checkpart.Attempt{Observes: h.LacksRights || !h.Goals.Acts()}
+	for _, d := range h.States {
 		if users := d.health.Report().GetUsers(); usergroup.On(users.GetGrouping()) {
 			is.Owns = owner(users.GetGrouping(), usergroup.From(users.GetOwned()))
 		}

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -17,11 +17,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// warnNotKept is the code of the warning that a daemon does not run, although it must.
-const warnNotKept = "KEPT_DAEMON_DOWN"
+// WarnNotKept is the code of the warning that a daemon does not run, although it must.
+const WarnNotKept = "KEPT_DAEMON_DOWN"
 
 // act executes a plan, and returns the pause until the next step.
-func (w *worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, plan decide.Plan) time.Duration {
+func (w *Worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, plan decide.Plan) time.Duration {
 	if plan.Action != decide.Report {
 		w.announceDaemon(d, plan.Choices)
 	}
@@ -30,21 +30,21 @@ func (w *worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, pla
 		w.change(ctx, goal, d, plan.Choices)
 		return 0
 	case decide.Wait:
-		d.Seen.AddWarning(warnNotKept, w.notKept(d, plan.Choices))
+		d.Seen.AddWarning(WarnNotKept, w.notKept(d, plan.Choices))
 		return min(time.Until(w.retry.NotBefore), w.report(ctx, goal, d, plan.Choices))
 	case decide.Keep:
 		w.retry.Why, d.Last.Why = "", ""
 		for _, s := range w.services {
-			d.Seen.AddAdvice(warnDrainIdle, w.endDrainSessions(ctx, s, d.Seen, plan.Choices[s.name]))
+			d.Seen.AddAdvice(WarnDrainIdle, w.endDrainSessions(ctx, s, d.Seen, plan.Choices[s.name]))
 		}
 	}
 	return w.report(ctx, goal, d, plan.Choices)
 }
 
 // announceDaemon tells the members, the watchers and the other workers what the daemon does.
-func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
+func (w *Worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 	if w.process.runs {
-		w.a.link.ClaimMode(w.name, d.ChangeMode())
+		w.host.Claims.ClaimMode(w.name, d.ChangeMode())
 	}
 	w.watchers.Follow(d, all)
 	shouldRun := all.Set().Runs()
@@ -54,7 +54,7 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 
 // notKept returns an error if an idle daemon could not be started. No service fails then, so
 // nothing else would show it.
-func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
+func (w *Worker) notKept(d decide.Daemon, all decide.Choices) error {
 	// An external daemon is kept only because the agent cannot stop it.
 	unneeded := d.Need.CannotStop && len(w.state.dependents) == 0
 	if all[daemon.Idle].Mode != daemon.Closed || d.Seen.Running || unneeded {
@@ -66,18 +66,18 @@ func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 
 // stillHolds reports whether a plan may be executed. It may not if its goal has changed, or if
 // the process that it is for has ended: the driver would start a new one.
-func (w *worker) stillHolds(goal decide.Goal) bool {
+func (w *Worker) stillHolds(goal decide.Goal) bool {
 	select {
 	case <-w.end:
 		return false
 	default:
 	}
-	w.a.refreshFreeze()
-	return w.a.held.IsCurrent(w.name, goal)
+	w.host.RefreshFreeze()
+	return w.host.Goals.IsCurrent(w.name, goal)
 }
 
 // change asks the driver for the chosen set.
-func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) {
+func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) {
 	defer w.warnIfSlow("change")()
 	want := all.Set()
 	if !w.stillHolds(goal) {
@@ -111,11 +111,11 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	if err != nil {
 		why := diagnosis.Of(err)
 		w.retry.Why, w.retry.Fix, w.retry.portTaken = why.Cause, why.Fix, errors.Is(err, daemon.ErrPortTaken)
-		w.a.log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
+		w.host.Log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
 		return
 	}
 	w.retry.Why = ""
-	w.a.log.Info("daemon changed", "daemon", w.name, "want", want, "set", goal.Set)
+	w.host.Log.Info("daemon changed", "daemon", w.name, "want", want, "set", goal.Set)
 	probeNow(w.services) // the last reports may be outdated
 	if after, err := w.driver.Observe(ctx); err == nil {
 		w.retry.Got = decide.Modes(after)
@@ -127,13 +127,13 @@ func (w *worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 
 // report reports the state of each service, with a probe if it needs one. It returns the pause
 // until the next step.
-func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) time.Duration {
+func (w *Worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, all decide.Choices) time.Duration {
 	pauses := make([]time.Duration, len(w.services))
 	var wait sync.WaitGroup
 	for i, s := range w.services {
 		wait.Go(func() {
 			answered := s.probes.Answered
-			r, pause := d.Report(d.Services[i], all[s.name], w.a.cfg.ProbeInterval)
+			r, pause := d.Report(d.Services[i], all[s.name], w.host.ProbeInterval)
 			if r == nil {
 				r, pause = s.probe(ctx, d, d.Services[i], all[s.name], w.software.KeepsBans)
 			}
@@ -149,7 +149,7 @@ func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 			r.DaemonStopped = goal.StopsDaemon && !d.Seen.Running
 			r.Detail, r.Diagnosis = diagnosis.Join(decide.Detail(d.Seen), diagnosis.Detail(r)).Fields()
 			if s.health.State() != r.GetState() {
-				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
+				w.host.Log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
 			}
 			s.health.PutProbe(goal.Serial, s.count(r, d.Seen))
 		})
@@ -159,9 +159,9 @@ func (w *worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 }
 
 const (
-	// firstBackoff and longestBackoff limit the retry backoff.
+	// firstBackoff and LongestBackoff limit the retry backoff.
 	firstBackoff   = time.Second
-	longestBackoff = time.Minute
+	LongestBackoff = time.Minute
 	// stableAfter is how long a daemon must run without a change before the backoff is
 	// reset to firstBackoff.
 	stableAfter = time.Minute
@@ -182,7 +182,7 @@ func (r *retry) tried(want daemon.Set) {
 	if !maps.Equal(want, r.Want) {
 		r.reset()
 	}
-	wait := pause.Doubled(firstBackoff, longestBackoff, r.tries)
+	wait := pause.Doubled(firstBackoff, LongestBackoff, r.tries)
 	r.Want, r.tries, r.at = want, r.tries+1, time.Now()
 	r.NotBefore = r.at.Add(wait/2 + pause.Jitter(wait/2))
 }

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -24,9 +24,9 @@ const (
 	// slowObservation is how long due probes wait for an observation. The commands of a
 	// driver may hang with the daemon.
 	slowObservation = 500 * time.Millisecond
-	// inboundSilence replaces probe.Timeout for inbound SMTP: without a banner, postscreen
+	// InboundSilence replaces probe.Timeout for inbound SMTP: without a banner, postscreen
 	// says nothing for 6 s.
-	inboundSilence = 7 * time.Second
+	InboundSilence = 7 * time.Second
 	// silenceMargin is added to the longest wait for an inbound greeting so far.
 	silenceMargin = 2 * time.Second
 	// lastChance is how long the second probe may take after the time of the first is over.
@@ -117,7 +117,7 @@ func (s *service) probeTwice(ctx context.Context, e *v1.Endpoint) error {
 	began, silence := time.Now(), probe.Timeout
 	again, knowsWait := silence/2, false
 	if s.name == "smtp-inbound" {
-		silence, again = max(inboundSilence, s.slowest+silenceMargin), max(inboundSilence/2, s.slowest+silenceMargin/4)
+		silence, again = max(InboundSilence, s.slowest+silenceMargin), max(InboundSilence/2, s.slowest+silenceMargin/4)
 		knowsWait = s.slowest > time.Second
 	}
 	first, half := begin(), time.After(again)
@@ -151,6 +151,6 @@ func (s *service) probeTwice(ctx context.Context, e *v1.Endpoint) error {
 func (s *service) reportSilent(e *v1.Endpoint, since time.Time) {
 	detail := diagnosis.Sprintf("probe %s at port %d: %v; fix: read the log of the daemon", s.name, e.GetPort(), probe.ErrTimeout)
 	if s.health.PutSilent(since, detail) {
-		s.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail.String())
+		s.host.Log.Info("service", "service", s.name, "state", "failing", "detail", detail.String())
 	}
 }

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"cmp"
@@ -20,8 +20,8 @@ import (
 
 // Package decide says which sessions end, and package sessions ends them. This file connects both.
 
-// warnDrainIdle is the code of the warning that a drain cannot follow drain_idle.
-const warnDrainIdle = "DRAIN_IDLE_IGNORED"
+// WarnDrainIdle is the code of the warning that a drain cannot follow drain_idle.
+const WarnDrainIdle = "DRAIN_IDLE_IGNORED"
 
 // quickCheck is how long a round that ends sessions waits for a new check. A check that takes longer
 // still waits for its store, so the last result holds.
@@ -50,7 +50,7 @@ type drain struct {
 
 // trackDrains records the drains that begin now, forgets those that the set no longer asks for,
 // and looks for quiet sessions.
-func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
+func (w *Worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 	if !w.goal.Known {
 		return
 	}
@@ -63,7 +63,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 			// in case other nodes have failed meanwhile.
 		case seen.Running && !asked.Blocked.Forbids(asked.Wanted) && !(ok && was.Since.Equal(asked.Since)):
 			starts[name] = drainStart{asked.Since, time.Now()}
-			w.a.log.Info("service drains", "service", name, "delay", asked.Delay, "timeout", asked.Timeout)
+			w.host.Log.Info("service drains", "service", name, "delay", asked.Delay, "timeout", asked.Timeout)
 		case ok:
 			starts[name] = was
 		}
@@ -74,7 +74,7 @@ func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
 	}
 }
 
-func (w *worker) trackDrain(ctx context.Context, s *service, asked decide.Request, is daemon.Service) {
+func (w *Worker) trackDrain(ctx context.Context, s *service, asked decide.Request, is daemon.Service) {
 	d := &s.drain
 	start, drains := w.drains.Values[s.name]
 	switch waitsForStop := d.LeftToStop && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED; {
@@ -121,7 +121,7 @@ func (s *service) beginDrain(ctx context.Context, asked decide.Request) drain {
 }
 
 // endDrainSessions ends the sessions that a choice names. It returns why the drain cannot follow drain_idle.
-func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.Observation, c decide.Choice) error {
+func (w *Worker) endDrainSessions(ctx context.Context, s *service, seen daemon.Observation, c decide.Choice) error {
 	d, count := &s.drain, seen.Services[s.name].Sessions
 	ask := func(most int) error { return w.askToEndSessions(ctx, s, most) }
 	switch c.Ends {
@@ -133,7 +133,7 @@ func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.O
 		}
 	case decide.All:
 		if err := d.ender.EndAll(ctx, w.endpointsOf(s, seen.PID), int(*count), time.Until(d.Ends), ask); err != nil && ctx.Err() == nil {
-			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
+			w.host.Log.Warn("sessions could not be ended", "service", s.name, "error", err)
 		}
 	}
 	if err := cmp.Or(d.refused, d.failed); err != nil && !c.Kept {
@@ -144,30 +144,30 @@ func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.O
 
 // endSickSessions ends the sessions of a service whenever a member orders that, until ctx ends. It
 // runs beside the steps, which may wait for a daemon that hangs.
-func (w *worker) endSickSessions(ctx context.Context, s *service) {
+func (w *Worker) endSickSessions(ctx context.Context, s *service) {
 	var ender *sessions.Ender
 	var ordered time.Time
 	// Each agent has its own ticks, so the nodes of a store do not check it at the same moment.
-	for wait := w.a.ticks.Until(decide.CountEvery); pause.For(ctx, wait); {
-		goal, _ := w.a.held.GoalOf(w.name)
+	for wait := w.host.Ticks.Until(decide.CountEvery); pause.For(ctx, wait); {
+		goal, _ := w.host.Goals.GoalOf(w.name)
 		all := w.health.Standings()
 		is := all[slices.Index(w.services, s)]
 		if wait = decide.CountEvery; !decide.EndsSickSessions(goal, is, all, time.Now()) {
-			ender, wait = nil, w.a.ticks.Until(decide.CountEvery)
+			ender, wait = nil, w.host.Ticks.Until(decide.CountEvery)
 			continue
 		}
 		if ender == nil {
 			ender, ordered = &sessions.Ender{Server: known.SessionProcesses(), Remote: true}, time.Now()
 		}
 		if err := w.endSickShare(ctx, s, is.Report, ender, ordered); err != nil && ctx.Err() == nil {
-			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
+			w.host.Log.Warn("sessions could not be ended", "service", s.name, "error", err)
 			wait = decide.EndWithin // each round costs a check
 		}
 	}
 }
 
 // endSickShare ends one round's share of the sessions, unless the check or probe passes again.
-func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
+func (w *Worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
 	endpoints := w.endpointsOf(s, r.GetPid())
 	count, err := w.sessionView().Remote(endpoints, int(r.GetSessions()))
 	if err != nil {
@@ -190,7 +190,7 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 }
 
 // failsAgain repeats the probe of a service that hangs, or else its check.
-func (w *worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered time.Time) bool {
+func (w *Worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, quickCheck)
 	defer cancel()
 	if hangs {
@@ -201,7 +201,7 @@ func (w *worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered
 
 // askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the
 // driver cannot do that.
-func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) error {
+func (w *Worker) askToEndSessions(ctx context.Context, s *service, most int) error {
 	if ender, ok := w.driver.(daemon.SessionEnder); ok {
 		return ender.EndSessions(ctx, s.name, most)
 	}
@@ -209,11 +209,11 @@ func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) err
 }
 
 // endpointsOf returns every address at which a process of the daemon serves s.
-func (w *worker) endpointsOf(s *service, pid int64) []*v1.Endpoint {
+func (w *Worker) endpointsOf(s *service, pid int64) []*v1.Endpoint {
 	return w.sessionView().Endpoints(w.spec.Services, slices.Index(w.services, s), pid)
 }
 
-func (w *worker) sessionView() mailserver.SessionView {
+func (w *Worker) sessionView() mailserver.SessionView {
 	if own, has := mailserver.As[mailserver.SessionView](w.server); has {
 		return own
 	}

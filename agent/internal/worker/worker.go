@@ -1,10 +1,13 @@
-package agent
+// Package worker brings one daemon to its goal, and probes its services. Each step observes the daemon,
+// lets package decide choose, and acts. A worker gets its driver, its goals and its monitor in a Config.
+// It must not know the agent, the members, or any one watcher or mail server.
+//
+// Begin reading at Worker.Step.
+package worker
 
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -23,8 +26,6 @@ import (
 	"roster/agent/internal/watch"
 	"roster/agent/internal/worker/stray"
 	"roster/agent/probe"
-	"roster/proto/enum"
-	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -44,10 +45,10 @@ const (
 // errSuperseded means that the goal has changed.
 var errSuperseded = errors.New("a newer set asks for something else")
 
-// worker brings one daemon to the state that the held set asks for. Each step observes
+// Worker brings one daemon to the state that the held set asks for. Each step observes
 // the daemon again, and does not assume that earlier steps succeeded.
-type worker struct {
-	a        *Agent
+type Worker struct {
+	host     *Host
 	name     string
 	mode     v1.ChangeMode
 	software daemon.Software
@@ -59,7 +60,7 @@ type worker struct {
 	meter    *measure.Meter
 	spec     daemon.Spec
 	watchers *watch.List
-	state    *daemonState
+	state    *State
 	health   *monitor.Daemon
 	gate     *monitor.Gatekeeper
 	// stepWanted asks for a step with new probes. The worker calls the function after that step.
@@ -87,7 +88,7 @@ type worker struct {
 	successor int64
 	// quickCountsUntil is when the driver must count the messages itself again.
 	quickCountsUntil time.Time
-	counts           quickCounts
+	counts           *Counts
 	// unseen is true while the driver cannot observe the daemon.
 	unseen bool
 	// emptied is decide.Emptied for the last observation of a running daemon.
@@ -98,95 +99,66 @@ type worker struct {
 	endTime time.Time
 }
 
-// newWorker opens the driver of a daemon and gives the daemon its own folder.
-func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker, err error) {
-	spec := a.specOf(d, filepath.Join(a.cfg.Dir, "daemons"), a.instance)
-	if err := os.MkdirAll(spec.Dir, 0o755); err != nil {
+// New returns the worker of a daemon, and gives the daemon's checks to the monitor. It starts nothing.
+func New(cfg Config) (*Worker, error) {
+	d, spec, host := cfg.Daemon, cfg.Spec, cfg.Host
+	w := &Worker{
+		host: host, name: spec.Name, spec: spec, mode: cfg.Mode, builtin: d.GetDriver() == config.DriverBuiltin,
+		driver: cfg.Driver, software: cfg.Software, server: cfg.Server, prober: cfg.Prober,
+		meter: cfg.Meter, counts: cfg.Counts, watchers: cfg.Watchers,
+		state: host.States[spec.Name], health: host.Monitor.Daemon(spec.Name), stepWanted: make(chan func()),
+		drains:    jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), host.Log),
+		unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
+		keptMail:  readMark(filepath.Join(spec.Dir, "kept-mail")),
+	}
+	w.beginTakeover(d, spec)
+	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: host.Balancer != nil, Logger: host.Log}
+	w.gate.Gate, _ = w.driver.(gate.Refuser)
+	w.gate.Goal = func() (decide.Goal, context.Context) { return host.Goals.GoalOf(w.name) }
+	for _, c := range spec.Services {
+		w.services = append(w.services, &service{
+			host: host, watchers: w.watchers, prober: w.prober, server: w.server,
+			claim: c, name: c.GetName(), health: host.Monitor.Service(c.GetName()),
+		})
+	}
+	if err := w.openCheck(d, spec); err != nil {
 		return nil, err
 	}
-	w := &worker{
-		a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode, state: a.daemons[spec.Name],
-		health: a.monitor.Daemon(spec.Name), stepWanted: make(chan func()), unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
-		keptMail: readMark(filepath.Join(spec.Dir, "kept-mail")),
-	}
-	w.spec, w.watchers = spec, new(watch.List)
-	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
-	w.drains = jsonfile.ReadMap[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
-	w.beginTakeover(d, spec)
-	w.builtin = d.GetDriver() == DriverBuiltin
-	spec.KnownSessions, spec.KnownQueue = w.counts.Sessions, w.counts.Queue
-	if spec.MayStart, spec.Placed = w.watchers.MayStart, a.held.IsPlaced; w.driver == nil {
-		if w.driver, err = config.OpenDriver(d, spec, w.mode); err != nil {
-			return nil, err
-		}
-	}
-	watched := a.watchedDaemon(d, spec, w.driver)
-	w.server, w.software, w.prober = watched.Server, watched.Software, watched.Prober
-	w.meter = measure.NewMeter(measure.MeterConfig{
-		Daemon: d, Spec: spec, Driver: w.driver, StateOf: a.stateOf, ProbeInterval: a.cfg.ProbeInterval, Ticks: a.ticks, Log: a.log,
-	})
-	a.meters.Add(w.meter)
-	if err := w.openCheck(d, spec); err != nil {
-		_ = w.driver.Close()
-		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
-	}
-	if watched.Separate {
-		a.watchSecrets(w.server)
-	}
-	w.watchers.Open(watchers, watched)
-	w.prober.OnHandshake = w.watchers.Saw
-	a.watchers = append(a.watchers, w.watchers)
-	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
-		w.driver = gate.New(w.driver, table, spec)
-	}
-	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: a.cfg.Balancer != nil, Logger: a.log}
-	w.gate.Gate, _ = w.driver.(gate.Refuser)
-	w.gate.Goal = func() (decide.Goal, context.Context) { return a.held.GoalOf(w.name) }
-	for _, c := range spec.Services {
-		w.services = append(w.services, &service{a: a, watchers: w.watchers, prober: w.prober, server: w.server, claim: c, name: c.GetName(), health: a.monitor.Service(c.GetName())})
-	}
 	if err := w.openParts(d, spec); err != nil {
-		_ = w.driver.Close()
-		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
+		return nil, err
 	}
 	return w, nil
 }
 
-// start starts the goroutines of the daemon. They end with ctx.
-func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
+// Start starts the goroutines of the daemon. They end with ctx.
+func (w *Worker) Start(ctx context.Context, wait *sync.WaitGroup) {
 	for _, s := range w.services {
 		last := s.health.LastProbe()
 		// An observer's new service has no clients to keep, and a pool may take it once it is ready.
-		isNew := w.a.observes() && last.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED
+		isNew := w.host.Observes && last.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED
 		s.resetProbes(decide.HadAnswered(last) && !isNew)
 		wait.Go(func() { w.endSickSessions(ctx, s) })
 	}
-	for _, run := range []func(context.Context){
-		w.run,
-		w.measure,
-		w.health.RunChecks,
-		w.gate.Run,
-	} {
-		wait.Go(func() { run(ctx) })
+	wait.Go(func() { w.run(ctx) })
+	if w.host.Probe == nil { // otherwise the host is simulated
+		wait.Go(func() { w.meter.Run(ctx) })
 	}
+	wait.Go(func() { w.health.RunChecks(ctx) })
+	wait.Go(func() { w.gate.Run(ctx) })
 	w.watchers.Start(ctx, wait)
 }
 
-// measure runs the meter, unless the host is simulated.
-func (w *worker) measure(ctx context.Context) {
-	if w.a.cfg.Probe == nil {
-		w.meter.Run(ctx)
-	}
-}
+// Close closes the driver.
+func (w *Worker) Close() error { return w.driver.Close() }
 
-// run calls step repeatedly until ctx ends.
-func (w *worker) run(ctx context.Context) {
+// run calls Step repeatedly until ctx ends.
+func (w *Worker) run(ctx context.Context) {
 	var afterStep func()
 	for ctx.Err() == nil {
-		goal, current := w.a.held.GoalOf(w.name)
+		goal, current := w.host.Goals.GoalOf(w.name)
 		stepCtx, cancel := context.WithCancelCause(ctx)
 		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
-		pause := w.step(stepCtx, goal)
+		pause := w.Step(stepCtx, goal)
 		stop()
 		cancel(nil)
 		if afterStep != nil {
@@ -210,8 +182,8 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-// step observes the daemon, decides, and acts. It returns the pause until the next step.
-func (w *worker) step(ctx context.Context, goal decide.Goal) time.Duration {
+// Step observes the daemon, decides, and acts. It returns the pause until the next step. Calls must not overlap.
+func (w *Worker) Step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
@@ -229,21 +201,21 @@ func (w *worker) step(ctx context.Context, goal decide.Goal) time.Duration {
 
 // warnIfSlow logs a warning unless done is called within slowPhase. The worker reports nothing
 // while it waits, so only the log can say why a start or a stop does not end.
-func (w *worker) warnIfSlow(phase string) (done func() bool) {
+func (w *Worker) warnIfSlow(phase string) (done func() bool) {
 	return time.AfterFunc(slowPhase, func() {
-		w.a.log.Warn("still waiting for the daemon", "daemon", w.name, "phase", phase, "waited", slowPhase)
+		w.host.Log.Warn("still waiting for the daemon", "daemon", w.name, "phase", phase, "waited", slowPhase)
 	}).Stop
 }
 
 // sleep waits for the pause, or for a reason to take the next step sooner. current ends with the goal.
 // It returns the function from stepWanted, or nil.
-func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (afterStep func()) {
+func (w *Worker) sleep(ctx, current context.Context, pause time.Duration) (afterStep func()) {
 	over := time.After(pause)
 	var look <-chan time.Time
 	var signs hangSigns
 	// A builtin daemon is a part of the agent, so it cannot hang alone.
 	if !w.builtin && slices.ContainsFunc(w.services, (*service).serves) {
-		look = time.After(w.a.ticks.Until(lookEvery))
+		look = time.After(w.host.Ticks.Until(lookEvery))
 	}
 	for {
 		select {
@@ -257,8 +229,8 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) (after
 			w.end, w.endTime = nil, time.Now()
 			probeNow(w.services)
 		case <-look:
-			look = time.After(w.a.ticks.Until(lookEvery))
-			if w.a.cfg.Probe != nil || !signs.look(w.process.pid, w.services) {
+			look = time.After(w.host.Ticks.Until(lookEvery))
+			if w.host.Probe != nil || !signs.look(w.process.pid, w.services) {
 				continue
 			}
 			probeNow(w.services)

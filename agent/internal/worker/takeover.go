@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 const warnFormerUnit = "FORMER_UNIT"
 
 // beginTakeover reads what `roster agent join` has recorded about a daemon that was running.
-func (w *worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
+func (w *Worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 	if unit := config.FormerUnit(d); unit != "" {
 		w.formerUnit = formerunit.Named(unit)
 	}
@@ -24,7 +24,7 @@ func (w *worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 }
 
 // followOwner lets either the daemon's former unit or the agent restart it, never both and never none.
-func (w *worker) followOwner(ctx context.Context, takesOver, letsGo bool) (err error) {
+func (w *Worker) followOwner(ctx context.Context, takesOver, letsGo bool) (err error) {
 	switch {
 	case w.formerUnit == nil:
 	case takesOver:
@@ -39,6 +39,6 @@ func (w *worker) followOwner(ctx context.Context, takesOver, letsGo bool) (err e
 }
 
 // claimHeader keeps balancers from sending a PROXY header to a process that started before it was to expect one.
-func (w *worker) claimHeader() {
-	w.a.link.ClaimNoHeader(w.name, w.withoutHeader.PID != 0 && w.withoutHeader.Alive())
+func (w *Worker) claimHeader() {
+	w.host.Claims.ClaimNoHeader(w.name, w.withoutHeader.PID != 0 && w.withoutHeader.Alive())
 }

@@ -1,10 +1,11 @@
-package agent
+package worker
 
 import (
 	"context"
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/config"
 	"roster/agent/internal/decide"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
@@ -19,7 +20,7 @@ type processState struct {
 }
 
 // observe returns the facts for one step. It changes only what the agent remembers and reports.
-func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
+func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 	defer w.warnIfSlow("observe")()
 	if !goal.Equal(w.goal) {
 		w.retry.reset()
@@ -45,7 +46,7 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 		}
 	}
 	d := decide.Daemon{
-		Goal: goal, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,
+		Goal: goal, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.host.Observes, Unmanaged: w.unmanaged.set,
 		Emptied: w.emptied, Need: w.state.need(), Unsafe: w.state.unsafe(), Last: w.retry.Attempt,
 	}
 	for _, s := range w.services {
@@ -53,19 +54,19 @@ func (w *worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 			Name: s.name, Claim: s.claim, Asked: goal.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
 		})
 	}
-	d.Need.CannotStop = w.services[0].claim.GetDriver() == DriverExternal
+	d.Need.CannotStop = w.services[0].claim.GetDriver() == config.DriverExternal
 	return w.withKeptQueue(ctx, w.withStray(d))
 }
 
 // look asks the driver. After an error, the observation assumes that nothing has changed. A queue
 // is empty only after two counts of 0 in a row, because one count can miss a message that moves
 // between two folders. A stopped daemon moves no messages.
-func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
+func (w *Worker) look(ctx context.Context) (daemon.Observation, error) {
 	seen, err := w.askDriver(ctx)
 	if err != nil {
 		if !w.unseen && ctx.Err() == nil {
 			w.unseen = true
-			w.a.log.Warn("daemon cannot be observed, and is not changed until it can", "daemon", w.name, "error", err)
+			w.host.Log.Warn("daemon cannot be observed, and is not changed until it can", "daemon", w.name, "error", err)
 		}
 		return w.assumeUnchanged(err), err
 	}
@@ -86,7 +87,7 @@ func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
 	return seen, nil
 }
 
-func (w *worker) assumeUnchanged(err error) daemon.Observation {
+func (w *Worker) assumeUnchanged(err error) daemon.Observation {
 	why := diagnosis.Of(err)
 	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: why.Cause, Fix: why.Fix, Services: make(map[string]daemon.Service)}
 	seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
@@ -101,7 +102,7 @@ func (w *worker) assumeUnchanged(err error) daemon.Observation {
 
 // trackProcess updates w.process. It resets the probes if the process has changed, and
 // the retry backoff if the process is stable.
-func (w *worker) trackProcess(seen daemon.Observation) {
+func (w *Worker) trackProcess(seen daemon.Observation) {
 	was, is := w.process, processState{seen: true}
 	if seen.Running || seen.Adoptable {
 		is = processState{true, true, seen.PID, seen.Started.UTC()}
@@ -113,7 +114,7 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 		return
 	}
 	if was.runs && !is.runs && w.retry.Want.Runs() {
-		w.a.log.Warn("daemon exited unexpectedly", "daemon", w.name, "pid", was.pid, "detail", seen.Detail)
+		w.host.Log.Warn("daemon exited unexpectedly", "daemon", w.name, "pid", was.pid, "detail", seen.Detail)
 	}
 	w.prober.Forget()
 	overlapped := w.mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || is.pid == w.successor
@@ -133,10 +134,10 @@ func (p processState) continues(was processState, overlapped bool) bool {
 
 // trackIdle updates w.unmanaged. It also corrects the observation of an idle daemon: a
 // service without a port looks open whenever the daemon runs, but is not served then.
-func (w *worker) trackIdle(seen daemon.Observation) {
+func (w *Worker) trackIdle(seen daemon.Observation) {
 	if w.process.runs {
 		if err := w.unmanaged.put(seen.Adoptable); err != nil {
-			w.a.log.Warn("cannot save whether Roster manages the daemon", "daemon", w.name, "error", err)
+			w.host.Log.Warn("cannot save whether Roster manages the daemon", "daemon", w.name, "error", err)
 		}
 	}
 	if !seen.Running || w.retry.Want[daemon.Idle] != daemon.Closed || w.retry.Why != "" {

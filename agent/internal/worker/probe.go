@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 
 // service is the state of one service in its worker.
 type service struct {
-	a        *Agent
+	host     *Host
 	watchers *watch.List
 	prober   *probe.Prober
 	server   mailserver.Server
@@ -100,9 +100,9 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	if p.Ended = time.Now(); ctx.Err() != nil {
 		return nil, 0
 	}
-	usual := s.a.cfg.ProbeInterval
+	usual := s.host.ProbeInterval
 	if p.Err == nil || errors.Is(p.Err, report.ErrPortNotTried) {
-		usual = s.a.servingInterval
+		usual = s.host.ServingInterval
 	}
 	s.probes = s.probes.After(p)
 	r, pause := d.Probed(is, c, p, s.probes, usual)
@@ -120,8 +120,7 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 // lines in the daemon's log, and counts for its limits.
 func (s *service) greetedByCheck() bool {
 	isRoutine := !s.next.IsZero() && s.serves() && s.probes.Failures == 0
-	wantsQuickProbes := s.a.servingInterval < defaultServingInterval
-	return isRoutine && !wantsQuickProbes && s.envelope.ReplacesProbe()
+	return isRoutine && !s.host.WantsQuickProbes && s.envelope.ReplacesProbe()
 }
 
 // probeEndpoints probes every endpoint, each with its own timeout. All must answer.
@@ -150,7 +149,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		results = append(results, err)
 	}
-	refusesBalancers := func() bool { return s.server.RefusesBalancers(ctx, s.a.cfg.Balancer.GetAllow()) }
+	refusesBalancers := func() bool { return s.server.RefusesBalancers(ctx, s.host.Balancer.GetAllow()) }
 	return report.WorstProbe(report.MarkNotTried(results, s.answeredPorts, refusesBalancers))
 }
 
@@ -167,10 +166,10 @@ func (s *service) answersNow(ctx context.Context) bool {
 }
 
 func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {
-	if s.a.cfg.Probe == nil {
+	if s.host.Probe == nil {
 		return s.prober.Check(ctx, e)
 	}
 	ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
 	defer cancel()
-	return s.a.cfg.Probe(ctx, e)
+	return s.host.Probe(ctx, e)
 }

@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 )
 
 func TestTheDrainsOfEachReleaseAreReadWhole(t *testing.T) {
-	for _, fixtures := range frozen.Schemas(t, "..") {
+	for _, fixtures := range frozen.Schemas(t, "../../..") {
 		for _, was := range frozen.Host(t, fixtures, "/var/lib/roster/agent/daemons/*/drains") {
 			path := filepath.Join(t.TempDir(), "drains")
 			if err := os.WriteFile(path, []byte(was), 0o600); err != nil {

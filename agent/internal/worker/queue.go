@@ -1,4 +1,4 @@
-package agent
+package worker
 
 import (
 	"context"
@@ -9,14 +9,14 @@ import (
 )
 
 // withKeptQueue adds the facts about a queue that a maintenance leaves on the disk.
-func (w *worker) withKeptQueue(ctx context.Context, d decide.Daemon) decide.Daemon {
+func (w *Worker) withKeptQueue(ctx context.Context, d decide.Daemon) decide.Daemon {
 	if !watch.HasLocalQueue(w.spec) {
 		return d
 	}
 	d.KeptMail = w.keptMail.set
 	d.KeptMail = d.HasKeptMail()
 	if err := w.keptMail.put(d.KeptMail); err != nil {
-		w.a.log.Warn("cannot save whether the daemon has kept mail", "daemon", w.name, "error", err)
+		w.host.Log.Warn("cannot save whether the daemon has kept mail", "daemon", w.name, "error", err)
 	}
 	delivers := d.MayStopWithMail() && w.watchers.Delivers(ctx)
 	if !delivers {
