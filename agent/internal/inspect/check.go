@@ -1,4 +1,4 @@
-package agent
+package inspect
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/health/defaultcheck"
 	"roster/agent/internal/health/report"
-	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/users"
 	"roster/agent/internal/worker/stray"
 	"roster/internal/diagnosis"
@@ -27,7 +26,8 @@ import (
 )
 
 // inspectHealth runs each check of a daemon once, if the daemon runs.
-func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, d watch.Daemon) error {
+func (d Daemon) inspectHealth(ctx context.Context, c *filev1.DaemonCheck) error {
+	spec := d.Spec
 	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
 	runs := c.GetRunning() || slices.ContainsFunc(c.GetServices(), answers)
 	var results []error
@@ -37,17 +37,17 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 			return fmt.Errorf("daemon %s: %w", spec.Name, err)
 		}
 		// Another program may answer at the ports of a stopped daemon.
-		mayStart := a.inspectIdleRuns(c, cfg) && !c.GetRunning() && c.GetConfig().GetDriver() != DriverBuiltin
+		mayStart := d.inspectIdleRuns(c, cfg) && !c.GetRunning() && c.GetConfig().GetDriver() != config.DriverBuiltin
 		if runs && !mayStart {
-			results = append(results, a.inspectOwnCheck(ctx, c, own))
+			results = append(results, d.inspectOwnCheck(ctx, c, own))
 		}
 	}
 	whole := defaultcheck.Of(defaultcheck.Daemon{
 		Config: d.Config, Services: spec.Services, Server: d.Server, Prober: d.Prober,
-		ProbesReplaced: a.cfg.Probe != nil, ServingInterval: a.servingInterval,
+		ProbesReplaced: d.ProbesReplaced, ServingInterval: d.ServingInterval,
 	})
 	for _, p := range whole.Parts {
-		err := a.inspectPart(ctx, p, spec, runs)
+		err := d.inspectPart(ctx, p, spec, runs)
 		for _, s := range c.GetServices() {
 			if p.Service == "" || p.Service == s.GetName() {
 				s.Parts = append(s.Parts, report.OfAttempt(p, err))
@@ -56,7 +56,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 		if checkpart.Passed(err) {
 			err = nil
 		}
-		if runs && !errors.Is(err, checkpart.ErrNotTried) && !a.onlyWarns(p, spec.Name) {
+		if runs && !errors.Is(err, checkpart.ErrNotTried) && !d.onlyWarns(p, spec.Name) {
 			results = append(results, err)
 		}
 	}
@@ -66,7 +66,7 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 
 // inspectIdleRuns adds the warning that a command has started its daemon. It reports whether the
 // command must not run while the daemon is stopped.
-func (a *Agent) inspectIdleRuns(c *filev1.DaemonCheck, cfg check.Config) (forbidden bool) {
+func (d Daemon) inspectIdleRuns(c *filev1.DaemonCheck, cfg check.Config) (forbidden bool) {
 	if len(cfg.Command) == 0 {
 		return false
 	}
@@ -74,7 +74,7 @@ func (a *Agent) inspectIdleRuns(c *filev1.DaemonCheck, cfg check.Config) (forbid
 		return true
 	}
 	fingerprint := checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile)
-	err := stray.ReadIdleRuns(filepath.Join(a.cfg.Dir, "daemons", c.GetName()), fingerprint, slog.New(slog.DiscardHandler)).Warning(c.GetName())
+	err := stray.ReadIdleRuns(filepath.Join(d.Agent.Dir, "daemons", c.GetName()), fingerprint, slog.New(slog.DiscardHandler)).Warning(c.GetName())
 	if err != nil {
 		c.Notices = append(c.Notices, diagnosis.Of(err).Advice(stray.WarnCheckStarts))
 	}
@@ -87,12 +87,12 @@ func answers(s *filev1.ServiceCheck) bool {
 
 // inspectOwnCheck returns the result of the operator's check. If it passes, the agent's wait after a
 // refused login ends.
-func (a *Agent) inspectOwnCheck(ctx context.Context, c *filev1.DaemonCheck, own *check.Check) error {
+func (d Daemon) inspectOwnCheck(ctx context.Context, c *filev1.DaemonCheck, own *check.Check) error {
 	if err := own.Once(ctx); err != nil {
 		return err
 	}
 	// A user who may not enter the data folder cannot know whether the agent waits.
-	err := check.EndWait(config.CheckRecord(filepath.Join(a.cfg.Dir, "daemons", c.GetName())))
+	err := check.EndWait(config.CheckRecord(filepath.Join(d.Agent.Dir, "daemons", c.GetName())))
 	if err != nil && !errors.Is(err, os.ErrPermission) {
 		c.Faults = append(c.Faults, err.Error())
 	}
@@ -100,15 +100,15 @@ func (a *Agent) inspectOwnCheck(ctx context.Context, c *filev1.DaemonCheck, own 
 }
 
 // inspectPart returns the result of one part of a default check.
-func (a *Agent) inspectPart(ctx context.Context, p checkpart.Part, spec daemon.Spec, runs bool) error {
+func (d Daemon) inspectPart(ctx context.Context, p checkpart.Part, spec daemon.Spec, runs bool) error {
 	if p.Try == nil {
 		return checkpart.NotTried("%s", p.Does)
 	}
 	if !runs && !p.NeedsNoDaemon {
 		return checkpart.NotTried("the daemon does not run")
 	}
-	attempt := checkpart.Attempt{Observes: a.cfg.Mode() == v1.AgentMode_AGENT_MODE_OBSERVE}
-	if usergroup.On(users.Grouping(a.cfg.Dir)) {
+	attempt := checkpart.Attempt{Observes: d.Agent.Mode() == v1.AgentMode_AGENT_MODE_OBSERVE}
+	if usergroup.On(users.Grouping(d.Agent.Dir)) {
 		attempt.Owns = func(string) bool { return false } // only the running agent knows its groups
 	}
 	part, err := check.New(config.PartCheck(p, spec.Dir, func() checkpart.Attempt { return attempt }), nil)
@@ -119,8 +119,8 @@ func (a *Agent) inspectPart(ctx context.Context, p checkpart.Part, spec daemon.S
 }
 
 // onlyWarns reports whether a part may not fit this host, and has never passed for the running agent.
-func (a *Agent) onlyWarns(p checkpart.Part, daemon string) bool {
-	passed, _ := checkrecord.Read(config.PartCheck(p, filepath.Join(a.cfg.Dir, "daemons", daemon), nil).Record)
+func (d Daemon) onlyWarns(p checkpart.Part, daemon string) bool {
+	passed, _ := checkrecord.Read(config.PartCheck(p, filepath.Join(d.Agent.Dir, "daemons", daemon), nil).Record)
 	return p.MayNotFit && passed == ""
 }
 
