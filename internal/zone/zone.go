@@ -8,11 +8,11 @@ package zone
 
 import (
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
 
 	"roster/internal/slice"
+	"roster/proto/hostport"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -100,7 +100,7 @@ func (z *Zone) addNameServers(d *v1.Dns, members []string) {
 	}
 	own, names := membersLabel+"."+z.Origin, map[string]bool{}
 	for _, address := range members {
-		host, _, _ := net.SplitHostPort(address)
+		host, _, _ := hostport.Split(address)
 		if ip, ok := naming.Published(host); ok {
 			z.Addresses[own], names[own] = choose(own, append(z.Addresses[own], ip)), true
 		} else if fault, _ := naming.Domain(host); fault == "" && !z.Has(naming.Absolute(host)) {
