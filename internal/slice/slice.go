@@ -1,5 +1,5 @@
 // Package slice converts, filters and searches slices in the ways that the standard package slices
-// lacks. It changes no argument, and an empty result is nil.
+// lacks. It changes no argument, and an empty result is nil. The package is pure.
 package slice
 
 // Map returns the result of convert for each item.

@@ -1,5 +1,6 @@
 // Package errtext shortens the text of an error. It keeps the beginning, which says what was done, and
 // the end, which has the cause. Apply must not use it, since released schemas cut texts at their end.
+// The package is pure.
 package errtext
 
 import (

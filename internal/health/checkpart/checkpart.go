@@ -2,7 +2,7 @@
 // client's work, such as one lookup or one write. The package of a mail server provides the parts, the
 // agent runs each of them by itself, and members compare each among the nodes that run it.
 //
-// The package must not know a mail server, or what follows from a result.
+// The package must not know a mail server, or what follows from a result. The package is pure.
 package checkpart
 
 import (

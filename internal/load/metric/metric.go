@@ -1,6 +1,6 @@
 // Package metric has the names of the figures that agents measure, the rules for the names and
 // values that operators add, and the rule for a total over nodes. It must not know how a figure is
-// measured or used.
+// measured or used. The package is pure.
 package metric
 
 import (

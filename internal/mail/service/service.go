@@ -2,7 +2,7 @@
 // their sessions behave. It must not know a daemon or a node.
 //
 // Apply and the rules of a topology do not use the table. They keep lists of their own, because
-// their results must not change under a released schema.
+// their results must not change under a released schema. The package is pure.
 package service
 
 // Outbound is the service that sends mail to other servers.

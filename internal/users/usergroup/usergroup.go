@@ -1,6 +1,6 @@
 // Package usergroup has the terms that members and agents share to keep each user on one node: the
 // group of a user, sets of groups, and what a mail server must do. It must not know Dovecot's files,
-// or how owners are chosen. It holds no state. Begin reading at [Of] and [Server].
+// or how owners are chosen. It holds no state. Begin reading at [Of] and [Server]. The package is pure.
 package usergroup
 
 import (

@@ -1,4 +1,4 @@
-// Package moment has min and max for times, which the built-in functions do not accept.
+// Package moment has min and max for times, which the built-in functions do not accept. The package is pure.
 package moment
 
 import "time"
