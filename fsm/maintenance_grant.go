@@ -82,7 +82,7 @@ func (d *draft) mayFollow(c *storev1.AdvanceMaintenance, n *v1.Node) bool {
 func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Reason {
 	m, grant := d.maintenance, c.GetNextPhase() == maintenance.Working
 	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || record.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
-		grant && !readyForWork(n) || !grant && maintenance.Full(m) {
+		grant && !ReadyForWork(n) || !grant && maintenance.Full(m) {
 		return reasons.New(reasons.ChangedWhilePlanning)
 	}
 	if why := freeze.MaintenanceHold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {

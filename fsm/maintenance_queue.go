@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"roster/fsm/record"
-	"roster/internal/fsmread"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -10,27 +9,19 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func init() {
-	fsmread.ReadyForWork, fsmread.MailHoldsWork, fsmread.TakesQueueUnattended = readyForWork, mailHoldsWork, takesQueueUnattended
-	fsmread.QueueMayLeave = func(n *v1.Node, daemon string) bool {
-		_, refusal := queueToMove(n, daemon)
-		return refusal == nil
-	}
-}
-
-// readyForWork is like record.Drained, but accepts the mail that a maintenance keeps. To all others
+// ReadyForWork is like record.Drained, but accepts the mail that a maintenance keeps. To all others
 // such a node is not drained, since they may remove its host.
-func readyForWork(n *v1.Node) bool {
+func ReadyForWork(n *v1.Node) bool {
 	if !maintenance.KeepsQueue(n) {
 		return record.Drained(n)
 	}
 	clients := record.Ending(n)
 	clients.Queued, clients.Uncounted = 0, false
-	return len(n.GetAssignments()) == 0 && clients.None() && !mailHoldsWork(n)
+	return len(n.GetAssignments()) == 0 && clients.None() && !MailHoldsWork(n)
 }
 
-// mailHoldsWork reports whether the drain of a node waits for a queue that is not kept.
-func mailHoldsWork(n *v1.Node) bool {
+// MailHoldsWork reports whether the drain of a node waits for a queue that is not kept.
+func MailHoldsWork(n *v1.Node) bool {
 	if maintenance.KeepsQueue(n) {
 		n = record.Copy(n)
 		n.Reports = slice.Filter(n.GetReports(), func(r *v1.ServiceReport) bool { return !r.GetQueueKept() })
@@ -39,9 +30,15 @@ func mailHoldsWork(n *v1.Node) bool {
 	return left.Queued > 0 || left.Uncounted
 }
 
-// takesQueueUnattended reports whether a maintenance may move a queue to a node. Nobody reads a warning
+// QueueMayLeave reports whether Apply would let a move of a daemon's queue begin now.
+func QueueMayLeave(n *v1.Node, daemon string) bool {
+	_, refusal := queueToMove(n, daemon)
+	return refusal == nil
+}
+
+// TakesQueueUnattended reports whether a maintenance may move a queue to a node. Nobody reads a warning
 // then, so the target must compare each message. With `move_queue`, the operator's command decides.
-func takesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) bool {
+func TakesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) bool {
 	source := record.Daemon(from, daemon)
 	if !source.GetMovesQueue() || !maintenance.KnowsQueueChoice(from) {
 		return false
@@ -59,7 +56,7 @@ func (d *draft) moveForMaintenance(e *v1.MaintenanceNode, c *storev1.MoveQueue) 
 	m := d.maintenance
 	ordered := m.GetSettings().GetQueue() == maintenance.MoveQueue && e.GetPhase() == maintenance.Draining && c.GetId() == e.GetNode()
 	from, to := d.nodes.get(c.GetId()), d.nodes.get(c.GetTo())
-	if !ordered || to == nil || !takesQueueUnattended(d.effective, from, c.GetDaemon(), to) {
+	if !ordered || to == nil || !TakesQueueUnattended(d.effective, from, c.GetDaemon(), to) {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
 	return d.moveQueueFor(m, c)

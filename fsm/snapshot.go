@@ -153,7 +153,7 @@ func (s *State) walkAccess(put func(*storev1.SnapshotRecord)) {
 	for _, r := range s.Renderers() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Renderer{Renderer: r}})
 	}
-	for _, v := range s.verifiers() {
+	for _, v := range s.Verifiers() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Verifier{Verifier: v}})
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/evidence"
-	"roster/internal/fsmread"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -26,14 +25,8 @@ const (
 	maxVerifyInterval = 24 * time.Hour
 )
 
-func init() {
-	fsmread.Verifiers = func(state any) []*v1.Verifier {
-		s, _ := state.(*State) // another type is a broken invariant, and panics below
-		return s.verifiers()
-	}
-}
-
-func (s *State) verifiers() []*v1.Verifier { return tableVerifiers.all(s.db.Txn(false)) }
+// Verifiers returns what each verifier has reported, sorted by name.
+func (s *State) Verifiers() []*v1.Verifier { return tableVerifiers.all(s.db.Txn(false)) }
 
 // knownEvidence returns the evidence from outside that is older than planned work that begins now.
 func (d *draft) knownEvidence() []string {

@@ -26,14 +26,14 @@ func TestARoundCountsOnceAndOnlyFromItsVerifier(t *testing.T) {
 	b.nodes(1)
 	expect := func(failures uint32) {
 		t.Helper()
-		if p := b.m.State().verifiers()[0].GetPaths()[0]; p.GetFailures() != failures {
+		if p := b.m.State().Verifiers()[0].GetPaths()[0]; p.GetFailures() != failures {
 			t.Fatalf("want %d failures: %v", failures, p)
 		}
 	}
 	b.mustDo(failedRound("office", "node-1", 1))
 	b.mustDo(failedRound("office", "node-1", 1))
 	expect(1)
-	if v := b.m.State().verifiers()[0]; b.now.Sub(v.GetReportTime().AsTime()) > time.Second {
+	if v := b.m.State().Verifiers()[0]; b.now.Sub(v.GetReportTime().AsTime()) > time.Second {
 		t.Errorf("a repeated report does not show that the verifier runs: %v", v)
 	}
 
@@ -66,7 +66,7 @@ func TestABadRoundIsRefused(t *testing.T) {
 	} {
 		c := failedRound("office", "node-1", 1)
 		spoil(c)
-		if b.do(c).GetRefusal() == nil || len(b.m.State().verifiers()) > 0 {
+		if b.do(c).GetRefusal() == nil || len(b.m.State().Verifiers()) > 0 {
 			t.Fatalf("%s is accepted", name)
 		}
 	}

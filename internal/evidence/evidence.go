@@ -13,7 +13,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/fsmread"
 	"roster/internal/health"
 	"roster/internal/lookup"
 	"roster/internal/slice"
@@ -33,11 +32,12 @@ type Reports struct {
 type State interface {
 	Nodes() []*v1.Node
 	Renderers() []*v1.Renderer
+	Verifiers() []*v1.Verifier
 }
 
 // In returns the reports in a state.
 func In(s State) Reports {
-	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: fsmread.Verifiers(s)}
+	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
 }
 
 func (r Reports) node(id string) *v1.Node {

@@ -10,7 +10,6 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	"roster/internal/evidence"
-	"roster/internal/fsmread"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -31,7 +30,7 @@ func refuseHostName(state *fsm.State, name, source string, now time.Time) *store
 			return nameTaken(reasons.New(reasons.RendererExists, "name", r.GetName(), "identity", asked))
 		}
 	}
-	for _, v := range fsmread.Verifiers(state) {
+	for _, v := range state.Verifiers() {
 		if v.GetActor() == asked && evidence.Broken(v, now) == nil && !joinedFrom(state, name, source) {
 			return nameTaken(reasons.New(reasons.VerifierExists, "verifier", v.GetName(), "identity", asked))
 		}

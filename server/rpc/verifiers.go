@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 
-	"roster/internal/fsmread"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,7 +19,7 @@ func (s *verifyServer) ListVerifiers(ctx context.Context, r *v1.ListVerifiersReq
 	if err != nil {
 		return nil, err
 	}
-	verifiers, next, err := pageOf(fsmread.Verifiers(state), (*v1.Verifier).GetName, r)
+	verifiers, next, err := pageOf(state.Verifiers(), (*v1.Verifier).GetName, r)
 	return &v1.ListVerifiersResponse{Verifiers: verifiers, Index: state.Index(), NextPageToken: next}, err
 }
 

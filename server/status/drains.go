@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"roster/fsm"
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/internal/explain"
-	"roster/internal/fsmread"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -18,7 +18,7 @@ import (
 func (t *sources) drains() []*problem {
 	isShown := func(n *v1.Node) bool {
 		// The sentence about an empty node says that it can be stopped, which only a grant may say in a maintenance.
-		awaitsGrant := fsmread.ReadyForWork(n) && t.inMaintenance(n)
+		awaitsGrant := fsm.ReadyForWork(n) && t.inMaintenance(n)
 		return isDrained(n) && !awaitsGrant
 	}
 	return adviseOnce(some(slice.Filter(t.f.nodes, isShown), func(n *v1.Node) *problem {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/fsmread"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/duration"
@@ -63,7 +63,7 @@ func filledQueues(n *v1.Node) (daemons []string) {
 // same services probably has the same routes. One that is still to be drained would pass the mail on.
 func (v *maintenanceView) queueTargets(from *v1.Node, daemon string) []string {
 	targets := slice.Filter(v.cluster.Nodes, func(to *v1.Node) bool {
-		return unreachable(to) == nil && v.frozen(to) == nil && fsmread.TakesQueueUnattended(v.cluster.Topology, from, daemon, to)
+		return unreachable(to) == nil && v.frozen(to) == nil && fsm.TakesQueueUnattended(v.cluster.Topology, from, daemon, to)
 	})
 	pending := maintenance.In(v.m, maintenance.Pending)
 	drawbacks := map[*v1.Node]int{}
@@ -116,7 +116,7 @@ func (v *maintenanceView) nextMove(e *v1.MaintenanceNode, n *v1.Node) *storev1.M
 // possibleMoves lists each queue of a node that may move now, with each of its targets.
 func (v *maintenanceView) possibleMoves(n *v1.Node) (moves []*storev1.MoveQueue) {
 	for _, daemon := range filledQueues(n) {
-		if !fsmread.QueueMayLeave(n, daemon) {
+		if !fsm.QueueMayLeave(n, daemon) {
 			continue
 		}
 		targets := v.queueTargets(n, daemon)
@@ -134,7 +134,7 @@ func (v *maintenanceView) possibleMoves(n *v1.Node) (moves []*storev1.MoveQueue)
 
 // whyMailStays explains the queues that hold a node at the deadline of its drain.
 func whyMailStays(e *v1.MaintenanceNode, n *v1.Node) []*v1.Reason {
-	if !fsmread.MailHoldsWork(n) {
+	if !fsm.MailHoldsWork(n) {
 		return nil
 	}
 	last := lastMove(e, n)

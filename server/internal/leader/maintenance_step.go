@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/fsmread"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -202,7 +202,7 @@ func (v *maintenanceView) offlineUsers() *v1.Reason {
 }
 
 func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
-	if !fsmread.ReadyForWork(n) {
+	if !fsm.ReadyForWork(n) {
 		if why := v.hold(n); why != nil {
 			return verdict{waiting: why}
 		}
@@ -211,7 +211,7 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
 		late = reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))
 		waits := verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, whyMailStays(e, n)...), move: v.nextMove(e, n)}
-		if !fsmread.MailHoldsWork(n) || maintenance.KeepsQueue(n) {
+		if !fsm.MailHoldsWork(n) || maintenance.KeepsQueue(n) {
 			waits.overtime = v.usersOvertime(n)
 		}
 		return waits
