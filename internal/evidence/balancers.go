@@ -9,14 +9,14 @@ import (
 func (r Reports) unusableServers(balancer *v1.Renderer) (all List) {
 	for _, u := range balancer.GetUnusable() {
 		for _, id := range u.GetNodes() {
-			if !contradicts(r.node(id), u.GetService(), balancer.GetReportTime().AsTime()) {
+			if !contradicts(r.Node(id), u.GetService(), balancer.GetReportTime().AsTime()) {
 				continue
 			}
 			why := reasons.New(reasons.BalancerCannotUse, "name", balancer.GetName(), "services", u.GetService(), "nodes", id)
-			all = append(all, item{
-				key:  keyOf("balancer", balancer.GetName(), u.GetService(), id),
-				node: id,
-				why:  reasons.With(why, reasons.Quote(u.GetError())),
+			all = append(all, Item{
+				Key:  keyOf("balancer", balancer.GetName(), u.GetService(), id),
+				Node: id,
+				Why:  reasons.With(why, reasons.Quote(u.GetError())),
 			})
 		}
 	}

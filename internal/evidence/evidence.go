@@ -2,8 +2,10 @@
 // deliver, a balancer that cannot use the node, or a verifier that fails. Evidence makes status not OK,
 // and new evidence after a change holds planned work.
 //
-// The package is pure. It must not know grades, placement or traffic, and they must not read it. To add
-// a source, extend [Reports.List]. Apply uses [Reports.Known] and [AddRound], so their changes need a schema.
+// Apply stores a verifier's round with [AddRound], and the evidence that is older than planned work with
+// [Reports.Known]. Package server/internal/review draws the conclusions. The package is frozen: a change of
+// its results needs a schema. It is pure. It must not know grades, placement or traffic, and they must not
+// read it. To add a source, extend [Reports.List].
 package evidence
 
 import (
@@ -11,12 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/internal/health"
 	"roster/internal/lookup"
-	"roster/internal/slice"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -28,19 +26,8 @@ type Reports struct {
 	Verifiers []*v1.Verifier
 }
 
-// State is an *fsm.State.
-type State interface {
-	Nodes() []*v1.Node
-	Renderers() []*v1.Renderer
-	Verifiers() []*v1.Verifier
-}
-
-// In returns the reports in a state.
-func In(s State) Reports {
-	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
-}
-
-func (r Reports) node(id string) *v1.Node {
+// Node returns the record of a node, or nil.
+func (r Reports) Node(id string) *v1.Node {
 	i, found := slices.BinarySearchFunc(r.Nodes, id, func(n *v1.Node, id string) int { return strings.Compare(n.GetId(), id) })
 	if !found {
 		return nil
@@ -48,20 +35,20 @@ func (r Reports) node(id string) *v1.Node {
 	return r.Nodes[i]
 }
 
-// item says that one source sees one fault.
-type item struct {
-	// key stays the same while the fault lasts.
-	key string
-	// node has the fault. It is empty if any node may be the cause.
-	node string
-	// why has the source's own error, and a fix.
-	why *v1.Reason
+// Item says that one source sees one fault.
+type Item struct {
+	// Key stays the same while the fault lasts.
+	Key string
+	// Node has the fault. It is empty if any node may be the cause.
+	Node string
+	// Why has the source's own error, and a fix.
+	Why *v1.Reason
 }
 
 func keyOf(parts ...string) string { return strings.Join(parts, "/") }
 
 // List is the evidence about a cluster.
-type List []item
+type List []Item
 
 // List returns all evidence.
 func (r Reports) List() (all List) {
@@ -74,37 +61,9 @@ func (r Reports) List() (all List) {
 		all = append(all, r.unusableServers(balancer)...)
 	}
 	for _, v := range r.Verifiers {
-		all = append(all, r.failedPaths(v, failuresInARow)...)
+		all = append(all, r.FailedPaths(v, FailuresInARow)...)
 	}
 	return all
-}
-
-// Reasons returns one sentence for each fault, with all nodes and services that share it.
-func (l List) Reasons() []*v1.Reason {
-	return merged(slice.Map(l, func(i item) *v1.Reason { return i.why }))
-}
-
-// merged makes one reason of those that differ only in their nodes, and then only in their services.
-func merged(all []*v1.Reason) (fewer []*v1.Reason) {
-	for _, r := range reasons.Merged(all) {
-		service := r.GetArgs()["services"]
-		i := slices.IndexFunc(fewer, func(other *v1.Reason) bool { return service != "" && sameButServices(r, other) })
-		if i < 0 {
-			fewer = append(fewer, proto.CloneOf(r))
-			continue
-		}
-		fewer[i].Args["services"] += "," + service
-	}
-	return fewer
-}
-
-func sameButServices(a, b *v1.Reason) bool {
-	if a.GetArgs()["nodes"] != b.GetArgs()["nodes"] {
-		return false
-	}
-	a = proto.CloneOf(a)
-	a.Args["services"] = b.GetArgs()["services"]
-	return proto.Equal(a, b)
 }
 
 // contradicts reports whether a failure that was seen at some time is news: the service counts as
@@ -112,13 +71,14 @@ func sameButServices(a, b *v1.Reason) bool {
 func contradicts(n *v1.Node, service string, seen time.Time) bool {
 	ready := n.GetState() == v1.NodeState_NODE_STATE_UP && health.Serves(lookup.Report(n, service))
 	a := lookup.Assignment(n, service)
-	return ready && shouldServe(a) && !seen.Before(startOf(a))
+	return ready && ShouldServe(a) && !seen.Before(StartOf(a))
 }
 
-func shouldServe(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
+// ShouldServe reports whether a service is assigned, and does not drain.
+func ShouldServe(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 
-// startOf returns when Roster last started or restarted a service.
-func startOf(a *v1.Assignment) time.Time {
+// StartOf returns when Roster last started or restarted a service.
+func StartOf(a *v1.Assignment) time.Time {
 	return later(a.GetChangeTime().AsTime(), a.GetRestartTime().AsTime())
 }
 

@@ -12,12 +12,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// The outcomes of a path. absent means that the round did not have it.
+// The outcomes of a path. Absent means that the round did not have it.
 const (
-	absent   = v1.VerifyOutcome_VERIFY_OUTCOME_UNSPECIFIED
-	passed   = v1.VerifyOutcome_VERIFY_OUTCOME_PASSED
-	notTried = v1.VerifyOutcome_VERIFY_OUTCOME_NOT_TRIED
-	failed   = v1.VerifyOutcome_VERIFY_OUTCOME_FAILED
+	Absent   = v1.VerifyOutcome_VERIFY_OUTCOME_UNSPECIFIED
+	Passed   = v1.VerifyOutcome_VERIFY_OUTCOME_PASSED
+	NotTried = v1.VerifyOutcome_VERIFY_OUTCOME_NOT_TRIED
+	Failed   = v1.VerifyOutcome_VERIFY_OUTCOME_FAILED
 )
 
 // route names a path.
@@ -29,8 +29,8 @@ func (a route) compare(b route) int {
 	return cmp.Or(strings.Compare(a.node, b.node), strings.Compare(a.via, b.via), strings.Compare(a.service, b.service))
 }
 
-// pathOf returns what a verifier has seen of a service on a node, or nil.
-func pathOf(v *v1.Verifier, node, service string) *v1.VerifyPath {
+// PathOf returns what a verifier has seen of a service on a node, or nil.
+func PathOf(v *v1.Verifier, node, service string) *v1.VerifyPath {
 	byRoute := func(p *v1.VerifyPath, wanted route) int { return routeOf(p.GetLast()).compare(wanted) }
 	i, found := slices.BinarySearchFunc(v.GetPaths(), route{node: node, service: service}, byRoute)
 	if !found {
@@ -66,25 +66,26 @@ func AddRound(before []*v1.VerifyPath, results []*v1.VerifyResult, began *timest
 // weight says which of several results stands for a path. A pass on one port outweighs another port
 // that was not tried, since a message did go through the node.
 func weight(r *v1.VerifyResult) int {
-	return slices.Index([]v1.VerifyOutcome{absent, notTried, passed, failed}, r.GetOutcome())
+	return slices.Index([]v1.VerifyOutcome{Absent, NotTried, Passed, Failed}, r.GetOutcome())
 }
 
 func nextPath(old *v1.VerifyPath, r *v1.VerifyResult, began *timestamppb.Timestamp) *v1.VerifyPath {
 	p := &v1.VerifyPath{Last: proto.CloneOf(r), PassTime: old.GetPassTime()}
-	if r.GetOutcome() == passed {
+	if r.GetOutcome() == Passed {
 		p.PassTime = began
 		return p
 	}
 	// What this verifier once reached and trusted is not a limit of its host.
 	cutOff := r.GetObstacle() == v1.VerifyObstacle_VERIFY_OBSTACLE_UNREACHABLE || r.GetObstacle() == v1.VerifyObstacle_VERIFY_OBSTACLE_UNTRUSTED
-	if cutOff && hasPassed(old) {
-		p.Last.Outcome = failed
+	if cutOff && HasPassed(old) {
+		p.Last.Outcome = Failed
 	}
 	p.Misses, p.FailTime = old.GetMisses()+1, old.GetFailTime()
-	if p.GetLast().GetOutcome() == failed {
+	if p.GetLast().GetOutcome() == Failed {
 		p.Failures, p.FailTime = old.GetFailures()+1, began
 	}
 	return p
 }
 
-func hasPassed(p *v1.VerifyPath) bool { return p.GetPassTime() != nil }
+// HasPassed reports whether a path has ever passed.
+func HasPassed(p *v1.VerifyPath) bool { return p.GetPassTime() != nil }

@@ -9,12 +9,12 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
-	"roster/internal/evidence"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/party"
+	"roster/server/internal/review"
 )
 
 // A host that reports under another host's name hides the failures that this one sees. These checks
@@ -31,7 +31,7 @@ func refuseHostName(state *fsm.State, name, source string, now time.Time) *store
 		}
 	}
 	for _, v := range state.Verifiers() {
-		if v.GetActor() == asked && evidence.Broken(v, now) == nil && !joinedFrom(state, name, source) {
+		if v.GetActor() == asked && review.Broken(v, now) == nil && !joinedFrom(state, name, source) {
 			return nameTaken(reasons.New(reasons.VerifierExists, "verifier", v.GetName(), "identity", asked))
 		}
 	}

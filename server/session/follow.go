@@ -10,11 +10,11 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/evidence"
 	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
+	"roster/server/internal/review"
 )
 
 // wakeAtOnce is how many sessions follow wakes before it lets other goroutines run. Thousands of
@@ -121,7 +121,7 @@ type common struct {
 	taskHolders func() record.TaskHolders
 	pushSenders func() []*v1.Node
 	passes      func() health.Passes
-	domains     func() evidence.Domains
+	domains     func() review.Domains
 	badFiles    func() map[string][]string
 	granted     func() []string
 }
@@ -137,7 +137,7 @@ func (h *Hub) commonNow() *common {
 	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
 	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
 	next.passes = sync.OnceValue(func() health.Passes { return health.FindPasses(state.Nodes()) })
-	next.domains = sync.OnceValue(func() evidence.Domains { return evidence.FailingDomains(state.Nodes()) })
+	next.domains = sync.OnceValue(func() review.Domains { return review.FailingDomains(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
 	next.granted = sync.OnceValue(func() []string { return grantedNodes(state) })
 	if last != nil && last.authorities == next.authorities {

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/internal/evidence"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/review"
 )
 
 // outside is what queues, balancers and verifiers say.
@@ -20,14 +20,14 @@ type outside struct {
 }
 
 func fromOutside(state *fsm.State, now time.Time) outside {
-	reports := evidence.In(state)
-	o := outside{faults: reports.List().Reasons(), canaryWaits: canaryWaits(state, now)}
+	reports := review.In(state)
+	o := outside{faults: reports.Reasons(), canaryWaits: canaryWaits(state, now)}
 	for _, v := range reports.Verifiers {
 		o.verifiers = append(o.verifiers, reports.Summary(v, now))
-		if why := evidence.Broken(v, now); why != nil {
+		if why := review.Broken(v, now); why != nil {
 			o.faults = append(o.faults, why)
 		} else {
-			o.untried = append(o.untried, evidence.Untried(v)...)
+			o.untried = append(o.untried, review.Untried(v)...)
 		}
 	}
 	return o
@@ -36,7 +36,7 @@ func fromOutside(state *fsm.State, now time.Time) outside {
 // canaryWaits returns why evidence holds a canary, or nil. During the bake, a verifier still has time.
 func canaryWaits(state *fsm.State, now time.Time) *v1.Reason {
 	canary := state.RolloutOrder().GetCanary()
-	work := evidence.In(state).Canary(canary, state.Topology())
+	work := review.In(state).Canary(canary, state.Topology())
 	baked := canary.GetPromoteTime() != nil && !now.Before(canary.GetPromoteTime().AsTime())
 	if why := work.NewFault(); why != nil || !baked {
 		return why

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/internal/evidence"
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/internal/review"
 )
 
 // withEvidence corrects what a canary's own health gives by the evidence from outside. A new fault
@@ -15,7 +15,7 @@ func withEvidence(next *storev1.SettleCanary, state *fsm.State, now time.Time) *
 	if next.GetFailure() != nil || c.GetFailure() != nil {
 		return next
 	}
-	work := evidence.In(state).Canary(c, state.Topology())
+	work := review.In(state).Canary(c, state.Topology())
 	faulty := work.NewFault() != nil
 	switch {
 	case faulty && c.GetHealthyTime() != nil:

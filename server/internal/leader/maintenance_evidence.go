@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/evidence"
 	"roster/internal/maintenance"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/review"
 )
 
 // comparedWithin is how long peers usually need to show whether a failing domain is the fault of a node.
@@ -23,15 +23,15 @@ func (v *maintenanceView) bakeTime(n *v1.Node) time.Duration {
 }
 
 // workOn returns what evidence from outside says about the work on a node.
-func (v *maintenanceView) workOn(n *v1.Node) evidence.Work {
-	return evidence.In(v.state).Maintenance(v.m, n.GetId())
+func (v *maintenanceView) workOn(n *v1.Node) review.Work {
+	return review.In(v.state).Maintenance(v.m, n.GetId())
 }
 
 // workBefore is like workOn, for the changed nodes that can hold the work on the next one.
-func (v *maintenanceView) workBefore(next *v1.Node) evidence.Work {
-	reports := evidence.In(v.state)
+func (v *maintenanceView) workBefore(next *v1.Node) review.Work {
+	reports := review.In(v.state)
 	if reports.MayRepair(next.GetId()) {
-		return evidence.Work{}
+		return review.Work{}
 	}
 	return reports.Maintenance(v.m, maintenance.In(v.m, maintenance.Baking, maintenance.Done)...)
 }

@@ -1,8 +1,9 @@
-package evidence
+package review
 
 import (
 	"testing"
 
+	"roster/internal/evidence"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -17,18 +18,18 @@ func node(id, service string, flow *v1.MailFlow) *v1.Node {
 
 func TestOnlyNewEvidenceAgainstAChangedNodeHolds(t *testing.T) {
 	for name, change := range map[string]func(*v1.Node, *v1.Canary){
-		"known":     func(n *v1.Node, c *v1.Canary) { c.KnownEvidence = Reports{Nodes: []*v1.Node{n}}.Known() },
+		"known":     func(n *v1.Node, c *v1.Canary) { c.KnownEvidence = evidence.Reports{Nodes: []*v1.Node{n}}.Known() },
 		"unchanged": func(_ *v1.Node, c *v1.Canary) { c.Nodes = []string{"n-2"} },
 		"cordoned":  func(n *v1.Node, _ *v1.Canary) { n.Settings.Cordoned = true },
 		"down":      func(n *v1.Node, _ *v1.Canary) { n.State = v1.NodeState_NODE_STATE_DOWN },
 	} {
 		nodes := []*v1.Node{node("n-1", "submission", &v1.MailFlow{Stall: &v1.MailStall{}})}
 		c := &v1.Canary{Nodes: []string{"n-1"}}
-		if (Reports{Nodes: nodes}).Canary(c, nil).NewFault() == nil {
+		if (Reports{evidence.Reports{Nodes: nodes}}).Canary(c, nil).NewFault() == nil {
 			t.Fatal("new evidence holds nothing")
 		}
 		change(nodes[0], c)
-		if why := (Reports{Nodes: nodes}).Canary(c, nil).NewFault(); why != nil {
+		if why := (Reports{evidence.Reports{Nodes: nodes}}).Canary(c, nil).NewFault(); why != nil {
 			t.Errorf("%s: %v", name, why)
 		}
 	}

@@ -1,15 +1,17 @@
-package evidence
+package review
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"roster/internal/evidence"
 	"roster/internal/lookup"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // innerServices carry a verifier's messages, but get none from it directly.
@@ -39,14 +41,14 @@ func (w Work) firstUnproven(v *v1.Verifier) (*v1.Node, *v1.VerifyPath) {
 		if !hasCarried(v, n) {
 			continue
 		}
-		for _, a := range slice.Filter(n.GetAssignments(), shouldServe) {
-			if p := pathOf(v, n.GetId(), a.GetService()); !w.proven(v, p, a) {
+		for _, a := range slice.Filter(n.GetAssignments(), evidence.ShouldServe) {
+			if p := evidence.PathOf(v, n.GetId(), a.GetService()); !w.proven(v, p, a) {
 				return n, p
 			}
 		}
 	}
 	// The next round shows whether a first failure is a fault.
-	for _, i := range w.reports.failedPaths(v, 1) {
+	for _, i := range w.reports.FailedPaths(v, 1) {
 		if n := w.causeOf(i); n != nil {
 			return n, nil
 		}
@@ -57,7 +59,7 @@ func (w Work) firstUnproven(v *v1.Verifier) (*v1.Node, *v1.VerifyPath) {
 // hasCarried reports whether a verifier's work has passed through a live node, or may have.
 func hasCarried(v *v1.Verifier, n *v1.Node) bool {
 	return lookup.Live(n) && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-		return hasPassed(pathOf(v, n.GetId(), c.GetName())) || mayCarry(v, lookup.Assignment(n, c.GetName()))
+		return evidence.HasPassed(evidence.PathOf(v, n.GetId(), c.GetName())) || mayCarry(v, lookup.Assignment(n, c.GetName()))
 	})
 }
 
@@ -67,50 +69,28 @@ func mayCarry(v *v1.Verifier, a *v1.Assignment) bool {
 
 // proven reports whether a verifier has seen enough of a service since its change. Its path may be nil.
 func (w Work) proven(v *v1.Verifier, p *v1.VerifyPath, a *v1.Assignment) bool {
-	changed := later(w.began, startOf(a))
+	changed := moment.Later(w.began, evidence.StartOf(a))
 	hadRound := v.GetRoundTime().AsTime().After(changed)
 	switch {
-	case w.knows(pathKey("missed", v, p)):
+	case w.knows(evidence.PathKey("missed", v, p)):
 		return true
-	case hasPassed(p):
+	case evidence.HasPassed(p):
 		return p.GetPassTime().AsTime().After(changed)
-	case anyPathOf(v, a.GetService(), hasPassed): // it may be new on this node
-		return hadRound && p.GetLast().GetOutcome() != absent
+	case evidence.AnyPathOf(v, a.GetService(), evidence.HasPassed): // it may be new on this node
+		return hadRound && p.GetLast().GetOutcome() != evidence.Absent
 	case mayCarry(v, a):
 		return hadRound
 	}
 	return true
 }
 
-func anyPathOf(v *v1.Verifier, service string, matches func(*v1.VerifyPath) bool) bool {
-	return slices.ContainsFunc(v.GetPaths(), func(p *v1.VerifyPath) bool { return p.GetLast().GetService() == service && matches(p) })
-}
-
-// notAwaited returns the keys of the paths that have ceased to pass. A service that is not assigned
-// should pass again as long as it does on another node.
-func (r Reports) notAwaited(v *v1.Verifier) (keys []string) {
-	passes := func(p *v1.VerifyPath) bool { return p.GetFailures() == 0 && p.GetMisses() < failuresInARow }
-	for _, p := range v.GetPaths() {
-		if !hasPassed(p) || passes(p) {
-			continue
-		}
-		last := p.GetLast()
-		a := lookup.Assignment(r.node(last.GetNode()), last.GetService())
-		hadItsChance := shouldServe(a) && v.GetRoundTime().AsTime().After(startOf(a))
-		if hadItsChance || !anyPathOf(v, last.GetService(), passes) {
-			keys = append(keys, pathKey("missed", v, p))
-		}
-	}
-	return keys
-}
-
 // obstacleOf returns why the last round did not pass on a path that it had, or nil.
 func obstacleOf(v *v1.Verifier, p *v1.VerifyPath) *v1.Reason {
 	switch last := p.GetLast(); {
-	case last.GetOutcome() == failed:
-		return aboutPath(reasons.VerifyFails, v, last, "step", enum.Word(last.GetStep()))
-	case last.GetOutcome() == notTried && last.GetObstacle() != v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT:
-		return aboutPath(reasons.VerifyNotTried, v, last, "why", enum.Word(last.GetObstacle()))
+	case last.GetOutcome() == evidence.Failed:
+		return evidence.AboutPath(reasons.VerifyFails, v, last, "step", enum.Word(last.GetStep()))
+	case last.GetOutcome() == evidence.NotTried && last.GetObstacle() != v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT:
+		return evidence.AboutPath(reasons.VerifyNotTried, v, last, "why", enum.Word(last.GetObstacle()))
 	}
 	return nil
 }

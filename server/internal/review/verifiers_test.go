@@ -1,4 +1,4 @@
-package evidence
+package review
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/evidence"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,13 +34,13 @@ func play(history string) *watched {
 		case "start":
 			w.maintenance = &v1.Maintenance{KnownEvidence: w.Known()}
 		case "change":
-			w.node(id).Assignments[0].Wanted = v1.Wanted_WANTED_SERVING
-			w.node(id).Assignments[0].ChangeTime = timestamppb.New(w.now)
+			w.Node(id).Assignments[0].Wanted = v1.Wanted_WANTED_SERVING
+			w.Node(id).Assignments[0].ChangeTime = timestamppb.New(w.now)
 			w.changed = append(w.changed, id)
 		case "drain":
-			w.node(id).Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
+			w.Node(id).Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
 		case "cordon":
-			w.node(id).Settings.Cordoned = true
+			w.Node(id).Settings.Cordoned = true
 		case "silence":
 			w.now = w.now.Add(time.Hour)
 		default:
@@ -61,11 +62,11 @@ func (w *watched) round(letters string) {
 	var results []*v1.VerifyResult
 	for i, letter := range letters {
 		r := map[rune]*v1.VerifyResult{
-			'p': {Outcome: passed},
-			'f': {Outcome: failed, Step: v1.VerifyStep_VERIFY_STEP_SEND},
-			'l': {Outcome: failed, Step: v1.VerifyStep_VERIFY_STEP_ARRIVE},
-			'g': {Outcome: notTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_CALLER_REFUSED},
-			'u': {Outcome: notTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_UNREACHABLE},
+			'p': {Outcome: evidence.Passed},
+			'f': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_SEND},
+			'l': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_ARRIVE},
+			'g': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_CALLER_REFUSED},
+			'u': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_UNREACHABLE},
 		}[letter]
 		if r != nil {
 			r.Service, r.Node, r.Via = "smtp-inbound", []string{"a", "b", ""}[i], []string{"", "", "mx.test"}[i]
@@ -74,7 +75,7 @@ func (w *watched) round(letters string) {
 	}
 	v, now := w.Verifiers[0], timestamppb.New(w.now)
 	v.ReportTime, v.RoundTime = now, now
-	v.Paths = AddRound(v.GetPaths(), results, now, func(string, string) bool { return true })
+	v.Paths = evidence.AddRound(v.GetPaths(), results, now, func(string, string) bool { return true })
 	if strings.Contains(letters, "p") {
 		v.DeliveryTime = now
 	}
@@ -165,7 +166,7 @@ func TestOneFaultOfABalancerIsOneSentence(t *testing.T) {
 		{Service: "lmtp", Error: "timeout", Nodes: []string{"a"}},
 		{Service: "smtp-inbound", Error: "timeout", Nodes: []string{"a", "b", "removed"}},
 	}}}
-	all := w.List().Reasons()
+	all := w.Reasons()
 	if len(all) != 1 || all[0].GetArgs()["nodes"] != "a" || all[0].GetArgs()["services"] != "lmtp,smtp-inbound" {
 		t.Errorf("got %v", reasons.Keys(all))
 	}

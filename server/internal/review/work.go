@@ -1,36 +1,21 @@
-package evidence
+package review
 
 import (
 	"slices"
 	"time"
 
+	"roster/internal/evidence"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// Known returns what planned work stores at its start, so that an older fault does not hold it. The
-// work may be the repair of that fault.
-func (r Reports) Known() (keys []string) {
-	faults := r.List()
-	for _, v := range r.Verifiers {
-		faults = append(faults, r.failedPaths(v, 1)...)
-		keys = append(keys, r.notAwaited(v)...)
-		for _, p := range slice.Filter(v.GetPaths(), failedLast) {
-			keys = append(keys, pathKey("failed", v, p))
-		}
-	}
-	keys = append(keys, slice.Map(faults, func(i item) string { return i.key })...)
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
 
 // Work is a canary or a maintenance, with some of the nodes that it has changed. Nothing holds the zero value.
 type Work struct {
 	reports Reports
 	// givenUp has the changed nodes that are drained or cordoned, and changed has the others.
 	changed, givenUp []*v1.Node
-	// known is the result of [Reports.Known] at its start.
+	// known is the result of [evidence.Reports.Known] at its start.
 	known []string
 	// began is set for a canary, which need not start a node's services again.
 	began  time.Time
@@ -55,7 +40,7 @@ func (r Reports) Maintenance(m *v1.Maintenance, changed ...string) Work {
 func (r Reports) workOn(ids, known []string) Work {
 	w := Work{reports: r, known: known}
 	for _, id := range ids {
-		switch n := r.node(id); {
+		switch n := r.Node(id); {
 		case n == nil:
 		case n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil:
 			w.givenUp = append(w.givenUp, n)
@@ -75,8 +60,8 @@ func (w Work) knows(key string) bool {
 func (w Work) NewFault() *v1.Reason {
 	for _, i := range w.reports.List() {
 		if n := w.causeOf(i); n != nil {
-			why := w.reason(reasons.EvidenceHolds, n, "verifier", i.why.GetArgs()["verifier"])
-			return reasons.With(why, withoutFix(i.why))
+			why := w.reason(reasons.EvidenceHolds, n, "verifier", i.Why.GetArgs()["verifier"])
+			return reasons.With(why, withoutFix(i.Why))
 		}
 	}
 	return w.leftBroken()
@@ -86,9 +71,9 @@ func (w Work) NewFault() *v1.Reason {
 // drains such a node to protect its users. That does not mean that the same work may reach the next one.
 func (w Work) leftBroken() *v1.Reason {
 	for _, v := range w.reports.Verifiers {
-		for _, p := range slice.Filter(v.GetPaths(), failedLast) {
+		for _, p := range slice.Filter(v.GetPaths(), evidence.FailedLast) {
 			n := slice.Find(w.givenUp, (*v1.Node).GetId, p.GetLast().GetNode())
-			if n != nil && !w.knows(pathKey("failed", v, p)) {
+			if n != nil && !w.knows(evidence.PathKey("failed", v, p)) {
 				return w.reason(reasons.EvidenceHolds, n, "verifier", v.GetName())
 			}
 		}
@@ -96,16 +81,16 @@ func (w Work) leftBroken() *v1.Reason {
 	return nil
 }
 
-func failedLast(p *v1.VerifyPath) bool { return p.GetFailTime() != nil }
-
 // Disproved returns a new failure that a verifier has seen since the services of a changed node started, or
 // nil. Users fail there, or lose mail, so waiting would do more harm.
 func (w Work) Disproved() *v1.Reason {
 	for _, v := range w.reports.Verifiers {
-		wasTried := func(a *v1.Assignment) bool { return shouldServe(a) && v.GetRoundTime().AsTime().After(startOf(a)) }
-		for _, i := range slices.Backward(w.reports.failedPaths(v, failuresInARow)) { // nodes before public addresses
+		wasTried := func(a *v1.Assignment) bool {
+			return evidence.ShouldServe(a) && v.GetRoundTime().AsTime().After(evidence.StartOf(a))
+		}
+		for _, i := range slices.Backward(w.reports.FailedPaths(v, evidence.FailuresInARow)) { // nodes before public addresses
 			if slices.ContainsFunc(w.causeOf(i).GetAssignments(), wasTried) {
-				return withoutFix(i.why)
+				return withoutFix(i.Why)
 			}
 		}
 	}
@@ -113,12 +98,12 @@ func (w Work) Disproved() *v1.Reason {
 }
 
 // causeOf returns the last changed node that may have caused a fault, or nil.
-func (w Work) causeOf(i item) *v1.Node {
-	if w.knows(i.key) {
+func (w Work) causeOf(i evidence.Item) *v1.Node {
+	if w.knows(i.Key) {
 		return nil
 	}
 	for _, n := range slices.Backward(w.changed) {
-		if i.node == "" || i.node == n.GetId() {
+		if i.Node == "" || i.Node == n.GetId() {
 			return n
 		}
 	}
@@ -127,7 +112,7 @@ func (w Work) causeOf(i item) *v1.Node {
 
 // MayRepair reports whether there is evidence against a node. Nothing holds the work on such a node.
 func (r Reports) MayRepair(node string) bool {
-	return slices.ContainsFunc(r.List(), func(i item) bool { return i.node == node })
+	return slices.ContainsFunc(r.List(), func(i evidence.Item) bool { return i.Node == node })
 }
 
 func (w Work) reason(code string, n *v1.Node, args ...string) *v1.Reason {

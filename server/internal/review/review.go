@@ -1,0 +1,54 @@
+// Package review draws conclusions from the evidence that package evidence lists: whether it holds a
+// canary or a maintenance, whether a verifier works, and which failing domains the agents compare. Apply
+// does not use these rules, so they may change without a schema.
+//
+// The package is pure, and must not know grades, placement or traffic. Begin reading at [In] and [Work].
+package review
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm"
+	"roster/internal/evidence"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Reports has the records that evidence comes from, with the questions of this package.
+type Reports struct{ evidence.Reports }
+
+// In returns the reports in a state.
+func In(s *fsm.State) Reports {
+	return Reports{evidence.Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}}
+}
+
+// Reasons returns one sentence for each fault, with all nodes and services that share it.
+func (r Reports) Reasons() []*v1.Reason {
+	return merged(slice.Map(r.List(), func(i evidence.Item) *v1.Reason { return i.Why }))
+}
+
+// merged makes one reason of those that differ only in their nodes, and then only in their services.
+func merged(all []*v1.Reason) (fewer []*v1.Reason) {
+	for _, r := range reasons.Merged(all) {
+		service := r.GetArgs()["services"]
+		i := slices.IndexFunc(fewer, func(other *v1.Reason) bool { return service != "" && sameButServices(r, other) })
+		if i < 0 {
+			fewer = append(fewer, proto.CloneOf(r))
+			continue
+		}
+		fewer[i].Args["services"] += "," + service
+	}
+	return fewer
+}
+
+func sameButServices(a, b *v1.Reason) bool {
+	if a.GetArgs()["nodes"] != b.GetArgs()["nodes"] {
+		return false
+	}
+	a = proto.CloneOf(a)
+	a.Args["services"] = b.GetArgs()["services"]
+	return proto.Equal(a, b)
+}
