@@ -47,6 +47,8 @@ type Config struct {
 	// Quiet is how long the first placement waits after the last node has registered. If
 	// it is 0, the default applies. It is for roster dev.
 	Quiet time.Duration
+	// Dev is set by roster dev, which has no hosts and no units. Status then advises its commands.
+	Dev bool
 	// Version is the software version that this member reports to the others.
 	Version string
 	// MaxSchema is the newest schema that this member lets the cluster use. If it is 0, that

@@ -151,7 +151,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.peer = &rpc.Peer{Self: m.identity.ID, Raft: m.raft, Leader: m.leader, Peers: m.peers, Table: m.reach, Recheck: m.recheckConnections}
 	m.services = rpc.Member{
 		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
-		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends,
+		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends, Dev: m.cfg.Dev,
 	}
 	m.grpc = m.newAPIServer(certs.api, false)
 	return nil

@@ -31,6 +31,8 @@ type Member struct {
 	Peer    *Peer
 	// WithTimings applies the shorter timings of roster dev to a topology. It may be nil.
 	WithTimings func(*v1.Topology) *v1.Topology
+	// Dev means that the member runs in roster dev.
+	Dev bool
 	// Survival returns what is known about the losses that a state would survive.
 	Survival func(*fsm.State) *v1.Survival
 	// Queries is the queue for what-if queries. All servers of a member share it.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/internal/devcluster"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -48,7 +47,7 @@ func TestInRosterDevTheNextStepIsOneOfItsCommands(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSite(t, "all", fiveHosts)
 			happen(s)
-			s.in.State, s.in.Now, s.in.AnsweredBy = s.Machine.State(), time.Now(), devcluster.MemberID("1")
+			s.in.State, s.in.Now, s.in.Dev = s.Machine.State(), time.Now(), true
 			if fix := new(Cache).Compute(s.in).GetFindings()[0].GetFix(); fix.GetArgs()["command"] != want {
 				t.Errorf("want %s, got %v", want, fix)
 			}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/devcluster"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -12,7 +11,7 @@ import (
 
 // devStep returns the command of `roster dev` that ends a loss, or nil in any other cluster.
 func (t *sources) devStep(l *loss) *v1.Reason {
-	if !devcluster.HasMember(t.in.AnsweredBy) {
+	if !t.in.Dev {
 		return nil
 	}
 	isKilled := func(id string) bool { return t.in.State.Node(id).GetState() != v1.NodeState_NODE_STATE_UP }

@@ -28,6 +28,8 @@ type Input struct {
 	Stale      bool
 	Term       uint64
 	Voters     []string
+	// Dev means that the cluster is that of roster dev. The fixes then name its commands.
+	Dev bool
 	// Contacts says whether members answer. A member without an entry is unknown.
 	Contacts map[string]Contact
 	// Conflicts are the processes that members refuse to talk to.

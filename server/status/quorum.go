@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/whatif"
-	"roster/internal/devcluster"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
@@ -70,7 +69,7 @@ func (t *sources) stoppedMembers() *problem {
 	p.Severity, p.Priority, p.NoSentence = problems.Warning, early, true
 	p.Effects = present(reasons.New(reasons.EffectNone))
 	p.Fix.Step = run("systemctl start roster-server", "on", sortedList(hosts), "host", "true")
-	if devcluster.HasMember(t.in.AnsweredBy) {
+	if t.in.Dev {
 		p.Fix.Step = runDev("revive", slice.Map(stopped, t.nameOf))
 	}
 	hostRuns := func(host string) bool { return !t.f.isLost(t.in.State.Node(host)) }

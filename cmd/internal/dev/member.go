@@ -11,7 +11,6 @@ import (
 
 	"roster/client"
 	"roster/fsm"
-	"roster/internal/devcluster"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
@@ -60,7 +59,7 @@ func (c *Cluster) startMembers(ctx context.Context) error {
 	first := c.members[0]
 	_, err := raftnode.Init(first.dir, raftnode.InitOptions{
 		ClusterName: clusterName, MemberName: first.name, RaftAddress: first.raft, Address: first.address,
-		Profile: v1.TimingProfile_TIMING_PROFILE_RELAXED, MemberID: devcluster.MemberID(raftnode.NewMemberID()),
+		Profile: v1.TimingProfile_TIMING_PROFILE_RELAXED,
 	})
 	if err != nil {
 		return err
@@ -82,7 +81,7 @@ func (c *Cluster) startMembers(ctx context.Context) error {
 }
 
 func (c *Cluster) joinMember(ctx context.Context, api *client.Client, m *member) error {
-	id := devcluster.MemberID(raftnode.NewMemberID())
+	id := raftnode.NewMemberID()
 	answer, err := v1.NewClusterServiceClient(api).JoinMember(ctx, &v1.JoinMemberRequest{
 		RequestId: api.RequestID(),
 		Member:    &v1.Member{Id: id, Name: m.name, RaftAddress: m.raft, Address: m.address, MaxSchema: fsm.Schema, Version: c.options.Version},
@@ -117,7 +116,7 @@ func (c *Cluster) startMember(m *member) error {
 		return fmt.Errorf("member %s was removed from the cluster: it does not come back", m.name)
 	}
 	config := server.Config{
-		Dir: m.dir, Heartbeat: Heartbeat, Timings: Timings, Quiet: Quiet, Version: c.options.Version, Logger: c.options.Logger,
+		Dir: m.dir, Heartbeat: Heartbeat, Timings: Timings, Quiet: Quiet, Dev: true, Version: c.options.Version, Logger: c.options.Logger,
 	}
 	if m == c.members[0] {
 		config.DNS = c.options.DNS
