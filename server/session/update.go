@@ -55,10 +55,13 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 	}
 }
 
-// leastDelay restores the delay of a drain that begins near its deadline. Before schema 3, Apply
+// keepsDrainDelay is the first schema in which Apply keeps the delay of a drain near its deadline.
+const keepsDrainDelay = 3
+
+// leastDelay restores the delay of a drain that begins near its deadline. In older schemas, Apply
 // drops it, and the leader waits only for rollout.StopGrace.
 func leastDelay(state *fsm.State, node *v1.Node) time.Duration {
-	if state.Cluster().GetSchema() >= 3 || node.GetSettings().GetDrain().GetDeadlineTime() == nil {
+	if state.Cluster().GetSchema() >= keepsDrainDelay || node.GetSettings().GetDrain().GetDeadlineTime() == nil {
 		return 0
 	}
 	return effect.DrainDelay(node, min(state.Effective().GetPolicy().GetDrainDelay().AsDuration(), rollout.StopGrace))
