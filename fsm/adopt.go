@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -23,7 +23,7 @@ func (d *draft) adoptNode(before *v1.Node, c *storev1.AdoptNode) *storev1.Result
 	if ahead == nil {
 		return refused(codeFailedPrecondition, reasons.NotAhead, "node", c.GetId())
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	joined := d.joinServing(after, reasons.New(reasons.ServedWhenAdopted))
 	after.Generation = max(before.GetGeneration(), ahead.GetGeneration()) + 1
 	after.Supersedes, after.Ahead = ahead, nil
@@ -51,7 +51,7 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 	d.cluster = proto.CloneOf(d.cluster)
 	d.cluster.Epoch = c.GetEpoch()
 	for _, before := range d.nodes.list() {
-		after := record.Copy(before)
+		after := node.Copy(before)
 		after.Unconfirmed = true
 		// With a new epoch, agents accept older sets again. An agent that still
 		// holds something newer will report it again.
@@ -75,7 +75,7 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	// The restored state may be older than the node's join, or than its activation.
-	n.NeedsPool = record.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
+	n.NeedsPool = node.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
 	undrained := d.forgetRestoredDrain(n) || slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
 		return a.GetWanted() != v1.Wanted_WANTED_SERVING && runs(n, a.GetService()) && n.GetSettings().GetDrain() == nil
 	})
@@ -97,7 +97,7 @@ func (d *draft) confirm(n *v1.Node) {
 // generation.
 func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	var set []*v1.Assignment
-	serves := func(service string) bool { return d.belongsInSet(record.Report(n, service)) }
+	serves := func(service string) bool { return d.belongsInSet(node.Report(n, service)) }
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() != v1.Wanted_WANTED_SERVING && serves(a.GetService()) {
 			back := d.servingAssignment(n, a.GetService(), a.GetPool(), reason)
@@ -111,7 +111,7 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 		// A service that starts again after a crash may be the only one, so it must not be stopped.
 		keeps := serves(r.GetService()) || d.since(schema3) && runs(n, r.GetService())
 		// For an agent in observe mode, draft.mirror adds the assignments.
-		if service := r.GetService(); keeps && record.Assignment(n, service) == nil && !record.Observes(n) {
+		if service := r.GetService(); keeps && node.Assignment(n, service) == nil && !node.Observes(n) {
 			a := d.servingAssignment(n, service, "", reason)
 			a.StandIn = true
 			set = append(set, a)

@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -27,7 +27,7 @@ func ahead(t *testing.T, epoch, generation uint64) *testMachine {
 func TestAnAgentThatIsAheadServesOnAndIsMovedByNobody(t *testing.T) {
 	b := ahead(t, 3, 77)
 	n := b.m.State().Node("node-1")
-	if n.GetAhead().GetGeneration() != 77 || n.GetAhead().GetEpoch() != 3 || !record.Ready(n, "imap") {
+	if n.GetAhead().GetGeneration() != 77 || n.GetAhead().GetEpoch() != 3 || !node.CountsForFloor(n, "imap") {
 		t.Fatalf("node: %v", n)
 	}
 	if e := b.wantEvent(EventNodeAhead, nil); e.GetMessage().GetArgs()["generation"] != "77" {
@@ -47,7 +47,7 @@ func TestAnAdoptedNodesSetReplacesTheNewerOneByName(t *testing.T) {
 	if n.GetGeneration() != 78 || r.GetGeneration() != 78 || n.GetAhead() != nil || n.GetSupersedes().GetEpoch() != 3 || n.GetSupersedes().GetGeneration() != 77 {
 		t.Fatalf("node: %v", n)
 	}
-	if len(n.GetAssignments()) != len(set) || !record.Ready(n, "imap") {
+	if len(n.GetAssignments()) != len(set) || !node.CountsForFloor(n, "imap") {
 		t.Fatalf("its set: %v", n.GetAssignments())
 	}
 	b.wantEvent(EventNodeAdopted, nil)
@@ -68,8 +68,8 @@ func TestAdoptionStopsNoServiceOutsideTheSet(t *testing.T) {
 	b.mustDo(report)
 	b.mustDo(&storev1.AdoptNode{Id: "node-1"})
 	n := b.m.State().Node("node-1")
-	jmap := record.Assignment(n, "jmap")
-	if len(n.GetAssignments()) != 2 || !jmap.GetStandIn() || jmap.GetWanted() != v1.Wanted_WANTED_SERVING || jmap.GetReason().GetCode() != reasons.ServedWhenAdopted || !record.Ready(n, "jmap") {
+	jmap := node.Assignment(n, "jmap")
+	if len(n.GetAssignments()) != 2 || !jmap.GetStandIn() || jmap.GetWanted() != v1.Wanted_WANTED_SERVING || jmap.GetReason().GetCode() != reasons.ServedWhenAdopted || !node.CountsForFloor(n, "jmap") {
 		t.Fatalf("its set: %v", n.GetAssignments())
 	}
 	if n.GetGeneration() != 78 {
@@ -94,7 +94,7 @@ func TestAReplacedAgentIsNotLetInAgainAndTheNextOneIs(t *testing.T) {
 	before := b.m.State().Node("node-1")
 	b.mustDo(&storev1.ReplaceNode{Id: "node-1", Force: true})
 	n := b.m.State().Node("node-1")
-	if n.GetState() != v1.NodeState_NODE_STATE_SUSPECT || len(n.GetAssignments()) != 1 || !record.Ready(n, "imap") {
+	if n.GetState() != v1.NodeState_NODE_STATE_SUSPECT || len(n.GetAssignments()) != 1 || !node.CountsForFloor(n, "imap") {
 		t.Fatalf("what runs there no longer counts: %v", n)
 	}
 	if !b.m.State().Retired("node-1", before.GetInstance()) || b.m.State().Retired("node-2", instance("node-2")) {
@@ -112,7 +112,7 @@ func TestAReplacedAgentIsNotLetInAgainAndTheNextOneIs(t *testing.T) {
 
 	b.mustDo(&storev1.RegisterNode{Id: "node-1", Instance: "new", Claims: claims("imap")})
 	after := b.m.State().Node("node-1")
-	if after.GetState() != v1.NodeState_NODE_STATE_UP || after.GetInstance() != "new" || len(after.GetAssignments()) != 1 || record.Ready(after, "imap") {
+	if after.GetState() != v1.NodeState_NODE_STATE_UP || after.GetInstance() != "new" || len(after.GetAssignments()) != 1 || node.CountsForFloor(after, "imap") {
 		t.Fatalf("the new agent: %v", after)
 	}
 	b.refuse(reasons.NodeRemoved, &storev1.RegisterNode{Id: "node-1", Instance: before.GetInstance(), Claims: claims("imap")})
@@ -188,7 +188,7 @@ func TestASetThatFollowsReportsKeepsWhatRunsWhateverItsHealth(t *testing.T) {
 					b.mustDo(report)
 				}
 				for _, service := range []string{"imap", "jmap"} {
-					a := record.Assignment(b.m.State().Node("node-1"), service)
+					a := node.Assignment(b.m.State().Node("node-1"), service)
 					if kept := a.GetWanted() == v1.Wanted_WANTED_SERVING; kept != c.kept {
 						t.Errorf("%s has the assignment %v", service, a)
 					}

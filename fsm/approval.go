@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/naming"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -126,14 +126,14 @@ func (d *draft) pending(m *v1.Move) bool {
 	if n == nil {
 		return false
 	}
-	have := record.Assignment(n, m.GetService())
+	have := node.Assignment(n, m.GetService())
 	if m.GetAction() == v1.Action_ACTION_STOP {
 		// A stop is pending while the assignment exists, even if a drain must come first.
 		return have != nil
 	}
 	if m.GetAction() == v1.Action_ACTION_START && have == nil {
 		// A suspect node may soon be up again.
-		return n.GetState() != v1.NodeState_NODE_STATE_DOWN && d.poolServes(m.GetPool(), m.GetService()) && record.Claim(n, m.GetService()) != nil
+		return n.GetState() != v1.NodeState_NODE_STATE_DOWN && d.poolServes(m.GetPool(), m.GetService()) && node.Claim(n, m.GetService()) != nil
 	}
 	return d.impossible(n, m) == nil && effect.Assignment(n, have, m, d.at()) != have
 }

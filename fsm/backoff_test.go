@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -78,7 +78,7 @@ func TestOnlyWhatHadTimeToWorkAndDidNotIsABackoff(t *testing.T) {
 	}
 	b.mustDo(b.wave(start("node-1", "imap")))
 	b.mustDo(b.reports("node-1", starting, "imap"))
-	b.now = b.now.Add(record.StartDeadline)
+	b.now = b.now.Add(node.StartDeadline)
 	b.mustDo(b.wave(stop("node-1", "imap")))
 	if got := b.backoff("node-1", "imap"); got.GetFailures() != 1 || got.GetReason().GetCode() != reasons.ServiceStartLate {
 		t.Fatalf("backoff: %v", got)

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/naming"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
@@ -143,14 +143,14 @@ func cleanSender(s *v1.Sender) {
 func (d *draft) recordDaemons(before, after *v1.Node, reported []*v1.DaemonReport) {
 	after.Daemons = CleanDaemons(reported) // Apply has decoded them, so they are not shared yet
 	for _, r := range after.GetDaemons() {
-		use, was := r.GetStoreUse(), record.Daemon(before, r.GetName()).GetStoreUse()
+		use, was := r.GetStoreUse(), node.Daemon(before, r.GetName()).GetStoreUse()
 		switch {
 		case use == nil || use.GetAdmitted():
 		case was.GetAdmitted() && was.GetTicket() == use.GetTicket() && was.GetSeries() == use.GetSeries():
 			use.Admitted = true // the agent has not got the answer yet
 		default:
 			others := slices.DeleteFunc(d.nodes.list(), func(n *v1.Node) bool { return n.GetId() == after.GetId() })
-			use.Admitted = record.UsersOfStores(append(others, after)).Conflict(after.GetId(), r) == nil
+			use.Admitted = node.UsersOfStores(append(others, after)).Conflict(after.GetId(), r) == nil
 		}
 	}
 	if slices.EqualFunc(before.GetDaemons(), after.GetDaemons(), func(a, b *v1.DaemonReport) bool { return proto.Equal(a, b) }) {

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -17,7 +17,7 @@ func (b *testMachine) uses(id, store, series string) bool {
 	c := b.reports(id, serving, "imap")
 	c.Daemons = []*v1.DaemonReport{{Name: "stalwart", StoreUse: &v1.StoreUse{Store: store, Series: series, Ticket: series}}}
 	b.mustDo(c)
-	return record.Daemon(b.m.State().Node(id), "stalwart").GetStoreUse().GetAdmitted()
+	return node.Daemon(b.m.State().Node(id), "stalwart").GetStoreUse().GetAdmitted()
 }
 
 func TestAStoreAdmitsOneSeriesAtATime(t *testing.T) {
@@ -97,7 +97,7 @@ func TestAQueueMovesOnlyFromANodeWithoutServicesToOneThatSends(t *testing.T) {
 
 	b.mustDo(&storev1.MoveQueue{Id: "node-3", To: "node-1"})
 	b.wantEvent(EventQueueMove, func(e *v1.Event) bool { return e.GetNode() == "node-3" && byOperator(e) })
-	move := record.RunningQueueMove(b.m.State().Node("node-3"))
+	move := node.RunningQueueMove(b.m.State().Node("node-3"))
 	if move.GetHost() != "192.0.2.1" || move.GetActor() != operator || b.mustDo(&storev1.MoveQueue{Id: "node-3", To: "node-1"}).GetChanged() {
 		t.Fatal(move)
 	}
@@ -114,7 +114,7 @@ func TestAQueueMovesOnlyFromANodeWithoutServicesToOneThatSends(t *testing.T) {
 
 	b.mustDo(&storev1.MoveQueue{Id: "node-3", To: "node-2"})
 	b.mustDo(&storev1.MoveQueue{Id: "node-3", Cancel: true})
-	if m := record.RunningQueueMove(b.m.State().Node("node-3")); m != nil {
+	if m := node.RunningQueueMove(b.m.State().Node("node-3")); m != nil {
 		t.Fatal(m)
 	}
 }

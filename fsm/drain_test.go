@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -101,7 +101,7 @@ func TestAServiceDrainsNoLongerThanItsNodesDeadline(t *testing.T) {
 		b.serve("node-1", "imap")
 		b.mustDo(drainOf("node-1", c.left))
 		b.mustDo(b.wave(drain("node-1", "imap")))
-		if got := record.Assignment(b.m.State().Node("node-1"), "imap").GetDrainTimeout().AsDuration(); got != c.want {
+		if got := node.Assignment(b.m.State().Node("node-1"), "imap").GetDrainTimeout().AsDuration(); got != c.want {
 			t.Errorf("%s: the bound is %s, want %s", name, got, c.want)
 		}
 	}
@@ -118,7 +118,7 @@ func TestAnEarlierDeadlineShortensADrainThatGoesOn(t *testing.T) {
 	b.now = b.now.Add(time.Minute)
 	b.mustDo(drainOf("node-1", time.Minute))
 	after := b.m.State().Node("node-1")
-	a := record.Assignment(after, "imap")
+	a := node.Assignment(after, "imap")
 	ends := a.GetChangeTime().AsTime().Add(a.GetDrainDelay().AsDuration() + a.GetDrainTimeout().AsDuration())
 	if deadline := after.GetSettings().GetDrain().GetDeadlineTime().AsTime(); !ends.Equal(deadline) {
 		t.Errorf("the agent drains until %s, the deadline is %s", ends, deadline)
@@ -169,7 +169,7 @@ func TestACalledOffDrainGivesTheNodeItsSlotBack(t *testing.T) {
 		r := b.mustDo(&storev1.DrainNode{Id: "node-1"})
 		for _, service := range []string{"imap", "jmap"} {
 			frozen := c.frozen && service == "imap"
-			here, there, replacement := record.Assignment(b.m.State().Node("node-1"), service), record.Assignment(b.m.State().Node("node-2"), service), record.Assignment(b.m.State().Node("node-3"), service)
+			here, there, replacement := node.Assignment(b.m.State().Node("node-1"), service), node.Assignment(b.m.State().Node("node-2"), service), node.Assignment(b.m.State().Node("node-3"), service)
 			if serves := here.GetWanted() == v1.Wanted_WANTED_SERVING; serves == frozen || here.GetStandIn() || here.GetPool() != "all" {
 				t.Errorf("%s: %v", name, here)
 			}
@@ -211,10 +211,10 @@ func TestACalledOffDrainRestartsNothingThatAFloorNeeds(t *testing.T) {
 		if after := b.m.State().ready["jmap"]; after < min(1, before) {
 			t.Errorf("%s: jmap had %d ready, and has %d after the drain was called off", name, before, after)
 		}
-		if serves := record.Assignment(n, "imap").GetWanted() == v1.Wanted_WANTED_SERVING; serves != c.spare {
-			t.Errorf("%s: imap: %v", name, record.Assignment(n, "imap"))
+		if serves := node.Assignment(n, "imap").GetWanted() == v1.Wanted_WANTED_SERVING; serves != c.spare {
+			t.Errorf("%s: imap: %v", name, node.Assignment(n, "imap"))
 		}
-		if n.GetSettings().GetDrain() != nil || record.Assignment(n, "imap").GetStandIn() {
+		if n.GetSettings().GetDrain() != nil || node.Assignment(n, "imap").GetStandIn() {
 			t.Errorf("%s: %v", name, n)
 		}
 	}

@@ -1,7 +1,7 @@
 package fsm
 
 import (
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -10,7 +10,7 @@ import (
 func Assignments(n *v1.Node) *v1.NodeAssignments {
 	set := &v1.NodeAssignments{Node: n.GetId(), Generation: n.GetGeneration(), Index: n.GetAssignmentIndex(), Assignments: n.GetAssignments()}
 	for _, a := range n.GetAssignments() {
-		if record.Ready(n, a.GetService()) {
+		if node.CountsForFloor(n, a.GetService()) {
 			set.Ready = append(set.Ready, a.GetService())
 		}
 	}
@@ -24,9 +24,9 @@ func Endpoints(n *v1.Node) []*v1.Endpoint {
 	var endpoints []*v1.Endpoint
 	for _, a := range n.GetAssignments() {
 		state := endpointState(n, a)
-		for _, e := range record.Claim(n, a.GetService()).GetEndpoints() {
+		for _, e := range node.Claim(n, a.GetService()).GetEndpoints() {
 			endpoints = append(endpoints, &v1.Endpoint{
-				Service: a.GetService(), Node: n.GetId(), State: state, Verdict: record.Verdict(n, a.GetService()),
+				Service: a.GetService(), Node: n.GetId(), State: state, Verdict: node.Verdict(n, a.GetService()),
 				Host: e.GetHost(), Port: e.GetPort(), Tls: e.GetTls(), Path: e.GetPath(), ProxyProtocol: e.GetProxyProtocol(),
 			})
 		}
@@ -40,7 +40,7 @@ func endpointState(n *v1.Node, a *v1.Assignment) v1.EndpointState {
 		return v1.EndpointState_ENDPOINT_STATE_UNKNOWN
 	case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
 		return v1.EndpointState_ENDPOINT_STATE_DRAINING
-	case record.Ready(n, a.GetService()):
+	case node.CountsForFloor(n, a.GetService()):
 		return v1.EndpointState_ENDPOINT_STATE_READY
 	}
 	return v1.EndpointState_ENDPOINT_STATE_NOT_READY

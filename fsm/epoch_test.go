@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -84,7 +84,7 @@ func TestAServiceThatStartsAtARestoreJoinsTheSet(t *testing.T) {
 	b := restoredCluster(t)
 	b.mustDo(b.reports("node-1", v1.ServiceState_SERVICE_STATE_STARTING, "imap", "jmap"))
 	n := b.m.State().Node("node-1")
-	if jmap := record.Assignment(n, "jmap"); jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || record.Ready(n, "jmap") {
+	if jmap := node.Assignment(n, "jmap"); jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || node.CountsForFloor(n, "jmap") {
 		t.Errorf("node: %v", n)
 	}
 }
@@ -100,21 +100,21 @@ func TestWhatANodeReallyServesJoinsItsSetAndNothingLeavesIt(t *testing.T) {
 	if n.GetUnconfirmed() || n.GetGeneration() <= 900 || b.m.State().unconfirmed != 1 {
 		t.Fatalf("node: %v", n)
 	}
-	imap, jmap := record.Assignment(n, "imap"), record.Assignment(n, "jmap")
+	imap, jmap := node.Assignment(n, "imap"), node.Assignment(n, "jmap")
 	if imap.GetWanted() != v1.Wanted_WANTED_SERVING || imap.GetStandIn() || imap.GetPool() != "all" {
 		t.Errorf("what it serves would be stopped: %v", imap)
 	}
 	if jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || jmap.GetPool() != "" || jmap.GetReason().GetCode() != reasons.ServedAtRestore {
 		t.Errorf("what it serves beside its set: %v", jmap)
 	}
-	if !record.Ready(n, "imap") || !record.Ready(n, "jmap") {
+	if !node.CountsForFloor(n, "imap") || !node.CountsForFloor(n, "jmap") {
 		t.Error("what serves does not count")
 	}
 	b.wantEvent(EventNodeConfirmed, nil)
 	// A service that node-2 no longer serves stays assigned, so it starts
 	// again.
 	b.mustDo(b.reports("node-2", v1.ServiceState_SERVICE_STATE_STOPPED, "imap"))
-	if n := b.m.State().Node("node-2"); record.Assignment(n, "imap").GetWanted() != v1.Wanted_WANTED_SERVING || n.GetUnconfirmed() {
+	if n := b.m.State().Node("node-2"); node.Assignment(n, "imap").GetWanted() != v1.Wanted_WANTED_SERVING || n.GetUnconfirmed() {
 		t.Errorf("node: %v", n)
 	}
 	// Later reports do not change the set in this way.
@@ -138,7 +138,7 @@ func TestANewNodeWhoseAgentHoldsASetIsAskedFirst(t *testing.T) {
 	report := b.reports("node-3", serving, "imap")
 	report.ReportedGeneration = 12
 	b.mustDo(report)
-	if n := b.m.State().Node("node-3"); n.GetUnconfirmed() || !record.Assignment(n, "imap").GetStandIn() || n.GetGeneration() <= 12 {
+	if n := b.m.State().Node("node-3"); n.GetUnconfirmed() || !node.Assignment(n, "imap").GetStandIn() || n.GetGeneration() <= 12 {
 		t.Fatalf("node: %v", n)
 	}
 	// An agent in observe mode gets no set, so nothing is added without a slot.
@@ -147,7 +147,7 @@ func TestANewNodeWhoseAgentHoldsASetIsAskedFirst(t *testing.T) {
 	report = b.reports("node-5", serving, "imap")
 	report.ReportedGeneration = 12
 	b.mustDo(report)
-	if n := b.m.State().Node("node-5"); n.GetUnconfirmed() || record.Assignment(n, "imap").GetStandIn() || record.Assignment(n, "imap").GetPool() != "imap" {
+	if n := b.m.State().Node("node-5"); n.GetUnconfirmed() || node.Assignment(n, "imap").GetStandIn() || node.Assignment(n, "imap").GetPool() != "imap" {
 		t.Fatalf("node: %v", n)
 	}
 	b.register("node-4", claims("imap"))

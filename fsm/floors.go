@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -125,7 +125,7 @@ func (d *draft) neverPassed(service string) []string {
 	if !d.since(schema3) {
 		return nil
 	}
-	return slice.Map(slice.Filter(d.nodes.list(), func(n *v1.Node) bool { return record.NeverPassed(n, service) }), (*v1.Node).GetId)
+	return slice.Map(slice.Filter(d.nodes.list(), func(n *v1.Node) bool { return node.CountsUnproven(n, service) }), (*v1.Node).GetId)
 }
 
 // advanceFloors returns the floors in force after the command. If the required

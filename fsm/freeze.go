@@ -9,8 +9,8 @@ import (
 
 	"roster/fsm/freeze"
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -169,7 +169,7 @@ func (d *draft) resolveScope(written string) (string, error) {
 // or can run it.
 func (d *draft) hasService(name string) bool {
 	return slices.Contains(topology.Placed(d.effective), name) || slices.ContainsFunc(d.nodes.list(), func(n *v1.Node) bool {
-		return record.Claim(n, name) != nil || record.Assignment(n, name) != nil
+		return node.Claim(n, name) != nil || node.Assignment(n, name) != nil
 	})
 }
 

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -112,7 +112,7 @@ func (s commandGenerator) command() proto.Message {
 		}
 		c.Mode = v1.AgentMode(rapid.IntRange(0, 2).Draw(s.t, "mode"))
 		c.Services[0].NeverStop = !s.often()
-		c.Services[0].Storage = rapid.SampledFrom([]string{"", record.Local, "files"}).Draw(s.t, "storage")
+		c.Services[0].Storage = rapid.SampledFrom([]string{"", node.Local, "files"}).Draw(s.t, "storage")
 		c.Zone = rapid.SampledFrom([]string{"a1", "a2", "a3"}).Draw(s.t, "zone")
 		return &storev1.RegisterNode{
 			Id: id, Instance: s.instance(id), Claims: c, ReportedGeneration: rapid.Uint64Range(0, 4).Draw(s.t, "generation"), Address: "10.0.0.1",
@@ -327,7 +327,7 @@ func (s commandGenerator) moves(id string) (moves []*v1.Move) {
 			}
 		}
 		action := v1.Action_ACTION_START
-		if have := record.Assignment(state.Node(id), service); have != nil || !s.often() {
+		if have := node.Assignment(state.Node(id), service); have != nil || !s.often() {
 			action = v1.Action(rapid.IntRange(0, 5).Draw(s.t, "action"))
 		}
 		moves = append(moves, &v1.Move{Service: service, Pool: pool, Node: id, Action: action, StandIn: !s.often(), Cause: v1.Cause(rapid.IntRange(1, 2).Draw(s.t, "cause"))})

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -219,7 +219,7 @@ func (b *testMachine) goldenRollouts() {
 	b.mustDo(b.settle())
 	b.do(&storev1.PauseRollout{Paused: true})
 	for i := range 4 {
-		c := claimsWithStore(record.Local, "imap", "webdav")
+		c := claimsWithStore(node.Local, "imap", "webdav")
 		c.Zone = []string{"c1", "d1"}[i%2]
 		b.register(nodeID(i+11), c)
 	}

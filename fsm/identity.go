@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -91,7 +91,7 @@ func (d *draft) formerName(before *v1.Node, c *storev1.RegisterNode) *v1.Node {
 // rename moves a node's assignments, settings and reports to the record with its new id.
 // Running services continue, and are not counted twice for floors.
 func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1.NodeClaims) *storev1.Result {
-	after := record.Copy(old)
+	after := node.Copy(old)
 	after.Id, after.Claims, after.RegisterTime = c.GetId(), claims, d.env.GetTime()
 	after.Process, after.AgentVersion, after.ReportedGeneration = c.GetProcess(), clip(c.GetVersion()), c.GetReportedGeneration()
 	after.AgentCapability, after.BootId = c.GetCapability(), clip(c.GetBootId())
@@ -101,14 +101,14 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 	after.Generation = max(old.GetGeneration(), before.GetGeneration(), c.GetReportedGeneration()) + 1
 	after.Assignments = nil
 	for _, a := range old.GetAssignments() {
-		a = record.CopyAssignment(a)
+		a = node.CopyAssignment(a)
 		a.Node = c.GetId()
 		after.Assignments = append(after.Assignments, a)
 	}
 	takeEffect(after)
 	d.markUp(after)
 
-	left := record.Copy(old)
+	left := node.Copy(old)
 	left.State, left.StateChangeTime, left.RenamedTo = v1.NodeState_NODE_STATE_DOWN, d.env.GetTime(), c.GetId()
 	left.Assignments, left.Reports, left.Backoffs, left.LocalData, left.Unconfirmed = nil, nil, nil, nil, false
 	left.Generation++
@@ -134,7 +134,7 @@ func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Re
 	if before.GetState() == v1.NodeState_NODE_STATE_UP && !c.GetForce() {
 		return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	if after.GetState() == v1.NodeState_NODE_STATE_UP {
 		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
 	}
@@ -165,7 +165,7 @@ func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
 		}
 	}
 	if n := d.nodes.get(c.GetId()); n != nil {
-		after := record.Copy(n)
+		after := node.Copy(n)
 		after.SecondAgent = &v1.SecondAgent{Address: clip(c.GetAddress()), RefuseTime: d.env.GetTime()}
 		d.putNode(n, after)
 	}

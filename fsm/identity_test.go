@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -70,7 +70,7 @@ func TestARenamedHostKeepsItsServicesAndCountsOnce(t *testing.T) {
 	b.mustDo(named("mail-1.example.net", "10.0.0.1"))
 	b.wantEvent(EventNodeRenamed, nil)
 	now, old := b.m.State().Node("mail-1.example.net"), b.m.State().Node("node-1")
-	if !record.Ready(now, "imap") || record.Ready(old, "imap") {
+	if !node.CountsForFloor(now, "imap") || node.CountsForFloor(old, "imap") {
 		t.Errorf("after the change:\n%v\n%v", now, old)
 	}
 	if ready := b.m.State().ready["imap"]; ready != 1 {

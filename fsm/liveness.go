@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -68,11 +68,11 @@ const portClosed = "its agent is gone, and its port refuses connections"
 func (d *draft) closePorts(before *v1.Node, services []string) bool {
 	var after *v1.Node
 	for i, r := range before.GetReports() {
-		if !slices.Contains(services, r.GetService()) || !record.Ready(before, r.GetService()) {
+		if !slices.Contains(services, r.GetService()) || !node.CountsForFloor(before, r.GetService()) {
 			continue
 		}
 		if after == nil {
-			after = record.Copy(before)
+			after = node.Copy(before)
 			after.Reports = slices.Clone(before.GetReports())
 		}
 		after.Reports[i] = &v1.ServiceReport{
@@ -88,13 +88,13 @@ func (d *draft) closePorts(before *v1.Node, services []string) bool {
 
 // changeNodeState gives a node another state, and emits an event of a kind.
 func (d *draft) changeNodeState(before *v1.Node, c *storev1.NodeStateChange, kind string) {
-	after := record.Copy(before)
+	after := node.Copy(before)
 	if before.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
 	why := boundReason(c.GetReason())
-	if mail := record.Stranded(after); mail != nil && d.since(schema2) {
+	if mail := node.Stranded(after); mail != nil && d.since(schema2) {
 		why = reasons.With(mail, why)
 	}
 	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: why, Before: enum.Word(before.GetState())})

@@ -9,9 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
-	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -76,14 +75,14 @@ func (d *draft) noteUnchecked(m *v1.Maintenance) {
 	known := map[string]bool{} // for each service that runs, whether its health is known on some node
 	for _, n := range d.nodes.list() {
 		for _, r := range n.GetReports() {
-			if record.Live(n) && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
-				known[r.GetService()] = known[r.GetService()] || !record.IsUnknown(r, v1.Observed_OBSERVED_HEALTH)
+			if node.Live(n) && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
+				known[r.GetService()] = known[r.GetService()] || !node.IsUnknown(r, v1.Observed_OBSERVED_HEALTH)
 			}
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(known)) {
 		for _, e := range m.GetNodes() {
-			if !known[service] || record.IsUnknown(record.Report(d.nodes.get(e.GetNode()), service), v1.Observed_OBSERVED_HEALTH) {
+			if !known[service] || node.IsUnknown(node.Report(d.nodes.get(e.GetNode()), service), v1.Observed_OBSERVED_HEALTH) {
 				e.UncheckedServices = append(e.UncheckedServices, service)
 			}
 		}
@@ -208,9 +207,9 @@ func (d *draft) endRestoredMaintenance() {
 // forgetRestoredDrain removes the drain of a maintenance from a node that serves at its first report
 // after a restore. Its work has ended, or has not begun.
 func (d *draft) forgetRestoredDrain(n *v1.Node) (undrained bool) {
-	serves := record.Serves
+	serves := node.Serves
 	if d.since(schema4) {
-		serves = health.Exists
+		serves = node.Exists
 	}
 	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), serves) {
 		n.Settings = copySettings(n.GetSettings())

@@ -5,8 +5,8 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -81,7 +81,7 @@ func (d *draft) mayFollow(c *storev1.AdvanceMaintenance, n *v1.Node) bool {
 // againstTaking returns why a node may not be drained or granted now, or nil.
 func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Reason {
 	m, grant := d.maintenance, c.GetNextPhase() == maintenance.Working
-	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || record.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
+	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || node.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
 		grant && !ReadyForWork(n) || !grant && maintenance.Full(m) {
 		return reasons.New(reasons.ChangedWhilePlanning)
 	}

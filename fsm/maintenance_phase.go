@@ -4,8 +4,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,7 +47,7 @@ func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
 // takeNode drains a node. It keeps an operator's drain, so that the node stays drained afterwards.
 func (d *draft) takeNode(e *v1.MaintenanceNode) {
 	m, n := d.maintenance, d.nodes.get(e.GetNode())
-	if n == nil || record.Observes(n) {
+	if n == nil || node.Observes(n) {
 		return
 	}
 	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId(), AllowStop: d.acceptsOutage(e.GetAllowStop())}
@@ -76,7 +76,7 @@ func (d *draft) releaseNode(e *v1.MaintenanceNode) {
 	case maintenance.OwnsDrain(n):
 		d.undrainNode(n)
 	case n.GetSettings().GetDrain().GetOutlastsMaintenance():
-		after := record.Copy(n)
+		after := node.Copy(n)
 		after.Settings = withOperatorsDrainOnly(n.GetSettings())
 		d.putNode(n, after)
 	}
@@ -92,7 +92,7 @@ func (d *draft) instructAgent(e *v1.MaintenanceNode, orders agentOrders) {
 	if drain == nil || orders == (agentOrders{drain.GetStopDaemons(), drain.GetKeepQueue()}) {
 		return
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.Settings = copySettings(before.GetSettings())
 	after.Settings.Drain = proto.CloneOf(after.GetSettings().GetDrain())
 	after.Settings.Drain.StopDaemons, after.Settings.Drain.KeepQueue = orders.stopDaemons, orders.keepQueue

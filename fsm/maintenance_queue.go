@@ -1,21 +1,21 @@
 package fsm
 
 import (
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// ReadyForWork is like record.Drained, but accepts the mail that a maintenance keeps. To all others
+// ReadyForWork is like node.Drained, but accepts the mail that a maintenance keeps. To all others
 // such a node is not drained, since they may remove its host.
 func ReadyForWork(n *v1.Node) bool {
 	if !maintenance.KeepsQueue(n) {
-		return record.Drained(n)
+		return node.Drained(n)
 	}
-	clients := record.Ending(n)
+	clients := node.Ending(n)
 	clients.Queued, clients.Uncounted = 0, false
 	return len(n.GetAssignments()) == 0 && clients.None() && !MailHoldsWork(n)
 }
@@ -23,10 +23,10 @@ func ReadyForWork(n *v1.Node) bool {
 // MailHoldsWork reports whether the drain of a node waits for a queue that is not kept.
 func MailHoldsWork(n *v1.Node) bool {
 	if maintenance.KeepsQueue(n) {
-		n = record.Copy(n)
+		n = node.Copy(n)
 		n.Reports = slice.Filter(n.GetReports(), func(r *v1.ServiceReport) bool { return !r.GetQueueKept() })
 	}
-	left := record.Ending(n)
+	left := node.Ending(n)
 	return left.Queued > 0 || left.Uncounted
 }
 
@@ -39,7 +39,7 @@ func QueueMayLeave(n *v1.Node, daemon string) bool {
 // TakesQueueUnattended reports whether a maintenance may move a queue to a node. Nobody reads a warning
 // then, so the target must compare each message. With `move_queue`, the operator's command decides.
 func TakesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) bool {
-	source := record.Daemon(from, daemon)
+	source := node.Daemon(from, daemon)
 	if !source.GetMovesQueue() || !maintenance.KnowsQueueChoice(from) {
 		return false
 	}

@@ -3,8 +3,8 @@ package fsm
 import (
 	"testing"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,10 +29,10 @@ func TestANodeWithKeptMailIsReadyForWorkButNotDrained(t *testing.T) {
 			Claims:  &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "smtp-inbound", LocalQueue: true}}},
 			Reports: []*v1.ServiceReport{{Service: "smtp-inbound", State: drained, QueuedMessages: new(uint32(3)), QueueKept: true}},
 		}
-		if c.change(n); ReadyForWork(n) != c.ready || record.Drained(n) {
-			t.Errorf("%s: ready: %v, drained: %v", name, ReadyForWork(n), record.Drained(n))
+		if c.change(n); ReadyForWork(n) != c.ready || node.Drained(n) {
+			t.Errorf("%s: ready: %v, drained: %v", name, ReadyForWork(n), node.Drained(n))
 		}
-		if n.State = v1.NodeState_NODE_STATE_DOWN; record.Stranded(n) == nil {
+		if n.State = v1.NodeState_NODE_STATE_DOWN; node.Stranded(n) == nil {
 			t.Errorf("%s: the mail of the lost host is not named", name)
 		}
 	}

@@ -4,9 +4,8 @@ import (
 	"cmp"
 
 	"roster/fsm/effect"
-	"roster/fsm/eligible"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,7 +23,7 @@ func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
 // impossible returns the reason why a move is impossible in the node's current
 // state, or nil. It does not check floors.
 func (d *draft) impossible(n *v1.Node, m *v1.Move) *v1.Reason {
-	have := record.Assignment(n, m.GetService())
+	have := node.Assignment(n, m.GetService())
 	why := func(code string) *v1.Reason {
 		return reasons.New(code, "node", n.GetId(), "service", m.GetService(), "pool", clip(m.GetPool()), "revision", reasons.Number(d.revision()))
 	}
@@ -36,16 +35,16 @@ func (d *draft) impossible(n *v1.Node, m *v1.Move) *v1.Reason {
 	}
 	switch m.GetAction() {
 	case v1.Action_ACTION_START:
-		switch closed := eligible.OperatorOrStateBlocks(n); {
+		switch closed := node.OperatorOrStateBlock(n); {
 		case !d.poolServes(m.GetPool(), m.GetService()):
 			return why(reasons.PoolWithoutService)
 		case have != nil && have.GetWanted() == v1.Wanted_WANTED_SERVING && have.GetStandIn() != m.GetStandIn():
 			return why(reasons.ServesAlready)
 		case have != nil:
 			return nil
-		case closed != eligible.Yes:
-			return eligible.NodeReason(closed, n)
-		case record.Claim(n, m.GetService()) == nil:
+		case closed != node.NoBlock:
+			return closed.Reason(n)
+		case node.Claim(n, m.GetService()) == nil:
 			return why(reasons.NodeCannotRun)
 		}
 		return nil
@@ -61,7 +60,7 @@ func (d *draft) impossible(n *v1.Node, m *v1.Move) *v1.Reason {
 		}
 		return nil
 	case v1.Action_ACTION_STOP:
-		if record.Ready(n, m.GetService()) {
+		if node.CountsForFloor(n, m.GetService()) {
 			return why(reasons.ReadySoDrain)
 		}
 		return nil

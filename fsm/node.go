@@ -5,8 +5,8 @@ import (
 	"maps"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -32,7 +32,7 @@ func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	d.nodes.put(after)
 	d.notePlanning(before, after)
 	d.keepNames(before, after)
-	if record.Drained(after) && !record.Drained(before) {
+	if node.Drained(after) && !node.Drained(before) {
 		d.emit(&v1.Event{Kind: EventNodeDrained, Node: after.GetId()})
 	}
 	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
@@ -56,7 +56,7 @@ func takeEffect(n *v1.Node) {
 	if settings.GetActivated() && n.Mode == v1.AgentMode_AGENT_MODE_OBSERVE {
 		n.Mode = v1.AgentMode_AGENT_MODE_ACT
 	}
-	n.NeedsPool = n.GetNeedsPool() && record.Observes(n)
+	n.NeedsPool = n.GetNeedsPool() && node.Observes(n)
 	n.Labels = nil
 	if size := len(claims.GetLabels()) + len(settings.GetLabels()); size > 0 {
 		n.Labels = make(map[string]string, size)

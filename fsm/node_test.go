@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -19,8 +19,8 @@ func TestCopyingANodeCopiesEveryField(t *testing.T) {
 	for i := range fields.Len() {
 		setField(n.ProtoReflect(), fields.Get(i))
 	}
-	if !proto.Equal(n, record.Copy(n)) {
-		t.Fatalf("copy of %v is %v", n, record.Copy(n))
+	if !proto.Equal(n, node.Copy(n)) {
+		t.Fatalf("copy of %v is %v", n, node.Copy(n))
 	}
 	settings := &v1.NodeSettings{}
 	fields = settings.ProtoReflect().Descriptor().Fields()

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
-	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -17,7 +16,7 @@ import (
 // observe mode. The assignments stay the same. They already match what the node
 // serves, so an agent that becomes active changes nothing at first.
 func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.Result {
-	if record.Observes(before) == c.GetObserve() {
+	if node.Observes(before) == c.GetObserve() {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	if c.GetObserve() && before.GetClaims().GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
@@ -25,7 +24,7 @@ func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.
 	}
 	settings := copySettings(before.GetSettings())
 	settings.Activated = !c.GetObserve()
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.Settings = settings
 	takeEffect(after)
 	// The agent receives its mode together with its assignment set. The higher generation
@@ -45,19 +44,19 @@ func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.
 func (d *draft) mirror(n *v1.Node) {
 	var kept []*v1.Assignment
 	for _, a := range n.GetAssignments() {
-		switch record.Report(n, a.GetService()).GetState() {
+		switch node.Report(n, a.GetService()).GetState() {
 		case v1.ServiceState_SERVICE_STATE_UNSPECIFIED, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_DRAINED:
 			d.emitMirrored(n, a, EventAssignmentStop)
 			continue
 		}
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING && d.belongsInSet(record.Report(n, a.GetService())) {
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING && d.belongsInSet(node.Report(n, a.GetService())) {
 			a = d.servingAssignment(n, a.GetService(), a.GetPool(), a.GetReason())
 			d.emitMirrored(n, a, EventAssignmentUndrain)
 		}
 		kept = append(kept, a)
 	}
 	for _, r := range n.GetReports() {
-		if d.belongsInSet(r) && record.Assignment(n, r.GetService()) == nil {
+		if d.belongsInSet(r) && node.Assignment(n, r.GetService()) == nil {
 			kept = append(kept, d.servingAssignment(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
 		}
 	}
@@ -67,10 +66,10 @@ func (d *draft) mirror(n *v1.Node) {
 	old, now := poolNameOf(n.GetAssignments()), poolNameOf(kept)
 	for i, a := range kept {
 		if !n.GetNeedsPool() && a.GetPool() != now && (a.GetPool() == "" || a.GetPool() == old) {
-			kept[i] = record.CopyAssignment(a)
+			kept[i] = node.CopyAssignment(a)
 			kept[i].Pool = now
 		}
-		if record.Assignment(n, a.GetService()) == nil {
+		if node.Assignment(n, a.GetService()) == nil {
 			d.emitMirrored(n, kept[i], EventAssignmentStart)
 		}
 	}
@@ -86,7 +85,7 @@ func (d *draft) mirror(n *v1.Node) {
 // Otherwise the agent would stop it.
 func (d *draft) belongsInSet(r *v1.ServiceReport) bool {
 	if d.since(schema4) {
-		return health.Exists(r)
+		return node.Exists(r)
 	}
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
 }
@@ -109,6 +108,6 @@ func (d *draft) servingAssignment(n *v1.Node, service, pool string, reason *v1.R
 func (d *draft) emitMirrored(n *v1.Node, a *v1.Assignment, kind string) {
 	d.emit(&v1.Event{
 		Kind: kind, Node: n.GetId(), Service: a.GetService(), Pool: a.GetPool(), Revision: d.revision(),
-		Reason: a.GetReason(), Before: assignmentState(record.Assignment(n, a.GetService())),
+		Reason: a.GetReason(), Before: assignmentState(node.Assignment(n, a.GetService())),
 	})
 }

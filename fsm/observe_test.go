@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -30,14 +30,14 @@ func withObserver(t *testing.T, services ...string) *testMachine {
 func TestWhatAnObservingAgentReportsIsItsSet(t *testing.T) {
 	b := withObserver(t, "jmap", "imap")
 	n := b.m.State().Node("node-1")
-	if !record.Observes(n) || len(n.GetAssignments()) != 2 {
+	if !node.Observes(n) || len(n.GetAssignments()) != 2 {
 		t.Fatalf("node: %v", n)
 	}
 	for _, a := range n.GetAssignments() {
 		if a.GetPool() != "imap-jmap" || a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetReason().GetCode() != reasons.ServedAlready || a.GetStandIn() || a.GetNode() != "node-1" {
 			t.Errorf("assignment: %v", a)
 		}
-		if !record.Ready(n, a.GetService()) {
+		if !node.CountsForFloor(n, a.GetService()) {
 			t.Errorf("%s does not count", a.GetService())
 		}
 	}
@@ -55,7 +55,7 @@ func TestWhatAnObservingAgentReportsIsItsSet(t *testing.T) {
 	late := b.reports("node-1", serving, "imap", "jmap", "webdav")
 	late.ReportedGeneration = n.GetReportedGeneration()
 	b.mustDo(late)
-	if n := b.m.State().Node("node-1"); !record.Ready(n, "webdav") || record.Assignment(n, "imap").GetPool() != "imap-jmap-webdav" {
+	if n := b.m.State().Node("node-1"); !node.CountsForFloor(n, "webdav") || node.Assignment(n, "imap").GetPool() != "imap-jmap-webdav" {
 		t.Fatalf("node: %v", n)
 	}
 }
@@ -68,12 +68,12 @@ func TestWhatAnObservingAgentNoLongerReportsLeavesItsSet(t *testing.T) {
 		&v1.ServiceReport{Service: "webdav", State: failing})
 	b.mustDo(report)
 	n := b.m.State().Node("node-1")
-	if record.Assignment(n, "jmap") != nil || record.Assignment(n, "imap") == nil {
+	if node.Assignment(n, "jmap") != nil || node.Assignment(n, "imap") == nil {
 		t.Fatalf("set: %v", n.GetAssignments())
 	}
 	// A service that fails stays assigned, but is not ready.
-	if record.Assignment(n, "webdav") == nil || record.Ready(n, "webdav") || record.Assignment(n, "webdav").GetPool() != "imap-webdav" {
-		t.Fatalf("webdav: %v", record.Assignment(n, "webdav"))
+	if node.Assignment(n, "webdav") == nil || node.CountsForFloor(n, "webdav") || node.Assignment(n, "webdav").GetPool() != "imap-webdav" {
+		t.Fatalf("webdav: %v", node.Assignment(n, "webdav"))
 	}
 	b.mustDo(b.reports("node-1", serving))
 	if n := b.m.State().Node("node-1"); len(n.GetAssignments()) != 0 || len(b.m.State().ready) != 0 {
@@ -100,7 +100,7 @@ func TestANodeThatObservesLeavesOnlyThePoolThatMembersHaveNamed(t *testing.T) {
 	b := withObserver(t, "imap", "jmap")
 	b.topology(unified("imap", "jmap", "webdav"))
 	change := &v1.Move{Node: "node-1", Service: "imap", Pool: "all", Action: v1.Action_ACTION_CHANGE_POOL}
-	if b.mustDo(b.wave(change)); record.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
+	if b.mustDo(b.wave(change)); node.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
 		t.Error("it has no slot in the topology's pool")
 	}
 	b.part(b.wave(change), reasons.NodeObserves)
@@ -116,10 +116,10 @@ func TestActivationChangesWhatTheAgentMayDoAndNotItsSet(t *testing.T) {
 	}
 	b.mustDo(&storev1.ActivateNode{Id: "node-1"})
 	after := b.m.State().Node("node-1")
-	if record.Observes(after) || after.GetMode() != v1.AgentMode_AGENT_MODE_ACT || !after.GetSettings().GetActivated() || after.GetGeneration() <= before.GetGeneration() {
+	if node.Observes(after) || after.GetMode() != v1.AgentMode_AGENT_MODE_ACT || !after.GetSettings().GetActivated() || after.GetGeneration() <= before.GetGeneration() {
 		t.Fatalf("node: %v", after)
 	}
-	if len(after.GetAssignments()) != 1 || !proto.Equal(after.GetAssignments()[0], before.GetAssignments()[0]) || !record.Ready(after, "imap") {
+	if len(after.GetAssignments()) != 1 || !proto.Equal(after.GetAssignments()[0], before.GetAssignments()[0]) || !node.CountsForFloor(after, "imap") {
 		t.Fatalf("its set: %v", after.GetAssignments())
 	}
 	b.wantEvent(EventNodeActivated, nil)
@@ -130,7 +130,7 @@ func TestActivationChangesWhatTheAgentMayDoAndNotItsSet(t *testing.T) {
 		t.Fatal("what an acting agent reports changed its set")
 	}
 	b.mustDo(&storev1.ActivateNode{Id: "node-1", Observe: true})
-	if !record.Observes(b.m.State().Node("node-1")) {
+	if !node.Observes(b.m.State().Node("node-1")) {
 		t.Fatal("it was not taken back")
 	}
 	b.wantEvent(EventNodeObserving, nil)
@@ -147,13 +147,13 @@ func TestAnAgentThatComesBackObservingIsOrderedAfterWhatItActedOn(t *testing.T) 
 	generation := b.m.State().Node("node-1").GetGeneration()
 	b.register("node-1", observing("imap", "jmap"))
 	n := b.m.State().Node("node-1")
-	if !record.Observes(n) || n.GetGeneration() <= generation {
+	if !node.Observes(n) || n.GetGeneration() <= generation {
 		t.Fatalf("node: %v", n)
 	}
 	// imap was draining, but its host continues to serve it. So its assignment
 	// returns to serving.
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	if a := record.Assignment(b.m.State().Node("node-1"), "imap"); a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetPool() != "all" {
+	if a := node.Assignment(b.m.State().Node("node-1"), "imap"); a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetPool() != "all" {
 		t.Fatalf("assignment: %v", a)
 	}
 	b.refuse(reasons.Invalid, &storev1.RegisterNode{Id: "node-1", Instance: instance("node-1"), Claims: &v1.NodeClaims{Mode: 9}})
@@ -185,7 +185,7 @@ func TestAHostsFreezeFileShowsInItsRecord(t *testing.T) {
 	report := b.reports("node-1", serving, "imap")
 	report.HostFreeze = "maintenance\x1buntil noon"
 	b.mustDo(report)
-	if n := b.m.State().Node("node-1"); n.GetHostFreeze() != "maintenance until noon" || !record.Ready(n, "imap") {
+	if n := b.m.State().Node("node-1"); n.GetHostFreeze() != "maintenance until noon" || !node.CountsForFloor(n, "imap") {
 		t.Fatalf("node: %v", n)
 	}
 	b.wantEvent(EventNodeFrozen, func(e *v1.Event) bool { return quotes(e.GetReason(), "maintenance until noon") })

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
@@ -43,7 +43,7 @@ func (s *State) At(t time.Time) *Past {
 		then := &v1.Node{Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState()}
 		for _, a := range n.GetAssignments() {
 			then.Assignments = append(then.Assignments, assignmentIn(a.GetService(), assignmentState(a)))
-			if record.Ready(n, a.GetService()) {
+			if node.CountsForFloor(n, a.GetService()) {
 				then.Reports = append(then.Reports, servingReport(a.GetService()))
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -80,7 +80,7 @@ func samePast(t interface{ Fatalf(string, ...any) }, at time.Time, have *Past, w
 		}
 		for i, a := range n.GetAssignments() {
 			b := then.GetAssignments()[i]
-			if b.GetService() != a.GetService() || assignmentState(b) != assignmentState(a) || record.Ready(then, b.GetService()) != record.Ready(n, a.GetService()) {
+			if b.GetService() != a.GetService() || assignmentState(b) != assignmentState(a) || node.CountsForFloor(then, b.GetService()) != node.CountsForFloor(n, a.GetService()) {
 				t.Fatalf("at %v, there was %v, computed is %v", at, n, then)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protopath"
 	"google.golang.org/protobuf/reflect/protorange"
 
-	"roster/fsm/eligible"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -39,7 +39,7 @@ func (d *draft) noteChange() {
 }
 
 func (d *draft) concernsLoop(c *storev1.UpdateNode) bool {
-	matters := func(key string) bool { return d.texts[key] || slices.Contains(eligible.BuiltinLabels, key) }
+	matters := func(key string) bool { return d.texts[key] || slices.Contains(node.BuiltinLabels, key) }
 	for key := range c.GetSetLabels() {
 		if matters(key) {
 			return true

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/internal/poolsize"
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -93,7 +93,7 @@ func (d *draft) sizeForOrder(effective *v1.Topology, ordered *v1.Node) {
 		if n.GetId() == ordered.GetId() {
 			n = ordered
 		}
-		return d.since(schema3) && record.SlotGone(n, p.GetServices(), d.effective.GetPolicy(), d.now())
+		return d.since(schema3) && node.SlotGone(n, p.GetServices(), d.effective.GetPolicy(), d.now())
 	})
 	for i, s := range sizes {
 		sizes[i] = d.setSize(s)

@@ -3,9 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"roster/fsm/eligible"
 	"roster/fsm/internal/poolsize"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -42,7 +41,7 @@ func (d *draft) rejoinScaled(n *v1.Node, undrained bool) {
 }
 
 func runs(n *v1.Node, service string) bool {
-	state := record.Report(n, service).GetState()
+	state := node.Report(n, service).GetState()
 	return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_STARTING
 }
 
@@ -50,26 +49,26 @@ func runs(n *v1.Node, service string) bool {
 // has no pool yet or stands in for this one.
 func hasJoined(n *v1.Node, pool *v1.Pool) (joined bool) {
 	for _, service := range pool.GetServices() {
-		a := record.Assignment(n, service)
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) && !record.Runs(n, service) { // the restored set ends a later drain
+		a := node.Assignment(n, service)
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) && !node.StillRuns(n, service) { // the restored set ends a later drain
 			return false
 		}
 		joined = joined || a.GetPool() == "" || a.GetStandIn() && a.GetPool() == pool.GetName()
 	}
-	return joined && n.GetSettings().GetDrain() == nil && eligible.Selects(pool)(n)
+	return joined && n.GetSettings().GetDrain() == nil && poolsize.Selects(pool)(n)
 }
 
 // hasLeft reports whether a node has a slot in a pool, and its agent has stopped all services of it.
 func hasLeft(n *v1.Node, pool *v1.Pool) bool {
 	return poolsize.Members([]*v1.Node{n}, pool.GetName()) > 0 && !slices.ContainsFunc(pool.GetServices(), func(service string) bool {
-		return record.Report(n, service).GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
+		return node.Report(n, service).GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
 	})
 }
 
 func (d *draft) giveSlot(n *v1.Node, pool *v1.Pool) {
 	for i, a := range n.GetAssignments() {
 		if slices.Contains(pool.GetServices(), a.GetService()) {
-			a = record.CopyAssignment(a)
+			a = node.CopyAssignment(a)
 			a.Pool, a.StandIn = pool.GetName(), false
 			d.emitMirrored(n, a, EventAssignmentPool)
 			n.Assignments[i] = a

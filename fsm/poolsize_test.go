@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -157,7 +157,7 @@ func TestAfterARestoreAPoolBeginsWithTheNodesThatServe(t *testing.T) {
 		c.Reports = append(c.Reports, b.reports(id, jmap, "jmap").GetReports()...)
 		b.mustDo(c)
 		b.wantSize(t, size)
-		if a := record.Assignment(b.m.State().Node(id), "imap"); (a.GetPool() == pool && !a.GetStandIn()) != slot {
+		if a := node.Assignment(b.m.State().Node(id), "imap"); (a.GetPool() == pool && !a.GetStandIn()) != slot {
 			t.Fatalf("%s has %v", id, a)
 		}
 	}
@@ -195,7 +195,7 @@ func TestARestoredStandInGetsASlotAndThePastKnowsIt(t *testing.T) {
 	then := b.m.State()
 	b.mustDo(&storev1.RaiseEpoch{Epoch: then.Cluster().GetEpoch() + 1})
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	if a := record.Assignment(b.m.State().Node("node-1"), "imap"); a == nil || a.GetStandIn() {
+	if a := node.Assignment(b.m.State().Node("node-1"), "imap"); a == nil || a.GetStandIn() {
 		t.Fatalf("the node has %v", a)
 	}
 	samePast(t, then.Time(), b.m.State().At(then.Time()), then)

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -20,7 +20,7 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	if before == nil {
 		return noNode(c.GetId())
 	}
-	after, running := record.Copy(before), record.RunningQueueMove(before)
+	after, running := node.Copy(before), node.RunningQueueMove(before)
 	switch {
 	case c.GetCancel() && running == nil:
 		return refused(codeFailedPrecondition, reasons.NoQueueMove, "node", c.GetId())
@@ -74,7 +74,7 @@ func repeatsMove(n *v1.Node, c *storev1.MoveQueue) bool {
 // stillHeld reports whether held messages keep their hold. Only an agent with a handover is asked
 // for that.
 func stillHeld(n *v1.Node, daemon string, c *storev1.MoveQueue) bool {
-	return !c.GetReleaseHeld() && record.Daemon(n, daemon).GetHandover() != nil
+	return !c.GetReleaseHeld() && node.Daemon(n, daemon).GetHandover() != nil
 }
 
 // queueToMove returns the daemon whose queue moves, or a refusal. name may be empty.
@@ -83,7 +83,7 @@ func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
 	for _, r := range n.GetDaemons() {
 		if r.GetMovesQueue() && (name == "" || name == r.GetName()) {
 			able = append(able, r.GetName())
-			if slices.ContainsFunc(record.QueueReports(n, r.GetName()), func(r *v1.ServiceReport) bool { return r.GetQueuedMessages() > 0 }) {
+			if slices.ContainsFunc(node.QueueReports(n, r.GetName()), func(r *v1.ServiceReport) bool { return r.GetQueuedMessages() > 0 }) {
 				filled = append(filled, r.GetName())
 			}
 		}
@@ -92,9 +92,9 @@ func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
 		return "", refused(codeFailedPrecondition, reasons.QueueCannotMove, append(args, "node", n.GetId(), "why", why)...)
 	}
 	switch {
-	case !record.Live(n):
+	case !node.Live(n):
 		return stays("down")
-	case record.Observes(n) || n.GetHostFreeze() != "":
+	case node.Observes(n) || n.GetHostFreeze() != "":
 		return stays("passive")
 	case len(able) == 0:
 		return stays("unable", "daemon", clip(name))
@@ -104,7 +104,7 @@ func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
 	name = append(filled, able...)[0]
 	// A daemon that takes mail could get the same messages back from the target.
 	for _, a := range n.GetAssignments() {
-		if c := record.Claim(n, a.GetService()); c.GetDaemon() == name && a.GetWanted() == v1.Wanted_WANTED_SERVING {
+		if c := node.Claim(n, a.GetService()); c.GetDaemon() == name && a.GetWanted() == v1.Wanted_WANTED_SERVING {
 			return stays("serves", "service", a.GetService())
 		}
 	}
@@ -113,8 +113,8 @@ func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
 
 // recordQueueMove copies the progress that an agent reports into the running move of its node.
 func (d *draft) recordQueueMove(n *v1.Node) {
-	running := record.RunningQueueMove(n)
-	reported := record.Daemon(n, running.GetDaemon()).GetMove()
+	running := node.RunningQueueMove(n)
+	reported := node.Daemon(n, running.GetDaemon()).GetMove()
 	if running == nil || reported.GetId() != running.GetId() {
 		return
 	}
@@ -151,5 +151,5 @@ func (d *draft) emitQueueMove(kind string, n *v1.Node) {
 	case EventQueueMoved:
 		args = append(args, "messages", reasons.Number(m.GetProgress().GetTotal()))
 	}
-	d.emit(&v1.Event{Kind: kind, Node: n.GetId(), Message: reasons.OfEvent(kind, args...), Reason: record.QueueMoveFailure(n)})
+	d.emit(&v1.Event{Kind: kind, Node: n.GetId(), Message: reasons.OfEvent(kind, args...), Reason: node.QueueMoveFailure(n)})
 }

@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
 )
@@ -30,9 +30,9 @@ func wayOfQueue(rules uint32, topology *v1.Topology, from *v1.Node, daemon strin
 	switch {
 	case from.GetId() == to.GetId():
 		return queueWay{}, "same"
-	case to.GetSettings().GetDrain() != nil || record.RunningQueueMove(to) != nil:
+	case to.GetSettings().GetDrain() != nil || node.RunningQueueMove(to) != nil:
 		return queueWay{}, "drains"
-	case placed && !record.Ready(to, outbound):
+	case placed && !node.CountsForFloor(to, outbound):
 		return queueWay{}, "sends"
 	}
 	endpoints := smtpEndpoints(to)
@@ -64,8 +64,8 @@ func firstPlain(endpoints []*v1.Endpoint) *v1.Endpoint {
 // smtpEndpoints returns the endpoints of the ready services of a node that take mail.
 func smtpEndpoints(n *v1.Node) (all []*v1.Endpoint) {
 	for _, service := range smtpServices {
-		if record.Ready(n, service) {
-			all = append(all, record.Claim(n, service).GetEndpoints()...)
+		if node.CountsForFloor(n, service) {
+			all = append(all, node.Claim(n, service).GetEndpoints()...)
 		}
 	}
 	return all
@@ -96,16 +96,16 @@ func hasEndpoint(n *v1.Node, e *v1.Endpoint) bool {
 // agentWay returns the way from agent to agent. It has no daemon if one of them cannot use it, and
 // no host if the target has no address.
 func agentWay(from *v1.Node, daemon string, to *v1.Node, endpoints []*v1.Endpoint) (way queueWay) {
-	if record.Daemon(from, daemon).GetHandover() == nil || record.Observes(to) {
+	if node.Daemon(from, daemon).GetHandover() == nil || node.Observes(to) {
 		return way
 	}
 	// A daemon with a service of the source's daemon is most likely to have its settings.
 	var alike, others []string
 	for _, service := range smtpServices {
-		name := record.Claim(to, service).GetDaemon()
+		name := node.Claim(to, service).GetDaemon()
 		switch {
-		case !record.Ready(to, service) || record.Daemon(to, name).GetHandover() == nil:
-		case record.Claim(from, service).GetDaemon() == daemon:
+		case !node.CountsForFloor(to, service) || node.Daemon(to, name).GetHandover() == nil:
+		case node.Claim(from, service).GetDaemon() == daemon:
 			alike = append(alike, name)
 		default:
 			others = append(others, name)

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,7 +25,7 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 	}
 	changed := false
 	for _, service := range changedServices(before, after, moved) {
-		was, is := record.Ready(before, service), record.Ready(after, service)
+		was, is := node.CountsForFloor(before, service), node.CountsForFloor(after, service)
 		if was && (!is || moved) {
 			d.countParts(before, service, false)
 		}
@@ -74,7 +74,7 @@ func changedServices(before, after *v1.Node, moved bool) (services []string) {
 		if sameIn(after, a) {
 			continue
 		}
-		if s := a.GetService(); record.Ready(before, s) && (moved || !record.Ready(after, s)) {
+		if s := a.GetService(); node.CountsForFloor(before, s) && (moved || !node.CountsForFloor(after, s)) {
 			services = append(services, s)
 		}
 	}
@@ -82,7 +82,7 @@ func changedServices(before, after *v1.Node, moved bool) (services []string) {
 		if sameIn(before, a) {
 			continue
 		}
-		if s := a.GetService(); record.Ready(after, s) && !record.Ready(before, s) {
+		if s := a.GetService(); node.CountsForFloor(after, s) && !node.CountsForFloor(before, s) {
 			services = append(services, s)
 		}
 	}
@@ -134,7 +134,7 @@ func readyEvent(before, after *v1.Node, service string, ready bool) *v1.Event {
 	if !ready {
 		e.Kind, e.Reason = EventServiceNotReady, notReadyReason(after, service)
 	}
-	if a := record.Assignment(n, service); a != nil {
+	if a := node.Assignment(n, service); a != nil {
 		e.Pool, e.Revision = a.GetPool(), a.GetRevision()
 	}
 	return e
@@ -142,7 +142,7 @@ func readyEvent(before, after *v1.Node, service string, ready bool) *v1.Event {
 
 // notReadyReason returns why a service is not ready, from the node's record.
 func notReadyReason(n *v1.Node, service string) *v1.Reason {
-	a, r := record.Assignment(n, service), record.Report(n, service)
+	a, r := node.Assignment(n, service), node.Report(n, service)
 	switch {
 	case n == nil:
 		return reasons.New(reasons.NodeGone)
@@ -154,7 +154,7 @@ func notReadyReason(n *v1.Node, service string) *v1.Reason {
 		return reasons.New(reasons.Draining)
 	case r == nil:
 		return reasons.New(reasons.NotReported)
-	case record.CheckFailed(r):
+	case node.CheckFailed(r):
 		return reasons.With(reasons.New(reasons.CheckFails), diagnosis.QuoteDetail(r))
 	case r.GetDetail() != "":
 		return diagnosis.QuoteDetail(r)

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -49,7 +49,7 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	if otherAgent(before, c) && !d.mayTakeOver(before, c) {
 		return refused(codeAlreadyExists, reasons.NodeInUse, "node", c.GetId(), "address", before.GetAddress())
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.AgentVersion, after.ReportedGeneration, after.Trust = clip(c.GetVersion()), c.GetReportedGeneration(), c.GetTrust()
 	after.AgentCapability, after.BootId = c.GetCapability(), clip(c.GetBootId())
 	if otherAgent(before, c) {
@@ -63,7 +63,7 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	if !proto.Equal(before.GetClaims(), claims) {
 		after.Claims = claims
 		takeEffect(after)
-		if record.Observes(before) != record.Observes(after) {
+		if node.Observes(before) != node.Observes(after) {
 			after.Generation++ // see activateNode
 		}
 	}
@@ -96,7 +96,7 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	// The agent holds a set that this state does not know, so the state was
 	// restored from an older one. The agent must not get an empty set.
 	n.Unconfirmed = c.GetReportedGeneration() > 0
-	n.NeedsPool = d.since(schema3) && d.effective != nil && record.Observes(n) && !n.GetUnconfirmed()
+	n.NeedsPool = d.since(schema3) && d.effective != nil && node.Observes(n) && !n.GetUnconfirmed()
 	d.emit(&v1.Event{Kind: EventNodeRegistered, Node: n.GetId()})
 	return d.putNode(nil, n)
 }

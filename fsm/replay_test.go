@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -49,7 +49,7 @@ func checkRestraints(t *rapid.T, before, after *State, now time.Time) {
 		runsTheSame := slices.EqualFunc(n.GetAssignments(), next.GetAssignments(), func(a, b *v1.Assignment) bool {
 			return a.GetService() == b.GetService() && a.GetWanted() == b.GetWanted()
 		})
-		if (frozen || n.GetUnconfirmed()) && next.GetGeneration() != n.GetGeneration() || record.Observes(n) && !runsTheSame {
+		if (frozen || n.GetUnconfirmed()) && next.GetGeneration() != n.GetGeneration() || node.Observes(n) && !runsTheSame {
 			t.Fatalf("a wave touched %v", n)
 		}
 	}
@@ -89,7 +89,7 @@ func checkDerivedFields(t *rapid.T, s *State) {
 	unconfirmed := 0
 	for _, n := range s.Nodes() {
 		unconfirmed += oneIf(n.GetUnconfirmed())
-		copied := record.Copy(n)
+		copied := node.Copy(n)
 		takeEffect(copied)
 		if !proto.Equal(copied, n) {
 			t.Fatalf("what is in force of a node is %v, it should be %v", n, copied)
@@ -217,7 +217,7 @@ func dataStays(t *rapid.T, before, after *State) {
 	}
 	for _, n := range after.Nodes() {
 		for _, c := range n.GetClaims().GetServices() {
-			if c.GetStorage() == record.Local && record.Ready(n, c.GetName()) && !slices.Contains(n.GetLocalData(), c.GetName()) {
+			if c.GetStorage() == node.Local && node.CountsForFloor(n, c.GetName()) && !slices.Contains(n.GetLocalData(), c.GetName()) {
 				t.Fatalf("%s is ready on %s, whose record does not say that its mailboxes are there", c.GetName(), n.GetId())
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/naming"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -36,10 +36,10 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	}
 	// The second rule does not apply to observing or unconfirmed nodes, because Roster
 	// restarts nothing there.
-	if c.GetReportedGeneration() < before.GetGeneration() && !record.Observes(before) && !before.GetUnconfirmed() {
-		reports = effect.MarkStarting(reports, func(service string) bool { return !record.Serving(before, service) }, d.now())
+	if c.GetReportedGeneration() < before.GetGeneration() && !node.Observes(before) && !before.GetUnconfirmed() {
+		reports = effect.MarkStarting(reports, func(service string) bool { return !node.Serving(before, service) }, d.now())
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.ReportedGeneration = c.GetReportedGeneration()
 	if !sameReports(reports, before.GetReports()) {
 		after.Reports = reports
@@ -81,9 +81,9 @@ func (d *draft) knownMembers(ids []string) []string {
 
 // emitNotices emits an event for each new notice of a node.
 func (d *draft) emitNotices(before, after *v1.Node) {
-	known := record.Notices(before)
-	for _, n := range record.Notices(after) {
-		if !slices.ContainsFunc(known, func(k record.Notice) bool { return record.SameNotice(k.Notice, n.Notice) }) {
+	known := node.Notices(before)
+	for _, n := range node.Notices(after) {
+		if !slices.ContainsFunc(known, func(k node.Notice) bool { return node.SameNotice(k.Notice, n.Notice) }) {
 			d.emit(&v1.Event{Kind: EventNodeNotice, Node: after.GetId(), Reason: n.Reason()})
 		}
 	}
@@ -123,7 +123,7 @@ func (d *draft) recordAgentStatus(before, after *v1.Node, frozen string, ahead *
 	if before.GetUnconfirmed() {
 		d.confirm(after)
 	}
-	if record.Observes(after) {
+	if node.Observes(after) {
 		d.mirror(after)
 	}
 }
@@ -163,7 +163,7 @@ func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
 		return false
 	}
 	for _, r := range reports {
-		k := record.Report(n, r.GetService())
+		k := node.Report(n, r.GetService())
 		if k == nil || !k.SameState(r) || k.GetDetail() != clip(r.GetDetail()) || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) ||
 			!slices.EqualFunc(k.GetNotices(), r.GetNotices(), func(a, b *v1.Notice) bool { return proto.Equal(a, b) }) {
 			return false

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -16,7 +16,7 @@ import (
 // floors for parts of the nodes, and mailboxes on a node's disk.
 func inProgress(t testing.TB) *testMachine {
 	b := inZones(t, 4)
-	onDisk := claimsWithStore(record.Local, allServices...)
+	onDisk := claimsWithStore(node.Local, allServices...)
 	onDisk.Zone = "a1"
 	b.register("node-1", onDisk)
 	b.topology(unified("imap"))

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
@@ -21,7 +22,7 @@ func TestWhatFailedIsTriedAgainWhenTheOperatorSaysSo(t *testing.T) {
 	before := b.m.State().Node("node-1").GetGeneration()
 	b.mustDo(&storev1.RetryNode{Id: "node-1", Service: "imap"})
 	n := b.m.State().Node("node-1")
-	if n.GetGeneration() != before+1 || record.Assignment(n, "imap").GetRetryTime() == nil || record.Assignment(n, "jmap").GetRetryTime() != nil {
+	if n.GetGeneration() != before+1 || node.Assignment(n, "imap").GetRetryTime() == nil || node.Assignment(n, "jmap").GetRetryTime() != nil {
 		t.Errorf("its agent is told %v", n)
 	}
 

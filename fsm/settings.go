@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -97,7 +97,7 @@ func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v
 	if maps.Equal(before.GetSettings().GetLabels(), settings.GetLabels()) && proto.Equal(cmp.Or(before.GetSettings(), &v1.NodeSettings{}), settings) && !forgets {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.Settings = settings
 	if forgets {
 		after.Backoffs = nil
@@ -135,11 +135,11 @@ func orNil[T comparable](v T) *T {
 // not ready, retryNode also tells the agent to try it again immediately.
 func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result {
 	chosen := func(service string) bool { return c.GetService() == "" || c.GetService() == service }
-	after := record.Copy(before)
+	after := node.Copy(before)
 	after.Backoffs = slices.DeleteFunc(slices.Clone(before.GetBackoffs()), func(b *v1.Backoff) bool { return chosen(b.GetService()) })
 	var retried []string
 	for _, a := range before.GetAssignments() {
-		if chosen(a.GetService()) && a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Ready(before, a.GetService()) {
+		if chosen(a.GetService()) && a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(before, a.GetService()) {
 			retried = append(retried, a.GetService())
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,7 +23,7 @@ func poolChange(node, service, pool string, asStandIn bool) *v1.Move {
 func TestAStandInStartsAndEnds(t *testing.T) {
 	b := withoutFloors(t)
 	b.mustDo(b.wave(standIn("node-1", "imap")))
-	a := record.Assignment(b.m.State().Node("node-1"), "imap")
+	a := node.Assignment(b.m.State().Node("node-1"), "imap")
 	if !a.GetStandIn() || a.GetPool() != "all" {
 		t.Fatalf("assignment: %v", a)
 	}
@@ -35,7 +35,7 @@ func TestAStandInStartsAndEnds(t *testing.T) {
 	b.mustDo(b.reports("node-1", serving, "imap"))
 	for _, m := range []*v1.Move{drain("node-1", "imap"), undrain("node-1", "imap"), drain("node-1", "imap")} {
 		b.mustDo(b.wave(m))
-		if !record.Assignment(b.m.State().Node("node-1"), "imap").GetStandIn() {
+		if !node.Assignment(b.m.State().Node("node-1"), "imap").GetStandIn() {
 			t.Fatalf("%v made it a slot", m.GetAction())
 		}
 	}
@@ -51,15 +51,15 @@ func TestASlotIsGivenAndTakenWithoutTouchingTheService(t *testing.T) {
 	b := withoutFloors(t)
 	b.mustDo(b.wave(standIn("node-1", "imap")))
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	before := record.Assignment(b.m.State().Node("node-1"), "imap")
+	before := node.Assignment(b.m.State().Node("node-1"), "imap")
 	b.mustDo(b.wave(poolChange("node-1", "imap", "all", false)))
-	withSlot := record.Assignment(b.m.State().Node("node-1"), "imap")
+	withSlot := node.Assignment(b.m.State().Node("node-1"), "imap")
 	if withSlot.GetStandIn() || !proto.Equal(withSlot.GetChangeTime(), before.GetChangeTime()) || b.m.State().ready["imap"] != 1 {
 		t.Fatalf("assignment: %v", withSlot)
 	}
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))
 	b.mustDo(b.wave(poolChange("node-1", "imap", "", true)))
-	if taken := record.Assignment(b.m.State().Node("node-1"), "imap"); !taken.GetStandIn() || taken.GetPool() != "all" || taken.GetWanted() != v1.Wanted_WANTED_SERVING {
+	if taken := node.Assignment(b.m.State().Node("node-1"), "imap"); !taken.GetStandIn() || taken.GetPool() != "all" || taken.GetWanted() != v1.Wanted_WANTED_SERVING {
 		t.Fatalf("assignment: %v", taken)
 	}
 	if r := b.mustDo(b.wave(poolChange("node-1", "imap", "", true))); r.GetChanged() {
@@ -72,7 +72,7 @@ func TestASlotIsGivenAndTakenWithoutTouchingTheService(t *testing.T) {
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_UP))
 	b.topology(&v1.Topology{Name: "other", Pools: []*v1.Pool{{Name: "new", Services: []string{"imap"}, Size: &v1.Pool_Count{Count: 1}}}})
 	b.mustDo(b.wave(poolChange("node-1", "imap", "new", false)))
-	if got := record.Assignment(b.m.State().Node("node-1"), "imap"); got.GetStandIn() || got.GetPool() != "new" {
+	if got := node.Assignment(b.m.State().Node("node-1"), "imap"); got.GetStandIn() || got.GetPool() != "new" {
 		t.Fatalf("assignment: %v", got)
 	}
 }

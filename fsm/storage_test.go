@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,7 +27,7 @@ func (b *testMachine) wantLocalData(id string, want ...string) {
 
 func TestANodeHasTheMailboxesOfWhatWasReadyThereWithLocalStorage(t *testing.T) {
 	b := initialised(t)
-	b.register("node-1", claimsWithStore(record.Local, "imap"))
+	b.register("node-1", claimsWithStore(node.Local, "imap"))
 	b.register("node-2", claimsWithStore("files", "imap"))
 	b.topology(unified("imap"))
 	b.mustDo(b.wave(start("node-1", "imap")))
@@ -55,8 +55,8 @@ func TestWhatIsReadyHasItsMailboxesThereOnceItsAgentSaysSo(t *testing.T) {
 	b.topology(unified("imap"))
 	b.serve("node-1", "imap")
 	b.wantLocalData("node-1")
-	b.register("node-1", claimsWithStore(record.Local, "imap"))
-	b.register("node-2", claimsWithStore(record.Local, "imap"))
+	b.register("node-1", claimsWithStore(node.Local, "imap"))
+	b.register("node-2", claimsWithStore(node.Local, "imap"))
 	b.wantLocalData("node-1", "imap")
 	b.wantLocalData("node-2")
 }

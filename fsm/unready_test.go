@@ -7,13 +7,14 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 func (b *testMachine) unready(id, service string, want time.Time) {
 	b.t.Helper()
-	a := record.Assignment(b.m.State().Node(id), service)
+	a := node.Assignment(b.m.State().Node(id), service)
 	if got := a.GetUnreadyTime(); (got == nil) != want.IsZero() || got != nil && !got.AsTime().Equal(want) {
 		b.t.Fatalf("%s on %s is not ready since %v, want %v", service, id, got.AsTime(), want)
 	}
@@ -69,7 +70,7 @@ func TestANodeThatComesBackStartsItsServicesAnew(t *testing.T) {
 	b.unready("node-1", "imap", b.last())
 	n := b.m.State().Node("node-1")
 	policy := b.m.State().Effective().GetPolicy()
-	if record.Lost(n, "imap", policy, b.last().Add(record.StartDeadline-1)) || !record.Lost(n, "imap", policy, b.last().Add(record.StartDeadline)) {
+	if record.Lost(n, "imap", policy, b.last().Add(node.StartDeadline-1)) || !record.Lost(n, "imap", policy, b.last().Add(node.StartDeadline)) {
 		t.Error("it is not given the time of a start")
 	}
 }
@@ -83,11 +84,11 @@ func TestARestartThatRosterOrderedIsNoted(t *testing.T) {
 	moved := b.last()
 	b.unready("node-1", "imap", moved)
 	n := b.m.State().Node("node-1")
-	if at := record.Assignment(n, "imap").GetRestartTime(); !at.AsTime().Equal(moved) || record.Assignment(n, "jmap").GetRestartTime() != nil {
+	if at := node.Assignment(n, "imap").GetRestartTime(); !at.AsTime().Equal(moved) || node.Assignment(n, "jmap").GetRestartTime() != nil {
 		t.Fatalf("the restart is not noted: %v", n.GetAssignments())
 	}
 	policy := b.m.State().Effective().GetPolicy()
-	if record.Lost(n, "imap", policy, moved.Add(record.StartDeadline-1)) || !record.Lost(n, "imap", policy, moved.Add(record.StartDeadline)) {
+	if record.Lost(n, "imap", policy, moved.Add(node.StartDeadline-1)) || !record.Lost(n, "imap", policy, moved.Add(node.StartDeadline)) {
 		t.Error("it is not given the time of a start")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/internal/fence"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/enum"
@@ -102,7 +102,7 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	if before == nil {
 		return
 	}
-	r, after := record.Users(before), record.Copy(before)
+	r, after := node.Users(before), node.Copy(before)
 	t := d.userTable(r.GetStore())
 	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
 	if d.since(schema4) && h != nil && h.GetNode() != before.GetId() {
@@ -122,16 +122,16 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	default:
 		after.UserGroups = 0
 	}
-	if after.GetUserGroups() != before.GetUserGroups() || record.Users(after).GetTicket() != r.GetTicket() {
+	if after.GetUserGroups() != before.GetUserGroups() || node.Users(after).GetTicket() != r.GetTicket() {
 		d.putNode(before, after)
 	}
 }
 
 // voidUsers ends the link between a node and its host in the table, until the node's next report.
 func voidUsers(after *v1.Node) {
-	if record.Users(after) != nil {
+	if node.Users(after) != nil {
 		after.Daemons = slice.Map(after.GetDaemons(), proto.CloneOf)
-		r := record.Users(after)
+		r := node.Users(after)
 		after.UserGroups, r.Ticket, r.Owned, r.Open = 0, "", nil, nil
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/internal/evidence"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -67,7 +67,7 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 		v.Failure, v.Failures = round.GetFailure(), before.GetFailures()+1
 		return v
 	}
-	canServe := func(node, service string) bool { return record.Claim(d.nodes.get(node), service) != nil }
+	canServe := func(id, service string) bool { return node.Claim(d.nodes.get(id), service) != nil }
 	v.RoundTime = timestamppb.New(d.now().Add(-c.GetAge().AsDuration()))
 	v.Paths = evidence.AddRound(before.GetPaths(), round.GetResults(), v.GetRoundTime(), canServe)
 	if round.GetDeliveryDuration() != nil {

@@ -8,7 +8,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -110,7 +110,7 @@ func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string 
 
 func addUncertainCounts(n *v1.Node, uncertain map[string]string) {
 	for _, a := range n.GetAssignments() {
-		if record.Ready(n, a.GetService()) {
+		if node.CountsForFloor(n, a.GetService()) {
 			uncertain[a.GetService()] = n.GetId()
 		}
 	}
@@ -185,7 +185,7 @@ func (w *wave) uncertainLoss(n *v1.Node, m *v1.Move) (service string, risky bool
 		if service == m.GetService() && m.GetAction() != v1.Action_ACTION_DRAIN && m.GetAction() != v1.Action_ACTION_STOP {
 			continue
 		}
-		if w.uncertainCounts[service] != "" && w.uncertainCounts[service] != n.GetId() && record.Ready(n, service) {
+		if w.uncertainCounts[service] != "" && w.uncertainCounts[service] != n.GetId() && node.CountsForFloor(n, service) {
 			return service, true
 		}
 	}

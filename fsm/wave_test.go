@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -31,7 +31,7 @@ func (b *testMachine) part(command *storev1.MoveAssignments, words ...string) *s
 }
 
 func (b *testMachine) wanted(id, service string) v1.Wanted {
-	return record.Assignment(b.m.State().Node(id), service).GetWanted()
+	return node.Assignment(b.m.State().Node(id), service).GetWanted()
 }
 
 func TestAnAssignmentIsStartedDrainedAndStopped(t *testing.T) {
@@ -43,12 +43,12 @@ func TestAnAssignmentIsStartedDrainedAndStopped(t *testing.T) {
 	b.serve("node-1", "imap")
 	b.serve("node-2", "imap")
 	n := b.m.State().Node("node-1")
-	a := record.Assignment(n, "imap")
+	a := node.Assignment(n, "imap")
 	if a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetPool() != "all" || a.GetRevision() != 1 || a.GetNode() != "node-1" || !quotes(a.GetReason(), "its slot") {
 		t.Fatalf("assignment: %v", a)
 	}
 	b.mustDo(b.wave(drain("node-1", "imap")))
-	d := record.Assignment(b.m.State().Node("node-1"), "imap")
+	d := node.Assignment(b.m.State().Node("node-1"), "imap")
 	if d.GetWanted() != v1.Wanted_WANTED_DRAINING || d.GetDrainTimeout().AsDuration() != 42*time.Second || d.GetPool() != "all" || !d.GetChangeTime().AsTime().After(a.GetChangeTime().AsTime()) {
 		t.Fatalf("draining: %v", d)
 	}
@@ -73,7 +73,7 @@ func TestADrainCanBeCalledOff(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	b.mustDo(b.wave(drain("node-1", "imap")))
 	b.mustDo(b.wave(undrain("node-1", "imap")))
-	if b.wanted("node-1", "imap") != v1.Wanted_WANTED_SERVING || record.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
+	if b.wanted("node-1", "imap") != v1.Wanted_WANTED_SERVING || node.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
 		t.Fatalf("set: %v", b.m.State().Node("node-1").GetAssignments())
 	}
 	if b.m.State().ready["imap"] != 1 {
@@ -95,11 +95,11 @@ func TestAServiceChangesItsPoolWithoutBeingTouched(t *testing.T) {
 	b.topology(top)
 	b.register("node-1", grouped("imap", "jmap"))
 	b.serve("node-1", "imap")
-	before := record.Assignment(b.m.State().Node("node-1"), "imap")
+	before := node.Assignment(b.m.State().Node("node-1"), "imap")
 	move := start("node-1", "imap")
 	move.Pool, move.Action = "web", v1.Action_ACTION_CHANGE_POOL
 	b.mustDo(b.wave(move))
-	after := record.Assignment(b.m.State().Node("node-1"), "imap")
+	after := node.Assignment(b.m.State().Node("node-1"), "imap")
 	if after.GetPool() != "web" || !proto.Equal(after.GetChangeTime(), before.GetChangeTime()) {
 		t.Fatalf("assignment: %v", after)
 	}
@@ -247,7 +247,7 @@ func TestADrainHasTheBoundOfTheTopologyThatWantedIt(t *testing.T) {
 	b.serve("node-1", "imap", "jmap")
 	b.topology(unified("imap"))
 	b.mustDo(b.wave(drain("node-1", "jmap")))
-	if got := record.Assignment(b.m.State().Node("node-1"), "jmap").GetDrainTimeout().AsDuration(); got != 7*time.Second {
+	if got := node.Assignment(b.m.State().Node("node-1"), "jmap").GetDrainTimeout().AsDuration(); got != 7*time.Second {
 		t.Fatalf("bound %s", got)
 	}
 }

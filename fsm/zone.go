@@ -8,8 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
-	"roster/internal/unplaced"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,22 +36,22 @@ func (d *draft) keepNames(before, after *v1.Node) {
 	if before == nil || !d.since(schema3) {
 		return
 	}
-	if d.since(schema4) && unplaced.Node(before) {
+	if d.since(schema4) && node.WhollyUnplaced(before) {
 		return // it had no names, and must not push those of others out
 	}
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
 		d.remember(&storev1.FormerPlace{Region: region})
 	}
 	for _, a := range before.GetAssignments() {
-		if a.GetPool() == "" || record.Assignment(after, a.GetService()) != nil {
+		if a.GetPool() == "" || node.Assignment(after, a.GetService()) != nil {
 			continue
 		}
-		store := record.Store(before, a.GetService())
+		store := node.Store(before, a.GetService())
 		if store == "" {
 			continue
 		}
 		place := &storev1.FormerPlace{Service: a.GetService(), Pool: a.GetPool(), Store: store}
-		if store == record.Local {
+		if store == node.Local {
 			place.Node = before.GetId()
 		}
 		d.remember(place)
@@ -136,27 +135,27 @@ func (d *draft) changesZone() bool {
 
 func sameForZone(a, b *v1.Node) bool {
 	drained := a.GetSettings().GetDrain() != nil
-	return record.Live(a) == record.Live(b) && a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone() &&
+	return node.Live(a) == node.Live(b) && a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone() &&
 		slices.Equal(a.GetLocalData(), b.GetLocalData()) && a.GetRegisterTime().AsTime().Equal(b.GetRegisterTime().AsTime()) &&
 		drained == (b.GetSettings().GetDrain() != nil) && (!drained || maps.Equal(a.GetLabels(), b.GetLabels())) &&
 		(a.GetClaims() == b.GetClaims() || proto.Equal(a.GetClaims(), b.GetClaims())) &&
 		slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
-			was, is := record.Report(a, x.GetService()), record.Report(b, y.GetService())
+			was, is := node.Report(a, x.GetService()), node.Report(b, y.GetService())
 			return x.GetService() == y.GetService() && x.GetWanted() == y.GetWanted() && x.GetPool() == y.GetPool() && x.GetStandIn() == y.GetStandIn() &&
-				record.Serves(was) == record.Serves(is) && record.Fails(was) == record.Fails(is)
+				node.Serves(was) == node.Serves(is) && node.Fails(was) == node.Fails(is)
 		})
 }
 
 // sameVerdicts compares what the rule of traffic reads beyond sameForZone, which has compared the
 // services.
 func sameVerdicts(a, b *v1.Node) bool {
-	if !slices.Equal(record.SenderAddresses(a), record.SenderAddresses(b)) {
+	if !slices.Equal(node.SenderAddresses(a), node.SenderAddresses(b)) {
 		return false
 	}
 	return a.GetNeedsPool() == b.GetNeedsPool() && slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
 		service := x.GetService()
-		was, is := record.Report(a, service), record.Report(b, service)
-		return was.GetState() == is.GetState() && was.GetCertificate() == is.GetCertificate() && record.Gone(a, service) == record.Gone(b, service) &&
+		was, is := node.Report(a, service), node.Report(b, service)
+		return was.GetState() == is.GetState() && was.GetCertificate() == is.GetCertificate() && node.Closed(a, service) == node.Closed(b, service) &&
 			proto.Equal(x.GetUnreadyTime(), y.GetUnreadyTime()) && proto.Equal(x.GetRestartTime(), y.GetRestartTime())
 	})
 }

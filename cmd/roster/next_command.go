@@ -8,7 +8,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -33,7 +33,7 @@ func printActivateStep(ctx context.Context, sh *shell, link *connect.Link) {
 	response, _ := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{}) // status names this step too
 	var ids []string
 	for _, n := range response.GetNodes() {
-		if record.Observes(n) {
+		if node.Observes(n) {
 			ids = append(ids, shellWord(n.GetId()))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -100,19 +100,19 @@ func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string,
 		s, err := sh.status(ctx, link, false)
 		return response.GetNode(), s, err
 	}
-	node, err := waitOnScreen(ctx, sh, bound, id+": ", func(ctx context.Context, progress follow.Progress) (*v1.Node, error) {
+	host, err := waitOnScreen(ctx, sh, bound, id+": ", func(ctx context.Context, progress follow.Progress) (*v1.Node, error) {
 		return follow.Drained(ctx, id, read, progress)
 	})
 	if err != nil {
 		return err
 	}
 	sh.printLine("%s is drained: Roster has nothing on it any more.", id)
-	for _, n := range record.Notices(node) {
-		if n.GetHappenTime().AsTime().After(node.GetSettings().GetDrain().GetCreateTime().AsTime()) {
+	for _, n := range node.Notices(host) {
+		if n.GetHappenTime().AsTime().After(host.GetSettings().GetDrain().GetCreateTime().AsTime()) {
 			sh.printProse("Warning: %s", n.GetText())
 		}
 	}
-	for _, r := range node.GetReports() {
+	for _, r := range host.GetReports() {
 		if view.Runs(r) {
 			sh.printProse("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
 		}

@@ -5,7 +5,7 @@
 // between members. Here, each field that is set is written as its number and its value,
 // in order of the numbers, followed by 0. Numbers take eight bytes. Texts and lists
 // begin with their length. Maps are sorted by key. Nothing decodes these bytes. Begin
-// reading at [Append].
+// reading at [Append]. The package is frozen: a change of its results needs a schema.
 package canonical
 
 import (

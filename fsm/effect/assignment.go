@@ -3,7 +3,7 @@ package effect
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,7 +15,7 @@ func edit(n *v1.Node, service string, change func(a *v1.Assignment)) {
 	n.Assignments = slices.Clone(n.GetAssignments())
 	for i, a := range n.GetAssignments() {
 		if a.GetService() == service {
-			a = record.CopyAssignment(a)
+			a = node.CopyAssignment(a)
 			change(a)
 			n.Assignments[i] = a
 		}

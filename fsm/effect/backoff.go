@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -18,13 +18,13 @@ const maxBackoffs = 64
 // failure returns why a service did not work on its node before a move ends it. It
 // returns nil if the service worked or may still be starting, or if the node is down.
 func failure(n *v1.Node, a *v1.Assignment, at At) *v1.Reason {
-	if !serves(a) || n.GetState() == v1.NodeState_NODE_STATE_DOWN || record.Ready(n, a.GetService()) {
+	if !serves(a) || n.GetState() == v1.NodeState_NODE_STATE_DOWN || node.CountsForFloor(n, a.GetService()) {
 		return nil
 	}
-	if r := record.Report(n, a.GetService()); !record.Fails(r) && record.MayStillStart(n, a, r, at.Topology.GetPolicy(), at.Now) {
+	if r := node.Report(n, a.GetService()); !node.Fails(r) && node.MayStillStart(n, a, r, at.Topology.GetPolicy(), at.Now) {
 		return nil
 	}
-	return record.Failing(n, a)
+	return node.Failing(n, a)
 }
 
 // withFailure adds a failure of a service to the backoffs of a node.

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/internal/schema"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -108,7 +108,7 @@ func DrainEnds(n *v1.Node, a *v1.Assignment) time.Time {
 
 // dnsWait returns the version of the zone for which a new drain waits, and for how long at most.
 func dnsWait(n *v1.Node, service string, at At) (version uint64, limit *durationpb.Duration) {
-	if at.AwaitedZone == 0 || !record.InDNS(at.Topology.GetDns(), n, service) {
+	if at.AwaitedZone == 0 || !node.InDNS(at.Topology.GetDns(), n, service) {
 		return 0, nil
 	}
 	return at.AwaitedZone, durationpb.New(MaxDNSWait)
@@ -127,7 +127,7 @@ func ConfirmZone(n *v1.Node, version uint64, now time.Time) *v1.Node {
 	if !slices.ContainsFunc(n.GetAssignments(), waits) {
 		return n
 	}
-	after := record.Copy(n)
+	after := node.Copy(n)
 	after.Generation++
 	for _, a := range slice.Filter(n.GetAssignments(), waits) {
 		waited := min(max(0, now.Sub(a.GetChangeTime().AsTime())), MaxDNSWait)

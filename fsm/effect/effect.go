@@ -5,6 +5,7 @@
 // So predictions match the real result. The package must not know why a move is made, or
 // whether it is allowed. It is pure: it takes the time as an argument and never changes a
 // published record. Functions that change a record say so. Begin reading at [Moves].
+// The package is frozen: a change of its results needs a schema.
 package effect
 
 import (
@@ -15,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/internal/schema"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,12 +48,12 @@ type Moved struct {
 // A service that a move starts, undrains or restarts is not ready until its agent
 // reports it again. When readiness changes, callers must also call Ready or Follow.
 func Moves(n *v1.Node, moves []*v1.Move, at At) (*v1.Node, []Moved) {
-	after := record.Copy(n)
+	after := node.Copy(n)
 	after.Assignments = slices.Clone(n.GetAssignments())
 	var done []Moved
 	started, restarted := map[string]bool{}, map[string]bool{}
 	for _, m := range moves {
-		before := record.Assignment(after, m.GetService())
+		before := node.Assignment(after, m.GetService())
 		next := Assignment(n, before, m, at)
 		if next == before {
 			continue

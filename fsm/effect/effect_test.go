@@ -11,6 +11,7 @@ import (
 	"roster/fsm/internal/schema"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,8 +32,8 @@ func placing(drain time.Duration, services ...string) *v1.Topology {
 	return topology.Effective(top)
 }
 
-// node returns a node that has served some services for an hour, under revision 1.
-func node(services ...string) *v1.Node {
+// nodeWith returns a node that has served some services for an hour, under revision 1.
+func nodeWith(services ...string) *v1.Node {
 	n := &v1.Node{Id: "n-1", State: v1.NodeState_NODE_STATE_UP, Generation: 4, ReportedGeneration: 4}
 	for _, s := range services {
 		since := timestamppb.New(noon.Add(-time.Hour))
@@ -48,7 +49,7 @@ func do(n *v1.Node, at At, action v1.Action, service string) *v1.Node {
 }
 
 func drainOfService(n *v1.Node, service string) time.Duration {
-	return record.Assignment(n, service).GetDrainTimeout().AsDuration()
+	return node.Assignment(n, service).GetDrainTimeout().AsDuration()
 }
 
 // The topology in force may not have the service any more, while sessions are open.
@@ -56,20 +57,20 @@ func TestARemovedServiceDrainsAsLongAsTheTopologyThatWantedItSays(t *testing.T) 
 	first := placing(7*time.Minute, "imap", "jmap")
 	kept := func(revision uint64) *v1.Topology { return map[uint64]*v1.Topology{1: first}[revision] }
 	at := At{Now: noon, Revision: 2, Topology: placing(time.Minute, "imap"), Kept: kept}
-	if got := drainOfService(do(node("imap", "jmap"), at, v1.Action_ACTION_DRAIN, "jmap"), "jmap"); got != 7*time.Minute {
+	if got := drainOfService(do(nodeWith("imap", "jmap"), at, v1.Action_ACTION_DRAIN, "jmap"), "jmap"); got != 7*time.Minute {
 		t.Errorf("it drains for %s", got)
 	}
-	if got := drainOfService(do(node("imap", "jmap"), at, v1.Action_ACTION_DRAIN, "imap"), "imap"); got != time.Minute {
+	if got := drainOfService(do(nodeWith("imap", "jmap"), at, v1.Action_ACTION_DRAIN, "imap"), "imap"); got != time.Minute {
 		t.Errorf("what is still placed drains for %s", got)
 	}
 	// The node lost its slot while it was down. The drain time must stay the same.
-	n, _ := Moves(node("jmap"), []*v1.Move{{Service: "jmap", Action: v1.Action_ACTION_CHANGE_POOL, StandIn: true}}, at)
+	n, _ := Moves(nodeWith("jmap"), []*v1.Move{{Service: "jmap", Action: v1.Action_ACTION_CHANGE_POOL, StandIn: true}}, at)
 	if got := drainOfService(do(n, at, v1.Action_ACTION_DRAIN, "jmap"), "jmap"); got != 7*time.Minute {
 		t.Errorf("without its slot it drains for %s", got)
 	}
 	at.Kept = nil
 	usual := topology.Effective(&v1.Topology{Pools: []*v1.Pool{{Services: []string{"jmap"}}}}).GetServices()[0].GetDrainTimeout().AsDuration()
-	if got := drainOfService(do(node("jmap"), at, v1.Action_ACTION_DRAIN, "jmap"), "jmap"); got != usual || got == 0 {
+	if got := drainOfService(do(nodeWith("jmap"), at, v1.Action_ACTION_DRAIN, "jmap"), "jmap"); got != usual || got == 0 {
 		t.Errorf("where no topology says it, it drains for %s, by default for %s", got, usual)
 	}
 }
@@ -84,13 +85,13 @@ func TestADrainTakesNoLongerThanTheOperatorGivesTheNode(t *testing.T) {
 		2 * time.Second:  {2 * time.Second, 0},
 		-time.Second:     {},
 	} {
-		n := node("imap")
+		n := nodeWith("imap")
 		n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}}
 		if left != 0 {
 			n.Settings.Drain.DeadlineTime = timestamppb.New(noon.Add(left))
 		}
 		after := do(n, at, v1.Action_ACTION_DRAIN, "imap")
-		a := record.Assignment(after, "imap")
+		a := node.Assignment(after, "imap")
 		if delay, sessions := a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(); delay != want.delay || sessions != want.sessions {
 			t.Errorf("with %s left it drains for %s after %s", left, sessions, delay)
 		}
@@ -111,10 +112,10 @@ func TestADrainThatBeginsAfterItsDeadlineStillTellsClientsFirst(t *testing.T) {
 	} {
 		at := At{Schema: c.rules, Now: noon.Add(time.Hour), Topology: placing(time.Minute, "imap")}
 		at.Topology.Policy = &v1.Policy{DrainDelay: durationpb.New(5 * time.Second)}
-		n := node("imap")
+		n := nodeWith("imap")
 		n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{CreateTime: timestamppb.New(noon), DeadlineTime: timestamppb.New(noon.Add(c.given))}}
 		after := do(n, at, v1.Action_ACTION_DRAIN, "imap")
-		a := record.Assignment(after, "imap")
+		a := node.Assignment(after, "imap")
 		if a.GetDrainDelay().AsDuration() != c.delay || a.GetDrainTimeout().AsDuration() != 0 || !DrainEnds(after, a).Equal(at.Now.Add(c.delay)) {
 			t.Errorf("%+v: %v, ends at %s", c, a, DrainEnds(after, a))
 		}
@@ -122,26 +123,26 @@ func TestADrainThatBeginsAfterItsDeadlineStillTellsClientsFirst(t *testing.T) {
 }
 
 func TestWhatRestartsIsNotReadyUntilItIsReportedAgain(t *testing.T) {
-	n := node("imap")
+	n := nodeWith("imap")
 	for _, s := range []string{"imap", "jmap"} {
-		n.Claims = &v1.NodeClaims{Services: append(n.GetClaims().GetServices(), &v1.ServiceClaim{Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "store", Storage: record.Local})}
+		n.Claims = &v1.NodeClaims{Services: append(n.GetClaims().GetServices(), &v1.ServiceClaim{Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "store", Storage: node.Local})}
 	}
 	before := proto.CloneOf(n)
 	after := do(n, At{Now: noon, Topology: placing(0, "imap", "jmap")}, v1.Action_ACTION_START, "jmap")
 	if !proto.Equal(n, before) {
 		t.Fatal("the record before was changed")
 	}
-	if after.GetGeneration() != 5 || record.Ready(after, "imap") || !record.Assignment(after, "imap").GetRestartTime().AsTime().Equal(noon) {
+	if after.GetGeneration() != 5 || node.CountsForFloor(after, "imap") || !node.Assignment(after, "imap").GetRestartTime().AsTime().Equal(noon) {
 		t.Errorf("after a start in its group: %v", after)
 	}
 	Follow(n, after, noon)
-	if !record.Assignment(after, "imap").GetUnreadyTime().AsTime().Equal(noon) {
+	if !node.Assignment(after, "imap").GetUnreadyTime().AsTime().Equal(noon) {
 		t.Errorf("nobody knows since when it is not ready: %v", after)
 	}
-	again := record.Copy(after)
+	again := node.Copy(after)
 	again.Reports = record.With(again.GetReports(), &v1.ServiceReport{Service: "imap", State: serving})
 	Follow(after, again, noon.Add(time.Second))
-	if record.Assignment(again, "imap").GetUnreadyTime() != nil || len(again.GetLocalData()) != 1 {
+	if node.Assignment(again, "imap").GetUnreadyTime() != nil || len(again.GetLocalData()) != 1 {
 		t.Errorf("it is ready again: %v", again)
 	}
 }
@@ -149,7 +150,7 @@ func TestWhatRestartsIsNotReadyUntilItIsReportedAgain(t *testing.T) {
 func TestAFailureIsKeptWhereTheServiceIsTakenAwayForIt(t *testing.T) {
 	at := At{Now: noon, Topology: placing(0, "imap")}
 	for state, failures := range map[v1.ServiceState]uint32{serving: 0, failing: 1, starting: 1} {
-		n := node("imap")
+		n := nodeWith("imap")
 		n.Reports[0].State = state
 		after := do(n, at, v1.Action_ACTION_STOP, "imap")
 		if len(after.GetAssignments()) != 0 || len(after.GetBackoffs()) != int(failures) {
@@ -170,7 +171,7 @@ func TestAFailureIsKeptWhereTheServiceIsTakenAwayForIt(t *testing.T) {
 }
 
 func TestWhatChangesNothingGivesTheSameRecord(t *testing.T) {
-	n, at := node("imap"), At{Now: noon, Revision: 2, Topology: placing(0, "imap")}
+	n, at := nodeWith("imap"), At{Now: noon, Revision: 2, Topology: placing(0, "imap")}
 	for _, action := range []v1.Action{v1.Action_ACTION_START, v1.Action_ACTION_CHANGE_POOL, v1.Action_ACTION_UNDRAIN} {
 		if after, moved := Moves(n, []*v1.Move{{Node: "n-1", Service: "imap", Pool: "all", Action: action}}, at); after != n || moved != nil {
 			t.Errorf("%v: %v", action, moved)
@@ -180,7 +181,7 @@ func TestWhatChangesNothingGivesTheSameRecord(t *testing.T) {
 	if after := do(drained, at, v1.Action_ACTION_DRAIN, "imap"); after != drained {
 		t.Error("a second drain changes the first")
 	}
-	if back := record.Assignment(do(drained, at, v1.Action_ACTION_UNDRAIN, "imap"), "imap"); back.GetDrainTimeout() != nil || !serves(back) || back.GetPool() != "all" {
+	if back := node.Assignment(do(drained, at, v1.Action_ACTION_UNDRAIN, "imap"), "imap"); back.GetDrainTimeout() != nil || !serves(back) || back.GetPool() != "all" {
 		t.Errorf("called off: %v", back)
 	}
 }

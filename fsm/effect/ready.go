@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -16,7 +16,7 @@ import (
 // only reports when its last attempt began. If the service became ready, Ready removes
 // its backoff. With local storage, Ready also records that this node has the mailboxes.
 func Ready(n *v1.Node, service string, ready bool, now time.Time) {
-	a := record.Assignment(n, service)
+	a := node.Assignment(n, service)
 	if !ready {
 		if serves(a) && a.GetUnreadyTime() == nil {
 			edit(n, service, func(a *v1.Assignment) { a.UnreadyTime = timestamppb.New(now) })
@@ -36,14 +36,14 @@ func Ready(n *v1.Node, service string, ready bool, now time.Time) {
 // storage have mailboxes on the node's disk.
 func KeepMailboxes(n *v1.Node) {
 	for _, a := range n.GetAssignments() {
-		if record.Ready(n, a.GetService()) {
+		if node.CountsForFloor(n, a.GetService()) {
 			keepMailboxes(n, a.GetService())
 		}
 	}
 }
 
 func keepMailboxes(n *v1.Node, service string) {
-	if record.Claim(n, service).GetStorage() != record.Local || slices.Contains(n.GetLocalData(), service) {
+	if node.Claim(n, service).GetStorage() != node.Local || slices.Contains(n.GetLocalData(), service) {
 		return
 	}
 	n.LocalData = append(slices.Clone(n.GetLocalData()), service)
@@ -54,7 +54,7 @@ func keepMailboxes(n *v1.Node, service string) {
 func Follow(before, after *v1.Node, now time.Time) {
 	for _, a := range after.GetAssignments() {
 		service := a.GetService()
-		if was, is := record.Ready(before, service), record.Ready(after, service); was != is {
+		if was, is := node.CountsForFloor(before, service), node.CountsForFloor(after, service); was != is {
 			Ready(after, service, is, now)
 		}
 	}
@@ -65,7 +65,7 @@ func Follow(before, after *v1.Node, now time.Time) {
 func MarkStarting(reports []*v1.ServiceReport, chosen func(service string) bool, now time.Time) []*v1.ServiceReport {
 	var out []*v1.ServiceReport
 	for i, r := range reports {
-		if !record.Serves(r) || !chosen(r.GetService()) {
+		if !node.Serves(r) || !chosen(r.GetService()) {
 			continue
 		}
 		if out == nil {

@@ -1,7 +1,7 @@
 package effect
 
 import (
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,24 +39,24 @@ func SessionsEndedBy(n *v1.Node, service string, action v1.Action) []string {
 // interrupted lists the other services of a daemon if the action replaces the daemon's
 // process. ready reports whether these services stay ready meanwhile.
 func interrupted(n *v1.Node, service string, action v1.Action) (siblings []string, ready bool) {
-	daemon, ready := record.ReplacedDaemon(record.Claim(n, service))
+	daemon, ready := node.ReplacedDaemon(node.Claim(n, service))
 	if daemon == "" {
 		return nil, false
 	}
-	a, replaced := record.Assignment(n, service), false
+	a, replaced := node.Assignment(n, service), false
 	switch action {
 	case v1.Action_ACTION_START:
-		replaced = a == nil || a.GetWanted() != v1.Wanted_WANTED_SERVING && !record.Runs(n, service)
+		replaced = a == nil || a.GetWanted() != v1.Wanted_WANTED_SERVING && !node.StillRuns(n, service)
 	case v1.Action_ACTION_STOP:
 		replaced = a != nil
 	case v1.Action_ACTION_UNDRAIN:
-		replaced = a != nil && !record.Runs(n, service)
+		replaced = a != nil && !node.StillRuns(n, service)
 	}
 	if !replaced {
 		return nil, false
 	}
 	for _, other := range n.GetAssignments() {
-		if same, _ := record.ReplacedDaemon(record.Claim(n, other.GetService())); other.GetService() != service && same == daemon {
+		if same, _ := node.ReplacedDaemon(node.Claim(n, other.GetService())); other.GetService() != service && same == daemon {
 			siblings = append(siblings, other.GetService())
 		}
 	}
@@ -68,11 +68,11 @@ func interrupted(n *v1.Node, service string, action v1.Action) (siblings []strin
 // action, it must be sure that the other ready nodes still serve these services.
 func Losses(n *v1.Node, service string, action v1.Action) []string {
 	var lost []string
-	if (action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP) && record.Ready(n, service) {
+	if (action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP) && node.CountsForFloor(n, service) {
 		lost = append(lost, service)
 	}
 	for _, sibling := range Restarts(n, service, action) {
-		if record.Ready(n, sibling) {
+		if node.CountsForFloor(n, sibling) {
 			lost = append(lost, sibling)
 		}
 	}

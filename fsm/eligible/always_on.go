@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/location"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -13,7 +13,7 @@ import (
 // labels that the node lacks. Starting s would start that service too. The result is nil
 // if there is no such service.
 func (r *Rules) forbiddenAlwaysOn(n *v1.Node, s *Service) *v1.Service {
-	daemon := record.Claim(n, s.GetName()).GetDaemon()
+	daemon := node.Claim(n, s.GetName()).GetDaemon()
 	for _, c := range n.GetClaims().GetServices() {
 		if !c.GetAlwaysOn() || c.GetName() == s.GetName() || daemon == "" || c.GetDaemon() != daemon {
 			continue

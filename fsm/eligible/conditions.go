@@ -6,6 +6,8 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -32,8 +34,8 @@ const (
 	OtherStore
 	KeptByPool
 
-	// These prevent all starts on a node, and use ofRecord. The rollout and Apply check
-	// them too, so a new one needs a new schema version.
+	// These prevent all starts on a node, and use ofRecord. They are the blocks of
+	// internal/node, in the same order. Apply checks those, so a new one needs a schema.
 	Drained
 	Observes
 	Cordoned
@@ -62,7 +64,7 @@ const (
 
 // BuiltinLabels are the labels that rules read even if the topology does not name them.
 // The leader's loop and what-if ignore labels that are neither here nor in the topology.
-var BuiltinLabels = []string{"region", "zone"}
+var BuiltinLabels = node.BuiltinLabels
 
 // condition is one rule that can prevent a service from starting on a node.
 type condition struct {
@@ -74,8 +76,6 @@ type condition struct {
 	ofNode    func(r *Rules, a Ask) bool
 	ofService func(r *Rules, a Ask, s *Service) bool
 	ofRecord  func(n *v1.Node) bool
-	// agent is true if the condition means that the agent makes no changes, not even stops.
-	agent bool
 	// where returns the labels that the node should have. args returns more arguments for
 	// the reason. Both may be nil.
 	where func(r *Rules, a Ask, s *Service) selector
@@ -141,7 +141,7 @@ var conditions = [last + 1]condition{
 		applies:   anyService((*Service).HasStores),
 		ofService: func(_ *Rules, a Ask, s *Service) bool { return a.storage(s) == OtherStore },
 		args: func(_ *Rules, a Ask, s *Service) []string {
-			return []string{"store", record.Store(a.Node.Node, s.GetName()), "stores", reasons.List(a.stores(s))}
+			return []string{"store", node.Store(a.Node.Node, s.GetName()), "stores", reasons.List(a.stores(s))}
 		},
 	},
 	KeptByPool: {
@@ -149,17 +149,14 @@ var conditions = [last + 1]condition{
 		ofNode: func(_ *Rules, a Ask) bool { return a.MayNotStandIn },
 	},
 
-	Drained:     {reason: reasons.NodeDrained, ofRecord: func(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }},
-	Observes:    {reason: reasons.NodeObserves, agent: true, ofRecord: record.Observes},
-	Cordoned:    {reason: reasons.NodeCordoned, ofRecord: func(n *v1.Node) bool { return n.GetSettings().GetCordoned() }},
-	Down:        {reason: reasons.NodeDown, ofRecord: func(n *v1.Node) bool { return !record.Live(n) }},
-	Suspect:     {reason: reasons.NodeSuspect, ofRecord: func(n *v1.Node) bool { return n.GetState() != v1.NodeState_NODE_STATE_UP }},
-	Unconfirmed: {reason: reasons.NodeUnconfirmed, agent: true, ofRecord: (*v1.Node).GetUnconfirmed},
-	Ahead:       {reason: reasons.NodeAhead, agent: true, ofRecord: func(n *v1.Node) bool { return n.GetAhead() != nil }},
-	FrozenByHost: {
-		reason: reasons.NodeFrozenByHost, agent: true,
-		ofRecord: func(n *v1.Node) bool { return n.GetHostFreeze() != "" && record.Live(n) },
-	},
+	Drained:      ofBlock(node.BlockDrained),
+	Observes:     ofBlock(node.BlockObserves),
+	Cordoned:     ofBlock(node.BlockCordoned),
+	Down:         ofBlock(node.BlockDown),
+	Suspect:      ofBlock(node.BlockSuspect),
+	Unconfirmed:  ofBlock(node.BlockUnconfirmed),
+	Ahead:        ofBlock(node.BlockAhead),
+	FrozenByHost: ofBlock(node.BlockHostFreeze),
 
 	Frozen: {
 		reason: reasons.NodeFrozen,
@@ -195,11 +192,21 @@ var conditions = [last + 1]condition{
 	},
 }
 
+func ofBlock(b node.Block) condition { return condition{reason: b.Code(), ofRecord: b.Applies} }
+
+// codeOf returns the code of a block.
+func codeOf(b node.Block) Code {
+	if b == node.NoBlock {
+		return Yes
+	}
+	return Drained + Code(b-node.BlockDrained)
+}
+
 // unguarded reports whether a start would let a node open the users of other nodes.
 func (r *Rules) unguarded(a Ask, s *Service) bool {
-	n, c := a.Node.Node, record.Claim(a.Node.Node, s.GetName())
+	n, c := a.Node.Node, node.Claim(a.Node.Node, s.GetName())
 	by := r.groupings[c.GetStorage()]
-	if record.Assignment(n, s.GetName()) != nil {
+	if node.Assignment(n, s.GetName()) != nil {
 		return false
 	}
 	if a.Pool != nil {
@@ -207,8 +214,8 @@ func (r *Rules) unguarded(a Ask, s *Service) bool {
 			return true
 		}
 	}
-	if record.HasUsers(n, s.GetName()) {
-		return record.GuardFault(n, by) != ""
+	if node.HasUsers(n, s.GetName()) {
+		return health.GuardFault(n, by).String() != ""
 	}
 	return usergroup.On(r.groupings[c.GetStorage()]) && record.IsDovecot(n, c)
 }

@@ -6,9 +6,8 @@
 // package reasons has its text. The order of the codes matters: those before Drained also
 // reduce the size of pools.
 //
-// The state machine checks [OperatorOrStateBlocks] and [AgentBlocks] before it applies a
-// move. So change their conditions only together with the schema version. Otherwise
-// members that run different builds would disagree.
+// Apply does not use this package. The conditions that it also checks are frozen in
+// internal/node. [OperatorOrStateBlocks] and [AgentBlocks] return them as codes.
 //
 // The package must not know which nodes were chosen, or how many a pool needs. It is
 // pure: it takes the time as an argument and changes no message. Begin reading at
@@ -16,7 +15,10 @@
 package eligible
 
 import (
+	"roster/fsm/internal/poolsize"
 	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -71,7 +73,7 @@ func (r *Rules) Failed(a Ask) Code {
 // SendingBlocks returns the failed check for which a service must not start on a node, or nil. It
 // never concerns a service that the node has.
 func SendingBlocks(n *v1.Node, service string, domains []string) *v1.SenderFault {
-	if fault := record.SenderRefused(n, domains); fault != nil && record.BeginsToSend(n, service) {
+	if fault := health.SenderRefused(n, domains); fault != nil && record.BeginsToSend(n, service) {
 		return fault
 	}
 	return nil
@@ -91,17 +93,12 @@ func OnNode(n *v1.Node) Code {
 // OperatorOrStateBlocks returns the condition that prevents services from starting on a node although
 // its agent carries out its assignments: the node is drained, cordoned, down or suspect.
 // It returns Yes if there is none.
-func OperatorOrStateBlocks(n *v1.Node) Code { return firstOnNode(n, false) }
+func OperatorOrStateBlocks(n *v1.Node) Code { return codeOf(node.OperatorOrStateBlock(n)) }
 
 // AgentBlocks returns why the agent of a node does not carry out its assignments, or Yes if
 // it does.
-func AgentBlocks(n *v1.Node) Code { return firstOnNode(n, true) }
+func AgentBlocks(n *v1.Node) Code { return codeOf(node.AgentBlock(n)) }
 
-func firstOnNode(n *v1.Node, agent bool) Code {
-	for code := Drained; code < Frozen; code++ {
-		if conditions[code].agent == agent && conditions[code].ofRecord(n) {
-			return code
-		}
-	}
-	return Yes
-}
+// Selects returns a function that reports whether `nodes`, `exclude` and `where` of a valid pool
+// accept a node.
+func Selects(p *v1.Pool) func(n *v1.Node) bool { return poolsize.Selects(p) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/location"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -94,11 +95,10 @@ func (c Code) String() string {
 // NodeReason returns the reason for a code about the state of a node. For other codes,
 // use [Rules.Explain].
 func NodeReason(code Code, n *v1.Node) *v1.Reason {
-	r := reasons.New(code.String(), "node", n.GetId())
 	if code == FrozenByHost {
-		return reasons.With(r, reasons.Quote(n.GetHostFreeze()))
+		return node.BlockHostFreeze.Reason(n)
 	}
-	return r
+	return reasons.New(code.String(), "node", n.GetId())
 }
 
 // Count returns one reason for each code, with the number of nodes that it rules out.

@@ -2,12 +2,13 @@ package eligible
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"time"
 
+	"roster/fsm/internal/poolsize"
 	"roster/fsm/record"
-	"roster/fsm/topology"
+	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -91,10 +92,10 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 			p.Services, s.pools = append(p.Services, s), append(s.pools, p)
 		}
 		var err error
-		if p.Listed, err = ids(msg, "nodes", msg.GetNodes()); err != nil {
+		if p.Listed, err = poolsize.IDs(msg, "nodes", msg.GetNodes()); err != nil {
 			return nil, err
 		}
-		if p.Excluded, err = ids(msg, "exclude", msg.GetExclude()); err != nil {
+		if p.Excluded, err = poolsize.IDs(msg, "exclude", msg.GetExclude()); err != nil {
 			return nil, err
 		}
 		r.Pools = append(r.Pools, p)
@@ -124,23 +125,6 @@ func (r *Rules) applicable(a Ask) []Code {
 	return codes
 }
 
-func ids(pool *v1.Pool, key string, patterns []string) (map[string]bool, error) {
-	if len(patterns) == 0 {
-		return nil, nil
-	}
-	set := map[string]bool{}
-	for _, pattern := range patterns {
-		expanded, err := topology.ExpandIDs(pattern)
-		if err != nil {
-			return nil, fmt.Errorf("pool %s, %s: %w", pool.GetName(), key, err)
-		}
-		for _, id := range expanded {
-			set[id] = true
-		}
-	}
-	return set, nil
-}
-
 // Properties returns a `where` without its region, zone and id. The remaining labels
 // describe what a node can do, not where it is.
 func Properties(where map[string]*v1.LabelValues) map[string]*v1.LabelValues {
@@ -161,7 +145,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
 		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg)}
-		n.failed = len(msg.GetBackoffs()) > 0 || record.SenderRefused(msg, r.domains) != nil || r.hasUsers
+		n.failed = len(msg.GetBackoffs()) > 0 || health.SenderRefused(msg, r.domains) != nil || r.hasUsers
 		if i > 0 && msg.GetClaims() == nodes[i-1].GetClaims() { // simulations share equal claims
 			n.Runs = out[i-1].Runs
 		} else {
@@ -179,7 +163,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 			if !named || a.GetWanted() != v1.Wanted_WANTED_SERVING {
 				continue
 			}
-			n.Ready[s] = record.Serving(msg, a.GetService())
+			n.Ready[s] = node.Serving(msg, a.GetService())
 			n.Fails[s] = !n.Ready[s] && record.LostLive(msg, a, r.policy, r.now)
 			n.failed = n.failed || n.Fails[s]
 		}

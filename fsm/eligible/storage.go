@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -11,13 +12,13 @@ import (
 // It returns Yes, OtherStore or DataElsewhere. A pool serves each service from one store.
 // Mailboxes on local disks can only be served by the nodes that have them.
 func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
-	has, wants := record.Store(n, s.GetName()), p.stores[s.Number]
+	has, wants := node.Store(n, s.GetName()), p.stores[s.Number]
 	switch {
 	case has != "" && wants != "" && has != wants:
 		return OtherStore
 	case !p.Bound(s):
 		return Yes
-	case record.HasMailboxes(n, s.GetName()), record.Assignment(n, s.GetName()) != nil:
+	case record.HasMailboxes(n, s.GetName()), node.Assignment(n, s.GetName()) != nil:
 		return Yes // the node has the mailboxes, or already has the service assigned
 	}
 	return DataElsewhere
@@ -27,7 +28,7 @@ func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
 // on their own disks. Until some node has such mailboxes, s may start on any node.
 func (p *Pool) Bound(s *Service) bool {
 	wants := p.stores[s.Number]
-	return len(s.MailboxNodes) > 0 && (wants == record.Local || wants == "")
+	return len(s.MailboxNodes) > 0 && (wants == node.Local || wants == "")
 }
 
 // storage applies checkStorage to the pool in the question. For a stand-in, which has no
@@ -83,7 +84,7 @@ func (r *Rules) findMailboxes(nodes []*v1.Node) {
 		}
 		for _, name := range n.GetLocalData() {
 			if s, named := r.Numbers[name]; named && record.HasMailboxes(n, name) {
-				in(r.Services[s], record.Local)
+				in(r.Services[s], node.Local)
 				r.Services[s].MailboxNodes = append(r.Services[s].MailboxNodes, n.GetId())
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,7 +27,7 @@ func (r *Rules) chooseStores(p *Pool, nodes []*v1.Node) []string {
 	for i, n := range nodes {
 		runs := make([]bool, len(r.Services))
 		for _, s := range p.Services {
-			runs[s.Number] = record.Claim(n, s.GetName()) != nil
+			runs[s.Number] = node.Claim(n, s.GetName()) != nil
 		}
 		voters[i] = storeVoter{n, r.first(Ask{Node: &Node{Node: n, Runs: runs}, Pool: p}, withoutStorage...) == Yes}
 	}
@@ -34,7 +35,7 @@ func (r *Rules) chooseStores(p *Pool, nodes []*v1.Node) []string {
 		chosen := majorityStore(p, s, voters)
 		stores[s.Number] = chosen
 		voters = slices.DeleteFunc(voters, func(n storeVoter) bool {
-			store := record.Store(n.Node, s.GetName())
+			store := node.Store(n.Node, s.GetName())
 			return chosen != "" && store != "" && store != chosen
 		})
 	}
@@ -57,19 +58,19 @@ func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
 	hasFittingNode := map[string]bool{}
 	for _, n := range voters {
 		if n.fits {
-			hasFittingNode[record.Store(n.Node, service)] = true
+			hasFittingNode[node.Store(n.Node, service)] = true
 		}
 	}
 	count := [...]map[string]int{{}, {}, {}, {}, {}, {}}
 	for _, n := range voters {
-		store, a := record.Store(n.Node, service), record.Assignment(n.Node, service)
+		store, a := node.Store(n.Node, service), node.Assignment(n.Node, service)
 		if store == "" {
 			continue
 		}
 		inPool := a != nil && a.GetPool() == p.GetName()
 		member := inPool && !a.GetStandIn()
-		standsIn := inPool && store != record.Local && hasFittingNode[store]
-		placed := a != nil && !record.Unplaced(n.Node, service)
+		standsIn := inPool && store != node.Local && hasFittingNode[store]
+		placed := a != nil && !node.Unplaced(n.Node, service)
 		serves := placed || record.HasMailboxes(n.Node, service)
 		for at, votes := range [...]bool{member, standsIn, n.fits && serves, n.fits, serves, true} {
 			if votes {

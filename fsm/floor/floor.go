@@ -4,7 +4,7 @@
 // which floors a topology defines, which floors are in force, how many nodes are ready
 // for each, and which moves would break one. The state machine, rollout and what-if use
 // it. It must not know why a move is made. It is pure: it changes no message. Begin
-// reading at [Refuse].
+// reading at [Refuse]. The package is frozen: a change of its results needs a schema.
 package floor
 
 import (

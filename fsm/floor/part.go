@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"roster/fsm/location"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -79,7 +79,7 @@ func Count(nodes []*v1.Node, floors map[string]*storev1.FloorInForce) map[string
 	counts, parts := map[string]uint32{}, PartsAmong(floors)
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			if !record.Ready(n, a.GetService()) {
+			if !node.CountsForFloor(n, a.GetService()) {
 				continue
 			}
 			counts[a.GetService()]++

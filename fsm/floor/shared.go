@@ -3,7 +3,7 @@ package floor
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
@@ -29,7 +29,7 @@ func (s *Server) Reason() *v1.Reason {
 
 // Ready returns the nodes on which the service is ready.
 func (s *Server) Ready() []*v1.Node {
-	return slices.DeleteFunc(slices.Clone(s.Nodes), func(n *v1.Node) bool { return !record.Ready(n, s.Service) })
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(n *v1.Node) bool { return !node.CountsForFloor(n, s.Service) })
 }
 
 // Shared has the servers that several nodes claim. It is empty if all agents are configured

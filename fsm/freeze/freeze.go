@@ -7,7 +7,7 @@
 //
 // The state machine, rollout, the agents' sessions and status use this package. It is
 // pure: it takes the time as an argument and changes no message. Begin reading at
-// [Forbidden].
+// [Forbidden]. The package is frozen: a change of its results needs a schema.
 package freeze
 
 import (
@@ -16,11 +16,10 @@ import (
 	"time"
 
 	"roster/fsm/effect"
-	"roster/fsm/eligible"
 	"roster/fsm/internal/schema"
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -87,7 +86,7 @@ func Covers(scope string, n *v1.Node, m *v1.Move) bool {
 	case "node":
 		return n.GetId() == name
 	case "pool":
-		return m.GetPool() == name || record.Assignment(n, m.GetService()).GetPool() == name
+		return m.GetPool() == name || node.Assignment(n, m.GetService()).GetPool() == name
 	case "service":
 		return m.GetService() == name || slices.Contains(effect.SessionsEndedBy(n, m.GetService(), m.GetAction()), name)
 	}
@@ -110,12 +109,12 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 			continue
 		}
 		services = append(services, service)
-		if daemon := record.Claim(n, service).GetDaemon(); daemon != "" && f.GetNoRestart() {
+		if daemon := node.Claim(n, service).GetDaemon(); daemon != "" && f.GetNoRestart() {
 			daemons[daemon] = true
 		}
 	}
 	for _, service := range others {
-		if daemons[record.Claim(n, service).GetDaemon()] {
+		if daemons[node.Claim(n, service).GetDaemon()] {
 			services = append(services, service)
 		}
 	}
@@ -127,18 +126,18 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 // agent carries out no assignments, or the move would end a service that must never
 // stop.
 func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
-	if record.Unplaced(n, m.GetService()) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
+	if node.Unplaced(n, m.GetService()) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
 		return nil // it asks nothing of the agent
 	}
-	if why := eligible.AgentBlocks(n); why != eligible.Yes {
-		return eligible.NodeReason(why, n)
+	if why := node.AgentBlock(n); why != node.NoBlock {
+		return why.Reason(n)
 	}
 	ends := append(effect.Losses(n, m.GetService(), m.GetAction()), effect.Reconnects(n, m.GetService(), m.GetAction())...)
 	if m.GetAction() == v1.Action_ACTION_DRAIN || m.GetAction() == v1.Action_ACTION_STOP {
 		ends = append(ends, m.GetService())
 	}
 	for _, service := range ends {
-		if record.Claim(n, service).GetNeverStop() {
+		if node.Claim(n, service).GetNeverStop() {
 			return reasons.New(reasons.ServiceNeverStopped, "service", service, "node", n.GetId())
 		}
 	}
@@ -149,8 +148,8 @@ func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
 // node may leave the pool that the members have named after its services.
 func ForbiddenByNodeUnder(rules schema.Number, n *v1.Node, m *v1.Move) *v1.Reason {
 	getsSlot := m.GetAction() == v1.Action_ACTION_CHANGE_POOL && !m.GetStandIn()
-	if getsSlot && rules.Since(schema.Third) && record.Observes(n) && !n.GetUnconfirmed() && n.GetAhead() == nil &&
-		record.Assignment(n, m.GetService()).GetPool() == topology.PoolName(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)) {
+	if getsSlot && rules.Since(schema.Third) && node.Observes(n) && !n.GetUnconfirmed() && n.GetAhead() == nil &&
+		node.Assignment(n, m.GetService()).GetPool() == topology.PoolName(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)) {
 		return nil
 	}
 	return ForbiddenByNode(n, m)

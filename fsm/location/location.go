@@ -7,7 +7,7 @@
 //
 // The text form of a place is `region:eu` or `zone:eu/1`. It is `zone:1` for nodes
 // without a region. [Resolve] also accepts `zone:1` from operators if only one region
-// has a zone 1. Begin reading at [Place].
+// has a zone 1. Begin reading at [Place]. The package is frozen: a change of its results needs a schema.
 package location
 
 import (

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -220,7 +220,7 @@ func (c *bruteForce) price(at []int) []int {
 			}
 		}
 		group := func(service string) string {
-			if claim := record.Claim(n.Node, service); claim.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART {
+			if claim := node.Claim(n.Node, service); claim.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART {
 				return claim.GetDaemon()
 			}
 			return ""

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/diagnosis"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/enum"
@@ -27,29 +27,29 @@ var (
 //
 // To find the reason, it chooses the members again with the node in the pool. The reason
 // is the first part of the cost that gets worse.
-func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
-	n := slice.Find(v.Nodes, (*v1.Node).GetId, node)
+func Explain(v View, service, id string) (*v1.ExplainResponse, error) {
+	n := slice.Find(v.Nodes, (*v1.Node).GetId, id)
 	if n == nil {
-		return nil, fmt.Errorf("%w: %s; `roster node list` shows all nodes", ErrUnknownNode, node)
+		return nil, fmt.Errorf("%w: %s; `roster node list` shows all nodes", ErrUnknownNode, id)
 	}
 	services := topology.Placed(v.Topology)
-	if !slices.Contains(services, service) && record.Assignment(n, service) == nil && record.Claim(n, service) == nil {
+	if !slices.Contains(services, service) && node.Assignment(n, service) == nil && node.Claim(n, service) == nil {
 		return nil, fmt.Errorf("%w: %s; the topology has %s", ErrUnknownService, service, english.Some(services, 32))
 	}
 	c, err := newCluster(v)
 	if err != nil {
 		return nil, err
 	}
-	x := &explainer{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
+	x := &explainer{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == id })}
 	target := x.withStandIns()
 	r := &v1.ExplainResponse{Present: presentState(n, service)}
-	if pool := target.Wanted(v.Topology)[node][service]; pool != "" {
+	if pool := target.Wanted(v.Topology)[id][service]; pool != "" {
 		r.Wanted, r.Pool = true, pool
-		at := slices.IndexFunc(target.Slots, func(s *v1.Slot) bool { return s.GetNode() == node && s.GetPool() == pool })
-		r.Reason = reasons.With(reasons.New(reasons.NodeIsMember, "node", node, "pool", pool), target.Slots[at].GetReason())
+		at := slices.IndexFunc(target.Slots, func(s *v1.Slot) bool { return s.GetNode() == id && s.GetPool() == pool })
+		r.Reason = reasons.With(reasons.New(reasons.NodeIsMember, "node", id, "pool", pool), target.Slots[at].GetReason())
 	}
 	for _, l := range target.StandIns {
-		if l.GetNode() == node && l.GetService() == service {
+		if l.GetNode() == id && l.GetService() == service {
 			r.Wanted, r.Pool, r.StandIn, r.Reason = true, l.GetPool(), true, l.GetReason()
 		}
 	}
@@ -89,7 +89,7 @@ func (x *explainer) unwanted(target *Target, service string, alternatives []*v1.
 
 // presentState returns the present state of a service on a node, from the node's record.
 func presentState(n *v1.Node, service string) *v1.Reason {
-	a, report := record.Assignment(n, service), record.Report(n, service)
+	a, report := node.Assignment(n, service), node.Report(n, service)
 	args := []string{"service", service, "node", n.GetId()}
 	if a != nil {
 		args = append(args, "wanted", enum.Word(a.GetWanted()), "pool", a.GetPool(), "stand_in", reasons.Flag(a.GetStandIn()))

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -177,7 +177,7 @@ func describe(top *v1.Topology, nodes []*v1.Node) string {
 			fmt.Fprintf(&b, " %d", n.Capacity)
 		}
 		for _, s := range five {
-			if record.Claim(n, s) == nil {
+			if node.Claim(n, s) == nil {
 				fmt.Fprintf(&b, " -%s", s)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -100,7 +101,7 @@ func (w *world) anyEvent(t *rapid.T) {
 		if len(n.Assignments) > 0 && n.State == v1.NodeState_NODE_STATE_UP {
 			s := rapid.SampledFrom(n.Assignments).Draw(t, "service").Service
 			state := v1.ServiceState_SERVICE_STATE_FAILING
-			if record.Report(n, s).GetState() == state {
+			if node.Report(n, s).GetState() == state {
 				state = v1.ServiceState_SERVICE_STATE_SERVING
 			}
 			w.report(n, s, state)
@@ -224,7 +225,7 @@ func TestStandInsEndWhenTheSameNodesReturn(t *testing.T) {
 // may reports whether a node may become a stand-in. It repeats the rules from the
 // documentation.
 func (w *world) may(n *v1.Node, service string, slots map[string]string) bool {
-	if n.State != v1.NodeState_NODE_STATE_UP || n.Settings.Cordoned || n.Settings.Drain != nil || record.Claim(n, service) == nil || !w.matchesSomePool(n, service) {
+	if n.State != v1.NodeState_NODE_STATE_UP || n.Settings.Cordoned || n.Settings.Drain != nil || node.Claim(n, service) == nil || !w.matchesSomePool(n, service) {
 		return false
 	}
 	if _, barred := record.BackoffUntil(n, service, w.now); barred || record.Lost(n, service, w.top.Policy, w.now) {
@@ -257,7 +258,7 @@ func TestFloorsAreCoveredWhereverANodeMayAndByNoOther(t *testing.T) {
 			}
 			for _, l := range target.StandIns {
 				n := w.node(l.Node)
-				a := record.Assignment(n, l.Service)
+				a := node.Assignment(n, l.Service)
 				if reasons.Key(l.Reason) == "" || wanted[l.Node][l.Service] != "" {
 					t.Fatalf("stand-in %v", l)
 				}

@@ -3,7 +3,7 @@ package placement
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -65,7 +65,7 @@ func (c *cluster) neverStarted(s int) bool {
 	name, failed := c.services[s].GetName(), 0
 	for i := range c.nodes {
 		n := &c.nodes[i]
-		if record.WasReady(n.Node, name) {
+		if node.WasReady(n.Node, name) {
 			return false
 		}
 		if n.host.Fails[s] || slices.ContainsFunc(n.GetBackoffs(), func(b *v1.Backoff) bool { return b.GetService() == name }) {

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -70,7 +71,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		nodes[i] = nodeFacts{
 			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
 			hasSlot: chunk(flags, 2*i, len(c.pools)), standsIn: chunk(flags, 2*i+1, len(c.pools)),
-			drained: msg.GetSettings().GetDrain() != nil, down: msg.GetState() == v1.NodeState_NODE_STATE_DOWN, observes: record.Observes(msg),
+			drained: msg.GetSettings().GetDrain() != nil, down: msg.GetState() == v1.NodeState_NODE_STATE_DOWN, observes: node.Observes(msg),
 		}
 		c.readDaemons(&nodes[i])
 		c.readAssignments(&nodes[i])
@@ -166,16 +167,16 @@ func (n *nodeFacts) servesAsStandIn(k int, services []int) bool {
 // hasExpired reports whether a service has been lost on a node for replace_after.
 func (c *cluster) hasExpired(n *nodeFacts, s int) bool {
 	if n.down {
-		return record.DownForGood(n.Node, c.top.GetPolicy(), c.now)
+		return node.DownForGood(n.Node, c.top.GetPolicy(), c.now)
 	}
-	return n.host.Fails[s] && c.needsRepair(n, s) && record.SlotGone(n.Node, []string{c.services[s].GetName()}, c.top.GetPolicy(), c.now)
+	return n.host.Fails[s] && c.needsRepair(n, s) && node.SlotGone(n.Node, []string{c.services[s].GetName()}, c.top.GetPolicy(), c.now)
 }
 
 // needsRepair reports whether another node should take over a service that a node has lost.
 // While a rollout is held, this is true only for a service that was ready there. Otherwise the
 // repair would carry the new topology to more nodes.
 func (c *cluster) needsRepair(n *nodeFacts, s int) bool {
-	return !c.orderHeld || record.WasReady(n.Node, c.services[s].GetName())
+	return !c.orderHeld || node.WasReady(n.Node, c.services[s].GetName())
 }
 
 // hasLost reports whether a node is down, or a service fails there.

@@ -13,6 +13,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -116,8 +117,8 @@ func anyPartWorld(t *rapid.T) *world {
 	})
 	if s := rapid.SampledFrom(five).Draw(t, "local"); rapid.IntRange(0, 3).Draw(t, "storage") == 0 {
 		for _, n := range w.nodes {
-			if claim := record.Claim(n, s); claim != nil {
-				claim.Storage = record.Local
+			if claim := node.Claim(n, s); claim != nil {
+				claim.Storage = node.Local
 			}
 		}
 		w.step()
@@ -161,7 +162,7 @@ func (w *world) floorsOf(service string) []Part {
 // mayHold reports whether local mailboxes allow a node to run the service: either it has
 // some, or no node has any.
 func (w *world) mayHold(n *v1.Node, service string) bool {
-	return slices.Contains(n.LocalData, service) || record.Assignment(n, service) != nil ||
+	return slices.Contains(n.LocalData, service) || node.Assignment(n, service) != nil ||
 		!slices.ContainsFunc(w.nodes, func(n *v1.Node) bool { return slices.Contains(n.LocalData, service) })
 }
 
@@ -179,7 +180,7 @@ func (w *world) mayStandIn(n *v1.Node, service string, slot map[string][]string)
 	if _, barred := record.BackoffUntil(n, service, w.now); barred || record.Lost(n, service, w.top.Policy, w.now) {
 		return false
 	}
-	return n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned && n.Settings.Drain == nil && record.Claim(n, service) != nil && w.mayHold(n, service) && w.matchesSomePool(n, service)
+	return n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned && n.Settings.Drain == nil && node.Claim(n, service) != nil && w.mayHold(n, service) && w.matchesSomePool(n, service)
 }
 
 // The test compares the target with a search over all sets of stand-ins. Each floor over

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -102,7 +102,7 @@ func (w *world) changePools(target *Target, held map[string]bool) (changed bool)
 		for _, a := range n.Assignments {
 			slot := wanted[n.Id][a.Service]
 			pool, standIn := cmp.Or(slot, standIns[n.Id][a.Service]), slot == ""
-			if pool == "" || pool == a.Pool && standIn == a.StandIn || !record.Live(n) || held[n.Id+" "+a.Service] {
+			if pool == "" || pool == a.Pool && standIn == a.StandIn || !node.Live(n) || held[n.Id+" "+a.Service] {
 				continue
 			}
 			a.Pool, a.StandIn, changed = pool, standIn, true

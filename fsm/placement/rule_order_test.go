@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -178,7 +178,7 @@ func TestAmongEqualChoicesTheFirstNodesAreMembers(t *testing.T) {
 // together makes services of a node restart together, in one daemon.
 func together(n *v1.Node, services ...string) {
 	for _, s := range services {
-		c := record.Claim(n, s)
+		c := node.Claim(n, s)
 		c.ChangeMode, c.Daemon = v1.ChangeMode_CHANGE_MODE_RESTART, "mail"
 	}
 }

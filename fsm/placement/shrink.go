@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 )
 
@@ -52,7 +52,7 @@ func (c *cluster) staysImpaired(n *nodeFacts, s int) bool {
 	if n.services[s].worse < impaired {
 		return false
 	}
-	return n.hasLost(s) || health.Runs(record.Report(n.Node, c.services[s].GetName()))
+	return n.hasLost(s) || health.Runs(node.Report(n.Node, c.services[s].GetName()))
 }
 
 // neededInPart reports whether a floor over a part of the nodes would lack a member without this one.

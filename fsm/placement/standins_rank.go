@@ -7,6 +7,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,7 +64,7 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		}
 	}
 	for _, service := range services {
-		f, claim := n.services[service], record.Claim(n.Node, s.services[service].GetName())
+		f, claim := n.services[service], node.Claim(n.Node, s.services[service].GetName())
 		r.joins = r.joins || slices.ContainsFunc(s.of[i], func(other int) bool { return s.belongTogether(service, other) })
 		r.presence = min(r.presence, f.assigned)
 		if f.assigned == absent && f.daemon != 0 {

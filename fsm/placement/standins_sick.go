@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 )
 
@@ -53,7 +53,7 @@ func (s *standIns) sickMembers(service int) (all []lostMember) {
 				continue
 			}
 			name := s.services[service].GetName()
-			sick := health.Runs(record.Report(n.Node, name)) && health.Of(n.Node, name).Sick
+			sick := health.Runs(node.Report(n.Node, name)) && health.Of(n.Node, name).Sick
 			if sick && !slices.ContainsFunc(all, func(m lostMember) bool { return m.node == i }) {
 				all = append(all, lostMember{i, k})
 			}

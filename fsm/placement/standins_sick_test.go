@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,7 +63,7 @@ func TestTheStandInForASickMemberMeetsTheFloorOfItsZone(t *testing.T) {
 func TestTheStandInForASickMemberReachesItsStore(t *testing.T) {
 	nodes := plainNodes(4)
 	for i, store := range []string{"a", "b", "b", "a"} {
-		record.Claim(nodes[i], "webdav").Storage = store
+		node.Claim(nodes[i], "webdav").Storage = store
 	}
 	w := newWorld(t, topologyOf(where(count("a", 1, "webdav"), "id", "node-1"), where(count("b", 1, "webdav"), "id", "node-2")), nodes)
 	w.floors["webdav"] = 2
@@ -77,7 +77,7 @@ func TestTheStandInForASickMemberReachesItsStore(t *testing.T) {
 func TestTheStandInForASickMemberCoversAllNodesOfItsServer(t *testing.T) {
 	nodes := plainNodes(4)
 	for _, n := range nodes[:2] {
-		record.Claim(n, "webdav").Endpoints = []*v1.Endpoint{{Host: "192.0.2.1", Port: 443}}
+		node.Claim(n, "webdav").Endpoints = []*v1.Endpoint{{Host: "192.0.2.1", Port: 443}}
 	}
 	w := newWorld(t, topologyOf(where(count("files", 2, "webdav"), "id", "node-1", "node-2")), nodes)
 	w.floors["webdav"] = 1

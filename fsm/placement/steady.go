@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -19,12 +20,12 @@ func (t *Target) Steady(v View) bool {
 // storesLocally reports whether a service that becomes ready on a node may bind its pool to it.
 func storesLocally(n *v1.Node) bool {
 	return len(n.GetLocalData()) > 0 ||
-		slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetStorage() == record.Local })
+		slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetStorage() == node.Local })
 }
 
 // Troubled reports whether a node is down, has lost a service, is in retry backoff, or stands in.
 func Troubled(n *v1.Node, policy *v1.Policy, now time.Time) bool {
-	return !record.Live(n) ||
+	return !node.Live(n) ||
 		slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() || record.LostLive(n, a, policy, now) }) ||
 		slices.ContainsFunc(n.GetBackoffs(), func(b *v1.Backoff) bool {
 			_, barred := record.BackoffUntil(n, b.GetService(), now)

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 )
 
@@ -29,7 +29,7 @@ func TestMailboxesOnANodesOwnDiskBindSlotsAndSizes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			top, nodes := topologyOf(count("mail", 2, "imap")), plainNodes(4)
 			for _, n := range nodes {
-				n.Claims.Services[0].Storage = record.Local
+				n.Claims.Services[0].Storage = node.Local
 				if slices.Contains(row.holds, n.Id) {
 					n.LocalData = []string{"imap"}
 				}
@@ -58,7 +58,7 @@ func TestNobodyStandsInForDataThatIsElsewhere(t *testing.T) {
 	top := topologyOf(where(count("mail", 2, "imap"), "id", "node-1", "node-2"))
 	nodes := plainNodes(4)
 	for _, n := range nodes {
-		n.Claims.Services[0].Storage = record.Local
+		n.Claims.Services[0].Storage = node.Local
 	}
 	w := newWorld(t, top, nodes)
 	w.floors["imap"] = 2
@@ -106,7 +106,7 @@ func TestOnlyNodesWithTheSameStoreTakeOver(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyWorld(t)
 		for _, n := range w.nodes {
-			store := rapid.SampledFrom([]string{"", "a", "a", "b", "b", record.Local}).Draw(t, "store")
+			store := rapid.SampledFrom([]string{"", "a", "a", "b", "b", node.Local}).Draw(t, "store")
 			for _, c := range n.Claims.Services {
 				c.Storage = store
 			}
@@ -116,7 +116,7 @@ func TestOnlyNodesWithTheSameStoreTakeOver(t *testing.T) {
 			served := map[[2]string]map[string]int{} // by pool and service, then store
 			for _, n := range w.nodes {
 				for _, a := range n.Assignments {
-					key, store := [2]string{a.Pool, a.Service}, record.Store(n, a.Service)
+					key, store := [2]string{a.Pool, a.Service}, node.Store(n, a.Service)
 					if served[key] == nil {
 						served[key] = map[string]int{}
 					}
@@ -134,7 +134,7 @@ func TestOnlyNodesWithTheSameStoreTakeOver(t *testing.T) {
 				for id, services := range set {
 					n := w.node(id)
 					for service, pool := range services {
-						key, store := [2]string{pool, service}, record.Store(n, service)
+						key, store := [2]string{pool, service}, node.Store(n, service)
 						if store == "" || stays[[2]string{id, service}] {
 							continue
 						}
@@ -142,7 +142,7 @@ func TestOnlyNodesWithTheSameStoreTakeOver(t *testing.T) {
 							t.Fatalf("pool %s serves %s from %s and %s; %s; %s%s", pool, service, now[key], store, slots(target), standInsOf(target), w.describe())
 						}
 						now[key] = store
-						if record.Assignment(n, service) != nil {
+						if node.Assignment(n, service) != nil {
 							continue
 						}
 						started++

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -105,7 +105,7 @@ func (w *world) apply(target *Target) {
 			case isStandIn:
 				a.Pool, a.StandIn, a.Wanted = standIn, true, v1.Wanted_WANTED_SERVING
 			default:
-				if record.Report(n, a.Service).GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
+				if node.Report(n, a.Service).GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
 					w.backoff(n, a.Service)
 				}
 				continue
@@ -116,7 +116,7 @@ func (w *world) apply(target *Target) {
 		if n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned {
 			for _, want := range []map[string]string{slots, standIns} {
 				for service, pool := range want {
-					if record.Assignment(n, service) == nil {
+					if node.Assignment(n, service) == nil {
 						n.Assignments = append(n.Assignments, &v1.Assignment{
 							Service: service, Node: n.Id, Pool: pool, Wanted: v1.Wanted_WANTED_SERVING, ChangeTime: timestamppb.New(w.now),
 							StandIn: slots[service] == "",
@@ -127,11 +127,11 @@ func (w *world) apply(target *Target) {
 		}
 		slices.SortFunc(n.Assignments, func(a, b *v1.Assignment) int { return strings.Compare(a.Service, b.Service) })
 		for _, a := range n.Assignments {
-			if n.State != v1.NodeState_NODE_STATE_DOWN && record.Report(n, a.Service) == nil {
+			if n.State != v1.NodeState_NODE_STATE_DOWN && node.Report(n, a.Service) == nil {
 				w.report(n, a.Service, v1.ServiceState_SERVICE_STATE_SERVING)
 			}
 		}
-		n.Reports = slices.DeleteFunc(n.Reports, func(r *v1.ServiceReport) bool { return record.Assignment(n, r.Service) == nil })
+		n.Reports = slices.DeleteFunc(n.Reports, func(r *v1.ServiceReport) bool { return node.Assignment(n, r.Service) == nil })
 		effect.KeepMailboxes(n)
 	}
 }

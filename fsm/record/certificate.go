@@ -7,9 +7,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// CertificateRefused reports whether clients refuse the certificate of a service, or would after its start.
-func CertificateRefused(r *v1.ServiceReport) bool { return r.GetCertificate().Refused() }
-
 // CertificateProblems returns what is wrong with the certificates of a node's daemons.
 func CertificateProblems(n *v1.Node) (all []*v1.Reason) {
 	for _, d := range n.GetDaemons() {

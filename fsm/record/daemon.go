@@ -5,34 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/health"
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// Daemon returns the report on a daemon, or nil.
-func Daemon(n *v1.Node, name string) *v1.DaemonReport { return lookup.Daemon(n, name) }
-
-// QueueReports returns the reports on the services of a daemon that have a local queue. The
-// reports on one daemon all count the same queue.
-func QueueReports(n *v1.Node, daemon string) (all []*v1.ServiceReport) {
-	for _, r := range n.GetReports() {
-		if c := Claim(n, r.GetService()); c.GetLocalQueue() && c.GetDaemon() == daemon {
-			all = append(all, r)
-		}
-	}
-	return all
-}
-
-// RunningQueueMove returns the move of a node's queue if it has not ended, or nil.
-func RunningQueueMove(n *v1.Node) *v1.QueueMove {
-	if m := n.GetQueueMove(); m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING {
-		return m
-	}
-	return nil
-}
 
 // Queues says what waits in the queues of a node. If now is zero, the reasons have no age.
 func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
@@ -82,10 +59,10 @@ func QueueStays(n *v1.Node, stays []*v1.QueueStay) (all []*v1.Reason) {
 func AwaitedQueues(n *v1.Node, now time.Time) []*v1.Reason {
 	isAwaited := func(r *v1.ServiceReport) bool { return r.GetQueuedMessages() > 0 && !r.GetQueueKept() }
 	kept := slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetQueueKept) && !slices.ContainsFunc(n.GetReports(), isAwaited)
-	if messages := Ending(n).messages(); kept && messages != "" {
+	if messages := node.QueuedArg(node.Ending(n)); kept && messages != "" {
 		return append(UnconfirmedMessages(n), reasons.New(reasons.QueueKept, "node", n.GetId(), "messages", messages))
 	}
-	if Ending(n).Queued == 0 {
+	if node.Ending(n).Queued == 0 {
 		return nil
 	}
 	return append(Queues(n, now), mayMove(n)...)
@@ -110,8 +87,8 @@ func mayMove(n *v1.Node) []*v1.Reason {
 			unconfirmed += s.GetMessages()
 		}
 	}
-	able := Live(n) && RunningQueueMove(n) == nil && slices.ContainsFunc(n.GetDaemons(), (*v1.DaemonReport).GetMovesQueue)
-	if !able || Ending(n).Queued <= unconfirmed {
+	able := node.Live(n) && node.RunningQueueMove(n) == nil && slices.ContainsFunc(n.GetDaemons(), (*v1.DaemonReport).GetMovesQueue)
+	if !able || node.Ending(n).Queued <= unconfirmed {
 		return nil
 	}
 	return []*v1.Reason{reasons.New(reasons.QueueMayMove, "node", n.GetId())}
@@ -130,54 +107,4 @@ func queueLeft(q *v1.QueueSummary, now time.Time, args []string) *v1.Reason {
 			reasons.Quote(to.GetLastError())))
 	}
 	return r
-}
-
-// QueueMoveFailure returns why the last move of a node's queue failed, or why it waits. It may
-// be nil.
-func QueueMoveFailure(n *v1.Node) *v1.Reason {
-	m := n.GetQueueMove()
-	why := reasons.QuoteAgent(m.GetProgress().GetLastError(), m.GetProgress().GetDiagnosis())
-	if m.GetProgress().GetRelayRefused() {
-		return reasons.With(reasons.New(reasons.QueueRelayRefused, "node", n.GetId(), "to", m.GetTo()), why)
-	}
-	return why
-}
-
-// StoreUsers knows which nodes are admitted to which store, with which series of Stalwart.
-type StoreUsers []storeUsers
-
-type storeUsers struct {
-	store, series string
-	nodes         []string
-}
-
-// UsersOfStores returns the admitted nodes. Nodes that are down or drained count: their agents
-// may start Stalwart without asking.
-func UsersOfStores(nodes []*v1.Node) (all StoreUsers) {
-	for _, n := range nodes {
-		for _, d := range n.GetDaemons() {
-			use := d.GetStoreUse()
-			if !use.GetAdmitted() || n.GetRenamedTo() != "" {
-				continue
-			}
-			i := slices.IndexFunc(all, func(u storeUsers) bool { return u.store == use.GetStore() && u.series == use.GetSeries() })
-			if i < 0 {
-				i, all = len(all), append(all, storeUsers{store: use.GetStore(), series: use.GetSeries()})
-			}
-			all[i].nodes = append(all[i].nodes, n.GetId())
-		}
-	}
-	return all
-}
-
-// Conflict returns why a daemon of a node must not use its store, or nil if it may.
-func (all StoreUsers) Conflict(node string, d *v1.DaemonReport) *v1.Reason {
-	use := d.GetStoreUse()
-	for _, u := range all {
-		if use != nil && health.MayBeSameStore(u.store, use.GetStore()) && u.series != use.GetSeries() {
-			return reasons.New(reasons.SeriesConflict, "node", node, "series", use.GetSeries(), "running", reasons.Flag(d.GetRunning()),
-				"store", cmp.Or(use.GetStore(), u.store), "other", u.series, "nodes", reasons.List(u.nodes))
-		}
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package record
 import (
 	"slices"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -18,9 +19,9 @@ func HasStalwart(n *v1.Node) bool {
 // GoesOnSending reports whether a node takes mail from a shared queue even when it is drained. The
 // agent neither stops a Stalwart with the driver external, nor changes its role.
 func GoesOnSending(n *v1.Node) bool {
-	return Live(n) && slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
+	return node.Live(n) && slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
 		return d.GetSoftware() == stalwart && d.GetRunning() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-			shared := c.GetStorage() != "" && c.GetStorage() != Local || c.GetAlwaysOn() && !c.GetLocalQueue()
+			shared := c.GetStorage() != "" && c.GetStorage() != node.Local || c.GetAlwaysOn() && !c.GetLocalQueue()
 			return c.GetDaemon() == d.GetName() && c.GetDriver() == "external" && shared
 		})
 	})

@@ -6,6 +6,7 @@ import (
 
 	"roster/internal/health"
 	"roster/internal/mail/background"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,25 +16,21 @@ import (
 
 // SendsPush reports whether a node has the task push and runs it, even if its check fails.
 func SendsPush(n *v1.Node) bool {
-	r := Report(n, background.Push)
-	return hasPush(n) && Live(n) && !n.GetUnconfirmed() && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetStandby()
+	r := node.Report(n, background.Push)
+	return node.HasPush(n) && node.Live(n) && !n.GetUnconfirmed() && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetStandby()
 }
 
 // PushSenders returns the nodes for which SendsPush holds.
 func PushSenders(nodes []*v1.Node) []*v1.Node { return slice.Filter(nodes, SendsPush) }
 
-func hasPush(n *v1.Node) bool {
-	return Assignment(n, background.Push).GetWanted() == v1.Wanted_WANTED_SERVING && Claim(n, background.Push).GetTask()
-}
-
 // StandbyTasks returns the tasks that a node leaves to a better one. It does so only once that node
 // sends, so a handover loses no push. senders is called only for a node with push.
 func StandbyTasks(n *v1.Node, senders func() []*v1.Node) []string {
 	// Standby would hide a start that fails.
-	if !hasPush(n) || Report(n, background.Push).GetState() == v1.ServiceState_SERVICE_STATE_FAILING {
+	if !node.HasPush(n) || node.Report(n, background.Push).GetState() == v1.ServiceState_SERVICE_STATE_FAILING {
 		return nil
 	}
-	users := MailboxesOf(n, background.Push)
+	users := health.GroupOf(n, background.Push)
 	if slices.ContainsFunc(senders(), func(o *v1.Node) bool { return users.MayBeOn(o) && compareSenders(o, n) < 0 }) {
 		return []string{background.Push}
 	}
@@ -42,16 +39,16 @@ func StandbyTasks(n *v1.Node, senders func() []*v1.Node) []string {
 
 // compareSenders sorts the better sender first: the one with the better grade, then the one that will stay.
 func compareSenders(a, b *v1.Node) int {
-	assigned := func(n *v1.Node) *v1.Assignment { return Assignment(n, background.Push) }
+	assigned := func(n *v1.Node) *v1.Assignment { return node.Assignment(n, background.Push) }
 	grade := func(n *v1.Node) health.Grade {
-		if Unplaced(n, background.Push) { // its report must not silence the node of a pool
+		if node.Unplaced(n, background.Push) { // its report must not silence the node of a pool
 			return health.Gone
 		}
 		return health.Of(n, background.Push).Outlook
 	}
 	leaves := func(n *v1.Node) int {
 		switch {
-		case drained(n):
+		case node.HasDrain(n):
 			return 2
 		case assigned(n).GetStandIn():
 			return 1

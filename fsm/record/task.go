@@ -3,7 +3,7 @@ package record
 import (
 	"slices"
 
-	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,7 +15,7 @@ func HoldersOfTasks(nodes []*v1.Node) TaskHolders {
 	all := TaskHolders{}
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			c := Claim(n, a.GetService())
+			c := node.Claim(n, a.GetService())
 			holds := a.GetPool() != "" && (c.GetTask() || c.GetAlwaysOn() && !c.GetLocalQueue())
 			if holds && !slices.Contains(all[c.GetName()], c.GetStorage()) {
 				all[c.GetName()] = append(all[c.GetName()], c.GetStorage())
@@ -30,10 +30,10 @@ func HoldersOfTasks(nodes []*v1.Node) TaskHolders {
 func PlacedTasks(n *v1.Node, holders func() TaskHolders) (placed []string) {
 	for _, c := range n.GetClaims().GetServices() {
 		same := func(store string) bool {
-			if store == Local {
-				return c.GetStorage() == Local
+			if store == node.Local {
+				return c.GetStorage() == node.Local
 			}
-			return health.MayBeSameStore(store, c.GetStorage())
+			return node.MayBeSameStore(store, c.GetStorage())
 		}
 		if c.GetTask() && slices.ContainsFunc(holders()[c.GetName()], same) {
 			placed = append(placed, c.GetName())

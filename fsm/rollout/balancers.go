@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -60,11 +61,11 @@ func startedLately(view View, moves []*v1.Move) (*v1.Node, string) {
 // justStarted reports whether a service has started, and became ready less than delay ago. The report
 // has the agent's time, which may be wrong, so the assignment's time bounds the answer.
 func justStarted(n *v1.Node, a *v1.Assignment, delay time.Duration, now time.Time) bool {
-	if record.Claim(n, a.GetService()).GetTask() {
+	if node.Claim(n, a.GetService()).GetTask() {
 		return false // no balancer leads to it
 	}
-	ready := now.Sub(record.Report(n, a.GetService()).GetChangeTime().AsTime())
-	return record.Ready(n, a.GetService()) && ready >= 0 && ready < delay && now.Sub(a.GetChangeTime().AsTime()) < record.StartDeadline+delay
+	ready := now.Sub(node.Report(n, a.GetService()).GetChangeTime().AsTime())
+	return health.Working(n, a.GetService()) && ready >= 0 && ready < delay && now.Sub(a.GetChangeTime().AsTime()) < node.StartDeadline+delay
 }
 
 // restoresService reports whether a move gives clients a node that they lack.

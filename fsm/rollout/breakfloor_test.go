@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -84,7 +84,7 @@ func TestARepairBreaksNoFloorWhateverIsAccepted(t *testing.T) {
 
 // mustDrain starts a drain that no wave contained.
 func (c *cluster) mustDrain(id, service string) {
-	a := record.Assignment(c.node(id), service)
+	a := node.Assignment(c.node(id), service)
 	a.Wanted, a.ChangeTime, a.Revision = v1.Wanted_WANTED_DRAINING, stamp(c.now), c.rev
 	c.report(c.node(id), service, v1.ServiceState_SERVICE_STATE_DRAINING)
 	c.updateFloors()

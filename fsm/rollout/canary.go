@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -72,7 +73,7 @@ func (w *wave) canaryFails() *v1.Reason {
 				return health.Why(h.Node, t.service)
 			}
 			if t.serves() && t.phase != ready && w.failedTooLong(t) {
-				return record.Failing(h.Node, t.assignment)
+				return node.Failing(h.Node, t.assignment)
 			}
 		}
 	}
@@ -87,7 +88,7 @@ func (w *wave) failedTooLong(t *task) bool {
 	if startTimedOut || record.Lost(n, t.service, w.policy, w.Now) {
 		return true
 	}
-	overdue := w.Now.Sub(health.CheckFailedAt(t.assignment)) >= w.policy.GetDownAfter().AsDuration()
+	overdue := w.Now.Sub(node.CheckFailedAt(t.assignment)) >= w.policy.GetDownAfter().AsDuration()
 	return overdue && w.peers().FailsAlone(n, t.service, w.Nodes)
 }
 

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -203,7 +204,7 @@ func (c *cluster) joined(can *v1.Canary, moves []*v1.Move) *v1.Canary {
 func (c *cluster) do(moves []*v1.Move) {
 	for _, m := range moves {
 		n := c.node(m.Node)
-		a := record.Assignment(n, m.Service)
+		a := node.Assignment(n, m.Service)
 		touched := false
 		switch m.Action {
 		case v1.Action_ACTION_START:
@@ -223,7 +224,7 @@ func (c *cluster) do(moves []*v1.Move) {
 		case v1.Action_ACTION_DRAIN:
 			a.DrainTimeout = durationpb.New(c.drainOf(n))
 			a.Wanted, a.ChangeTime, a.Revision = v1.Wanted_WANTED_DRAINING, stamp(c.now), c.rev
-			if record.Ready(n, m.Service) || reported(n, m.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
+			if node.CountsForFloor(n, m.Service) || reported(n, m.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
 				c.report(n, m.Service, v1.ServiceState_SERVICE_STATE_DRAINING)
 			}
 		case v1.Action_ACTION_UNDRAIN:
@@ -238,7 +239,7 @@ func (c *cluster) do(moves []*v1.Move) {
 			touched = true
 			n.Assignments = slices.DeleteFunc(n.Assignments, func(a *v1.Assignment) bool { return a.Service == m.Service })
 			c.report(n, m.Service, v1.ServiceState_SERVICE_STATE_STOPPED)
-			record.Report(n, m.Service).QueuedMessages = nil
+			node.Report(n, m.Service).QueuedMessages = nil
 		}
 		if touched {
 			c.restart(n, m.Service)
@@ -261,7 +262,7 @@ func (c *cluster) drainOf(n *v1.Node) time.Duration {
 func (c *cluster) begin(n *v1.Node, m *v1.Move) {
 	c.repairs[instance{n.Id, m.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 	for _, a := range n.Assignments {
-		sibling := record.RestartDaemon(record.Claim(n, m.Service)) != "" && record.RestartDaemon(record.Claim(n, a.Service)) == record.RestartDaemon(record.Claim(n, m.Service))
+		sibling := record.RestartDaemon(node.Claim(n, m.Service)) != "" && record.RestartDaemon(node.Claim(n, a.Service)) == record.RestartDaemon(node.Claim(n, m.Service))
 		if sibling && a.Service != m.Service && reported(n, a.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
 			c.repairs[instance{n.Id, a.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 		}
@@ -318,12 +319,12 @@ func (c *cluster) settle(pick func() bool) bool {
 					continue
 				}
 				c.report(n, a.Service, v1.ServiceState_SERVICE_STATE_SERVING)
-			case a.Wanted == v1.Wanted_WANTED_DRAINING && (state == v1.ServiceState_SERVICE_STATE_DRAINING || record.Report(n, a.Service).GetQueuedMessages() > 0):
+			case a.Wanted == v1.Wanted_WANTED_DRAINING && (state == v1.ServiceState_SERVICE_STATE_DRAINING || node.Report(n, a.Service).GetQueuedMessages() > 0):
 				if !pick() {
 					continue
 				}
 				c.report(n, a.Service, v1.ServiceState_SERVICE_STATE_DRAINED)
-				record.Report(n, a.Service).QueuedMessages = nil
+				node.Report(n, a.Service).QueuedMessages = nil
 			default:
 				continue
 			}

@@ -4,9 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/internal/health"
-	"roster/internal/onlynode"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -97,10 +96,10 @@ func (f *facts) refusalFor(hold health.Hold, t *task) *refusal {
 // operator's drain that accepts no outage.
 func (f *facts) keepLast(hold health.Hold, t *task) *refusal {
 	store, least := hold.Group.Store, f.floors[t.service]
-	if store == record.Local || least == nil {
+	if store == node.Local || least == nil {
 		return nil
 	}
-	inStore := func(o *task) bool { return record.Store(o.host.Node, o.service) == store }
+	inStore := func(o *task) bool { return node.Store(o.host.Node, o.service) == store }
 	needsNode := slices.ContainsFunc(f.wanted[t.service], inStore) || f.standsInAlone(t)
 	if store != "" && least.GetFloor() > 0 && needsNode {
 		return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(v1.Action_ACTION_DRAIN), "service", t.service, "node", t.host.GetId(),
@@ -112,7 +111,7 @@ func (f *facts) keepLast(hold health.Hold, t *task) *refusal {
 		return nil
 	}
 	optional := store == "" && least.GetTarget() == 0
-	if optional || onlynode.MayLeave(hold.Group, least, f.Nodes, onlynode.Drained) {
+	if optional || health.OnlyNodeMayLeave(hold.Group, least, f.Nodes, node.HasDrain) {
 		return nil
 	}
 	return &refusal{why: hold.Why}
@@ -124,7 +123,7 @@ func (f *facts) keepsClients(t *task) bool {
 	if t.host.operatorDrains {
 		return f.floors[t.service] != nil
 	}
-	mailboxes := record.MailboxesOf(t.host.Node, t.service)
+	mailboxes := health.GroupOf(t.host.Node, t.service)
 	return f.standsInAlone(t) ||
 		slices.ContainsFunc(f.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && mailboxes.MayBeOn(o.host.Node) })
 }
@@ -137,7 +136,7 @@ func (f *facts) standsInAlone(t *task) bool {
 		return false
 	}
 	return slices.ContainsFunc(f.hosts, func(h *host) bool {
-		return h.operatorDrains && record.Store(h.Node, t.service) == record.Store(t.host.Node, t.service)
+		return h.operatorDrains && node.Store(h.Node, t.service) == node.Store(t.host.Node, t.service)
 	}) &&
 		!slices.ContainsFunc(f.tasks, func(o *task) bool { return o.service == t.service && o.wantedHere() && o.pool == pool.GetName() })
 }

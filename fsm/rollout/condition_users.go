@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -17,8 +18,8 @@ func opensEveryUser(w *wave) rule[change] {
 	return rule[change]{check: func(c change) *refusal {
 		n, pool := c.task.host.Node, slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, c.task.pool)
 		unreported := n.GetInstance() != "" && len(n.GetReports()) == 0 // its daemon may be a Dovecot
-		mayOpen := unreported || record.HasUsers(n, c.task.service)
-		if c.kind != v1.Action_ACTION_START || !usergroup.On(pool.GetUsers()) || !mayOpen || usergroup.On(record.Users(n).GetGrouping()) {
+		mayOpen := unreported || node.HasUsers(n, c.task.service)
+		if c.kind != v1.Action_ACTION_START || !usergroup.On(pool.GetUsers()) || !mayOpen || usergroup.On(node.Users(n).GetGrouping()) {
 			return nil
 		}
 		return &refusal{why: reasons.New(reasons.UsersNotBegun, "service", c.task.service, "node", n.GetId()), temporary: true}

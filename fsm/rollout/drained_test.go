@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -152,7 +152,7 @@ func TestAProposalTakesAccountOfADrainThatNeedsNoApproval(t *testing.T) {
 func TestAServiceWhoseCheckFailsIsDrainedBeforeItStops(t *testing.T) {
 	c := pairOf(t)
 	c.noFailures = false
-	record.Report(c.node("node-1"), "imap").CheckFailed = true
+	node.Report(c.node("node-1"), "imap").CheckFailed = true
 	c.now = c.now.Add(time.Hour)
 	c.drained("node-1", 0)
 	c.stepToward(targetOf("mail: node-2 -", "web: node-3"), "drain imap node-1")
@@ -161,7 +161,7 @@ func TestAServiceWhoseCheckFailsIsDrainedBeforeItStops(t *testing.T) {
 func TestTheLastNodeOfAStoreWaitsForItsReplacement(t *testing.T) {
 	nodes := nodesOf(4)
 	for i, n := range nodes {
-		record.Claim(n, "imap").Storage = []string{"a", "a", "b", "b"}[i]
+		node.Claim(n, "imap").Storage = []string{"a", "a", "b", "b"}[i]
 	}
 	c := running(t, nodes, topologyOf(only(count("a", 1, "imap"), "node-1"), only(count("b", 2, "imap"), "node-3", "node-4")))
 	// Store b loses a node, so the service has more ready nodes than it will need.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/fsm/record"
 	"roster/fsm/safemode"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -20,7 +20,7 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 	c.noFailures = false
 	var serving []*v1.Node
 	for _, n := range c.nodes {
-		if record.Ready(n, "imap") {
+		if node.CountsForFloor(n, "imap") {
 			serving = append(serving, n)
 		}
 	}
@@ -28,8 +28,8 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 		if len(serving) > 0 {
 			n := serving[0]
 			serving = serving[1:]
-			record.Report(n, "imap").CheckFailed = true
-			record.Assignment(n, "imap").UnreadyTime = stamp(c.now)
+			node.Report(n, "imap").CheckFailed = true
+			node.Assignment(n, "imap").UnreadyTime = stamp(c.now)
 		}
 		c.updateFloors()
 		view := safemode.View{Nodes: c.nodes, Silent: func(string) bool { return false }, Now: c.now, SafeMode: c.restraints.SafeMode, Policy: c.top.Policy}
@@ -107,8 +107,8 @@ func TestOneWaveDoesNotTipTheHalfWithSeveralDrains(t *testing.T) {
 func TestNodesThatHangDoNotReplaceTheLastOneThatAnswers(t *testing.T) {
 	c := withSick(t, "node-1", "node-2", "node-3", "node-4")
 	for _, id := range []string{"node-2", "node-3", "node-4"} {
-		record.Report(c.node(id), "imap").State = v1.ServiceState_SERVICE_STATE_FAILING
-		record.Assignment(c.node(id), "imap").ChangeTime = stamp(c.now.Add(-StartDeadline))
+		node.Report(c.node(id), "imap").State = v1.ServiceState_SERVICE_STATE_FAILING
+		node.Assignment(c.node(id), "imap").ChangeTime = stamp(c.now.Add(-StartDeadline))
 	}
 	c.drained("node-1", time.Hour)
 	c.node("node-1").Settings.Drain.AllowStop = new(false)
@@ -125,22 +125,22 @@ func TestANodeWhoseCheckMayBeWrongStaysUntilAnotherIsReady(t *testing.T) {
 	if step := c.expect(""); step.Waiting[0].GetCode() != reasons.SickNodesNeedIt {
 		t.Errorf("it waits for %v", step.Waiting)
 	}
-	record.Report(c.node("node-2"), "imap").CheckFailed = false
+	node.Report(c.node("node-2"), "imap").CheckFailed = false
 	c.expect("drain imap node-1")
 }
 
 func TestASickNodeKeepsItsServiceUntilItsRepairIsApproved(t *testing.T) {
 	c := pairOf(t)
 	c.noFailures, c.top.Policy.Repair = false, v1.Automation_AUTOMATION_APPROVE
-	record.Report(c.node("node-1"), "imap").CheckFailed = true
+	node.Report(c.node("node-1"), "imap").CheckFailed = true
 	mustHold(t, c.stepToward(moved, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
 }
 
 func TestAllStartsForASlotThatOneServiceHasCostAreARepair(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("mail", 1, "imap", "jmap")))
 	c.noFailures, c.top.Policy.Repair = false, v1.Automation_AUTOMATION_APPROVE
-	record.Report(c.node("node-1"), "jmap").CheckFailed = true
-	record.Assignment(c.node("node-1"), "jmap").UnreadyTime = stamp(c.now)
+	node.Report(c.node("node-1"), "jmap").CheckFailed = true
+	node.Assignment(c.node("node-1"), "jmap").UnreadyTime = stamp(c.now)
 	c.updateFloors()
 	c.now = c.now.Add(time.Hour)
 	for range 2 { // after the first wave, imap is a stand-in on node-1
@@ -152,7 +152,7 @@ func TestAllStartsForASlotThatOneServiceHasCostAreARepair(t *testing.T) {
 func withStores(stores ...string) []*v1.Node {
 	nodes := nodesOf(len(stores))
 	for i, store := range stores {
-		record.Claim(nodes[i], "imap").Storage = store
+		node.Claim(nodes[i], "imap").Storage = store
 	}
 	return nodes
 }

@@ -8,7 +8,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -78,7 +78,7 @@ func (c *cluster) randomEvent(t *rapid.T) {
 	case 8:
 		service := rapid.SampledFrom(five).Draw(t, "service")
 		c.broken[instance{n.Id, service}] = !c.broken[instance{n.Id, service}]
-		if record.Assignment(n, service) != nil {
+		if node.Assignment(n, service) != nil {
 			c.report(n, service, v1.ServiceState_SERVICE_STATE_FAILING)
 		}
 	case 9:
@@ -227,7 +227,7 @@ func TestARepairNeverWaits(t *testing.T) {
 				for _, other := range c.nodes {
 					drains = drains || other.Settings.GetDrain() != nil
 				}
-				if record.Assignment(n, l.Service) == nil && n.State == v1.NodeState_NODE_STATE_UP && !drains && n.Mode != v1.AgentMode_AGENT_MODE_OBSERVE && n.HostFreeze == "" {
+				if node.Assignment(n, l.Service) == nil && n.State == v1.NodeState_NODE_STATE_UP && !drains && n.Mode != v1.AgentMode_AGENT_MODE_OBSERVE && n.HostFreeze == "" {
 					missing[instance{l.Node, l.Service}] = true
 				}
 			}

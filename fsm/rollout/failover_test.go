@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -101,7 +102,7 @@ func TestAStandInBeginsWithoutASlotAndIsARepair(t *testing.T) {
 	if m := step.Moves[0]; !m.StandIn || m.Pool != "mail" || reasons.Text(m.Reason) != "it has room" {
 		t.Errorf("%v", m)
 	}
-	if a := record.Assignment(c.node("node-3"), "jmap"); a.StandIn || a.Pool != "web" {
+	if a := node.Assignment(c.node("node-3"), "jmap"); a.StandIn || a.Pool != "web" {
 		t.Errorf("its own slot became %v", a)
 	}
 	c.finish()
@@ -154,11 +155,11 @@ func TestAStandInGoesBackOnlyWhenAsManyAreReadyWithoutIt(t *testing.T) {
 	mustWaitFor(t, c.stepToward(whole, ""), "SERVICE_STAYS node=node-3 service=imap (SERVICE_READY_RECENTLY node=node-1 service=imap")
 	c.now = c.now.Add(time.Minute - 1)
 	c.stepToward(whole, "")
-	record.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(time.Hour)) // the agent's clock is ahead
+	node.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(time.Hour)) // the agent's clock is ahead
 	c.stepToward(whole, "drain imap node-3")
 	c.stepToward(withStandIn, "undrain imap node-3")
 	c.finish()
-	record.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(-time.Minute))
+	node.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(-time.Minute))
 	c.stepToward(whole, "drain imap node-3")
 }
 
@@ -256,13 +257,13 @@ func TestAStandInBecomesTheMemberWithoutBeingTouched(t *testing.T) {
 	c.now = c.now.Add(5 * time.Minute)
 	step := c.stepToward(moved, "change_pool imap node-4")
 	mustCause(t, step, repair)
-	if step.Moves[0].StandIn || !record.Ready(c.node("node-4"), "imap") {
+	if step.Moves[0].StandIn || !node.CountsForFloor(c.node("node-4"), "imap") {
 		t.Errorf("%v", step.Moves[0])
 	}
 	// Then the record of the failed node loses the slot.
 	step = c.stepToward(moved, "change_pool imap node-1")
 	mustCause(t, step, repair)
-	if a := record.Assignment(c.node("node-1"), "imap"); !a.StandIn || a.Pool != "mail" {
+	if a := node.Assignment(c.node("node-1"), "imap"); !a.StandIn || a.Pool != "mail" {
 		t.Errorf("%v", a)
 	}
 	// The node comes back and keeps serving imap. It is drained after it has been
@@ -300,7 +301,7 @@ func TestAStartThatGotStuckAndWasGivenElsewhereIsStopped(t *testing.T) {
 	c.broken[instance{"node-3", "imap"}] = true
 	c.stepToward(withStandIn, "start imap node-3")
 	c.report(c.node("node-3"), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
-	record.Report(c.node("node-3"), "imap").Detail = "address in use"
+	node.Report(c.node("node-3"), "imap").Detail = "address in use"
 	elsewhere := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4")
 	c.now = c.now.Add(StartDeadline)
 	mustWaitFor(t, c.stepToward(withStandIn, ""), "SERVICE_FAILS node=node-3 service=imap (QUOTED text=address in use)")
@@ -336,22 +337,22 @@ func TestAServiceThatCrashesAndIsStartedAgainAndAgainIsNotWaitedFor(t *testing.T
 	c := pairOf(t)
 	n := c.node("node-1")
 	crashed := c.now
-	record.Assignment(n, "imap").UnreadyTime = stamp(crashed)
+	node.Assignment(n, "imap").UnreadyTime = stamp(crashed)
 	for c.now.Before(crashed.Add(time.Minute)) {
 		c.report(n, "imap", v1.ServiceState_SERVICE_STATE_STARTING)
-		record.Report(n, "imap").ChangeTime = stamp(c.now)
+		node.Report(n, "imap").ChangeTime = stamp(c.now)
 		want, late := starting, !c.now.Before(crashed.Add(10*time.Second))
 		if late {
 			want = stuck
 		}
-		if got := phaseOf(n, record.Assignment(n, "imap"), record.Report(n, "imap"), c.top.Policy, c.now); got != want || record.Lost(n, "imap", c.top.Policy, c.now) != late {
+		if got := phaseOf(n, node.Assignment(n, "imap"), node.Report(n, "imap"), c.top.Policy, c.now); got != want || record.Lost(n, "imap", c.top.Policy, c.now) != late {
 			t.Fatalf("%s after the crash its phase is %d, want %d", c.now.Sub(crashed), got, want)
 		}
 		c.now = c.now.Add(time.Second)
 	}
 	mustWaitFor(t, c.stepToward(withStandIn, "start imap node-3"), "SERVICE_NOT_READY node=node-1 service=imap since=2030-")
-	record.Assignment(n, "imap").RestartTime = stamp(c.now)
-	if got := phaseOf(n, record.Assignment(n, "imap"), record.Report(n, "imap"), c.top.Policy, c.now.Add(StartDeadline-1)); got != starting {
+	node.Assignment(n, "imap").RestartTime = stamp(c.now)
+	if got := phaseOf(n, node.Assignment(n, "imap"), node.Report(n, "imap"), c.top.Policy, c.now.Add(StartDeadline-1)); got != starting {
 		t.Error("what Roster restarts is not waited for")
 	}
 }

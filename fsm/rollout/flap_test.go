@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -54,7 +55,7 @@ func TestANodeThatFlapsForTenMinutesBringsOneStandInAndOneReturn(t *testing.T) {
 		}
 		second()
 	}
-	if got := record.Assignment(c.node("node-4"), "imap"); got == nil || c.node("node-1").Flaps != 30 {
+	if got := node.Assignment(c.node("node-4"), "imap"); got == nil || c.node("node-1").Flaps != 30 {
 		t.Fatalf("after ten minutes, it has no stand-in: %v, flaps %d", got, c.node("node-1").Flaps)
 	}
 	back := c.now

@@ -4,6 +4,7 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,5 +34,5 @@ func (f *facts) stillOpen(t *task) bool {
 		return false
 	}
 	_, failedBefore := record.BackoffUntil(n, t.service, f.Now)
-	return record.Runs(n, t.service) && !failedBefore && !health.Of(n, t.service).Sick
+	return node.StillRuns(n, t.service) && !failedBefore && !health.Of(n, t.service).Sick
 }

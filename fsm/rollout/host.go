@@ -6,7 +6,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -50,7 +50,7 @@ func newHosts(v View, slots, standIns map[string]map[string]string) ([]*host, []
 func newHost(v View, n *v1.Node, slots, standIns map[string]string) *host {
 	h := &host{
 		Node: n, heard: v.Heard == nil || v.Heard(n.GetId()), startsBlocked: eligible.OperatorOrStateBlocks(n),
-		live: record.Live(n), operatorDrains: n.GetSettings().GetDrain() != nil, ordered: slices.Contains(v.Restraints.Ordered, n.GetId()),
+		live: node.Live(n), operatorDrains: n.GetSettings().GetDrain() != nil, ordered: slices.Contains(v.Restraints.Ordered, n.GetId()),
 	}
 	tasks := make([]task, 0, max(len(n.GetAssignments()), len(slots)+len(standIns)))
 	for _, a := range n.GetAssignments() {
@@ -67,11 +67,11 @@ func newHost(v View, n *v1.Node, slots, standIns map[string]string) *host {
 	for i := range tasks {
 		t := &tasks[i]
 		h.tasks[i] = t
-		t.host, t.pool, t.report = h, slots[t.service], record.Report(n, t.service)
+		t.host, t.pool, t.report = h, slots[t.service], node.Report(n, t.service)
 		if t.pool == "" && standIns[t.service] != "" {
 			t.pool, t.standIn = standIns[t.service], true
 		}
-		t.daemon, t.overlaps = record.ReplacedDaemon(record.Claim(n, t.service))
+		t.daemon, t.overlaps = node.ReplacedDaemon(node.Claim(n, t.service))
 		t.phase = phaseOf(n, t.assignment, t.report, v.Topology.GetPolicy(), v.Now)
 	}
 	slices.SortFunc(h.tasks, func(x, y *task) int { return cmp.Compare(x.service, y.service) })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -65,7 +66,7 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 			since := a.ChangeTime.AsTime()
 			over := reported(n, a.Service) != v1.ServiceState_SERVICE_STATE_DRAINING || !c.now.Before(since.Add(a.DrainTimeout.AsDuration()+StopGrace))
 			// Moves do not wait for a queue once the sessions have ended.
-			queued := over && record.Report(n, a.Service).GetQueuedMessages() > 0
+			queued := over && node.Report(n, a.Service).GetQueuedMessages() > 0
 			leaving := a.Wanted == v1.Wanted_WANTED_DRAINING && !queued && !still[n.Id][a.Service] && !(started[a.Pool] && over)
 			if c.startsWithoutRepair(n, a) || leaving {
 				if movingBefore[a.Pool] == nil {
@@ -79,7 +80,7 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 }
 
 func (c *cluster) startsWithoutRepair(n *v1.Node, a *v1.Assignment) bool {
-	starting := a.Wanted == v1.Wanted_WANTED_SERVING && !record.Ready(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(time.Minute))
+	starting := a.Wanted == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(time.Minute))
 	repairs := c.repairs[instance{n.Id, a.Service}] || a.StandIn && !c.hasDrainedSlot(a.Pool, a.Service)
 	return starting && !repairs
 }
@@ -88,7 +89,7 @@ func (c *cluster) startsWithoutRepair(n *v1.Node, a *v1.Assignment) bool {
 // each stand-in is a repair, also one that began for a drain.
 func (c *cluster) hasDrainedSlot(pool, service string) bool {
 	return slices.ContainsFunc(c.nodes, func(n *v1.Node) bool {
-		a := record.Assignment(n, service)
+		a := node.Assignment(n, service)
 		return n.Settings.GetDrain() != nil && a.GetPool() == pool && !a.GetStandIn()
 	})
 }
@@ -105,17 +106,17 @@ func (c *cluster) countedAsMoving() map[string]map[string]bool {
 	}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
-			group := record.RestartDaemon(record.Claim(n, a.Service))
+			group := record.RestartDaemon(node.Claim(n, a.Service))
 			if a.Wanted != v1.Wanted_WANTED_DRAINING || group == "" {
 				continue
 			}
 			for _, b := range n.Assignments {
-				if group == record.RestartDaemon(record.Claim(n, b.Service)) {
+				if group == record.RestartDaemon(node.Claim(n, b.Service)) {
 					add(b.Pool, n.Id)
 				}
 			}
 			for service, pool := range wanted[n.Id] {
-				if group == record.RestartDaemon(record.Claim(n, service)) {
+				if group == record.RestartDaemon(node.Claim(n, service)) {
 					add(pool, n.Id)
 				}
 			}

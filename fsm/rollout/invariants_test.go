@@ -8,6 +8,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,7 +18,7 @@ func (c *cluster) checkMoves(v View, moves []*v1.Move) {
 	c.t.Helper()
 	for _, m := range moves {
 		n := c.node(m.Node)
-		a := record.Assignment(n, m.Service)
+		a := node.Assignment(n, m.Service)
 		if m.Reason.GetCode() == "" {
 			c.t.Fatalf("%v has no reason", m)
 		}
@@ -36,8 +37,8 @@ func (c *cluster) checkMoves(v View, moves []*v1.Move) {
 			if !v.Heard(m.Node) {
 				c.t.Fatalf("%v: the node was not heard", m)
 			}
-			timedOut := !record.Ready(n, m.Service) && !c.now.Before(a.ChangeTime.AsTime().Add(StartDeadline))
-			if left := record.Report(n, m.Service).GetQueuedMessages(); m.Action == v1.Action_ACTION_STOP && left > 0 {
+			timedOut := !node.CountsForFloor(n, m.Service) && !c.now.Before(a.ChangeTime.AsTime().Add(StartDeadline))
+			if left := node.Report(n, m.Service).GetQueuedMessages(); m.Action == v1.Action_ACTION_STOP && left > 0 {
 				c.t.Fatalf("%v: %d messages are left behind", m, left)
 			}
 			if m.Action == v1.Action_ACTION_STOP && a.Wanted != v1.Wanted_WANTED_DRAINING && !timedOut {
@@ -61,7 +62,7 @@ func (c *cluster) checkSuccessors(v View, moves []*v1.Move) {
 		}
 	}
 	for _, m := range moves {
-		if m.Action == v1.Action_ACTION_DRAIN && record.Ready(c.node(m.Node), m.Service) {
+		if m.Action == v1.Action_ACTION_DRAIN && node.CountsForFloor(c.node(m.Node), m.Service) {
 			drained[m.Service]++
 		}
 	}
@@ -88,17 +89,17 @@ func (c *cluster) checkDrains(step Step) {
 	c.t.Helper()
 	for _, m := range step.Moves {
 		n := c.node(m.Node)
-		begins := m.Action == v1.Action_ACTION_START && record.Assignment(n, m.Service) == nil
+		begins := m.Action == v1.Action_ACTION_START && node.Assignment(n, m.Service) == nil
 		if m.Cause == repair || step.BelowFloor || !begins && m.Action != v1.Action_ACTION_STOP {
 			continue
 		}
 		for _, a := range n.Assignments {
-			of, same := record.Claim(n, m.Service), record.Claim(n, a.Service)
+			of, same := node.Claim(n, m.Service), node.Claim(n, a.Service)
 			exchanged := of.ChangeMode == v1.ChangeMode_CHANGE_MODE_RESTART || of.ChangeMode == v1.ChangeMode_CHANGE_MODE_OVERLAP
 			drains := a.Wanted == v1.Wanted_WANTED_DRAINING && reported(n, a.Service) == v1.ServiceState_SERVICE_STATE_DRAINING && c.now.Before(sessionsEnd(n, a))
 			for _, other := range step.Moves {
 				here := other.Node == m.Node && other.Service == a.Service
-				drains = drains && !(here && other.Action == v1.Action_ACTION_UNDRAIN) || here && other.Action == v1.Action_ACTION_DRAIN && record.Ready(n, a.Service)
+				drains = drains && !(here && other.Action == v1.Action_ACTION_UNDRAIN) || here && other.Action == v1.Action_ACTION_DRAIN && node.CountsForFloor(n, a.Service)
 			}
 			if exchanged && of.Daemon == same.Daemon && a.Service != m.Service && drains {
 				c.t.Fatalf("%s ends the sessions of %s, which drains\n%s", write([]*v1.Move{m}), a.Service, c.story())
@@ -117,7 +118,7 @@ func (c *cluster) story() string {
 		fmt.Fprintf(&b, "%s %s heard %v settings %v\n", n.Id, n.State, !c.unheard[n.Id], n.Settings)
 		for _, a := range n.Assignments {
 			fmt.Fprintf(&b, "    %s of %s (stand-in %v): %s since %s, %s, group %q\n",
-				a.Service, a.Pool, a.StandIn, a.Wanted, a.ChangeTime.AsTime().Sub(noon), reported(n, a.Service), record.RestartDaemon(record.Claim(n, a.Service)))
+				a.Service, a.Pool, a.StandIn, a.Wanted, a.ChangeTime.AsTime().Sub(noon), reported(n, a.Service), record.RestartDaemon(node.Claim(n, a.Service)))
 		}
 	}
 	for _, s := range c.view().Target.Slots {
@@ -152,7 +153,7 @@ func (c *cluster) checkRestraints(v View, step Step) {
 	}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
-			if a.Wanted == v1.Wanted_WANTED_SERVING && !record.Ready(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(StartDeadline)) && n.State != v1.NodeState_NODE_STATE_DOWN {
+			if a.Wanted == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(StartDeadline)) && n.State != v1.NodeState_NODE_STATE_DOWN {
 				c.expectReady(coming, n, a.Service)
 			}
 		}

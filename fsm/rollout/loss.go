@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 )
 
 // poolService identifies a service of a pool.
@@ -49,7 +50,7 @@ func (f *facts) losses() map[poolService]loss {
 // services of that slot that work too.
 func (f *facts) vacate(lost map[poolService]loss, failed *task) {
 	// A repair of a start that failed would carry a held rollout to one more node.
-	if f.Restraints.HoldsOrder() && !record.WasReady(failed.host.Node, failed.service) {
+	if f.Restraints.HoldsOrder() && !node.WasReady(failed.host.Node, failed.service) {
 		return
 	}
 	pool := failed.assignment.GetPool()

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -385,7 +385,7 @@ func TestTheBoundOfADrainIsTheAssignmentsOwn(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("imap", 2, "imap")))
 	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-1")))
 	c.expect("drain imap node-2")
-	record.Assignment(c.node("node-2"), "imap").DrainTimeout = durationpb.New(time.Hour)
+	node.Assignment(c.node("node-2"), "imap").DrainTimeout = durationpb.New(time.Hour)
 	c.now = c.now.Add(time.Hour)
 	mustWaitFor(t, c.expect(""), "SERVICE_DRAINING node=node-2 service=imap until=2030-01-01T13:00:00Z")
 }

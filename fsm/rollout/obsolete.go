@@ -1,7 +1,7 @@
 package rollout
 
 import (
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -23,7 +23,7 @@ func (v View) Obsolete(a *v1.Approval) bool {
 			return false
 		}
 		slot, standIn := wanted[m.GetNode()][m.GetService()], standIns[m.GetNode()][m.GetService()]
-		have := record.Assignment(n, m.GetService())
+		have := node.Assignment(n, m.GetService())
 		switch m.GetAction() {
 		case v1.Action_ACTION_DRAIN, v1.Action_ACTION_STOP:
 			if have != nil && slot == "" && standIn == "" {

@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
 // StartDeadline is how long a rollout waits for a service to start or restart.
 // After that, the rest of the rollout continues without it.
-const StartDeadline = record.StartDeadline
+const StartDeadline = node.StartDeadline
 
 // StopGrace is how long a rollout waits after a drain timed out for the agent to
 // report that no session is left. After that, the service is stopped. Queued
@@ -50,15 +50,15 @@ func phaseOf(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Polic
 	switch {
 	case a == nil:
 		return absent
-	case !record.Live(n):
+	case !node.Live(n):
 		return nodeDown
 	case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
 		return drainPhase(n, a, r, now)
-	case health.Serves(r):
+	case node.Serves(r):
 		return ready
 	case health.Runs(r):
 		return stuck // its start has ended, so no move need wait for it
-	case record.MayStillStart(n, a, r, policy, now):
+	case node.MayStillStart(n, a, r, policy, now):
 		return starting
 	}
 	return stuck

@@ -8,7 +8,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -20,7 +20,7 @@ func (s *simulation) daemonRestarts(moves []*v1.Move) []*v1.DaemonRestart {
 	touched, moved := map[at][]string{}, map[at][]string{}
 	for _, m := range moves {
 		n := s.node(m.GetNode())
-		daemon, _ := record.ReplacedDaemon(record.Claim(n, m.GetService()))
+		daemon, _ := node.ReplacedDaemon(node.Claim(n, m.GetService()))
 		key := at{n.GetId(), daemon}
 		moved[key] = append(moved[key], m.GetService())
 		touched[key] = append(touched[key], effect.SessionsEndedBy(n, m.GetService(), m.GetAction())...)
@@ -34,7 +34,7 @@ func (s *simulation) daemonRestarts(moves []*v1.Move) []*v1.DaemonRestart {
 		slices.Sort(services)
 		r := &v1.DaemonRestart{Node: key.node, Daemon: key.daemon, Services: slices.Compact(services)}
 		n := s.node(key.node)
-		_, r.Overlap = record.ReplacedDaemon(record.Claim(n, r.GetServices()[0]))
+		_, r.Overlap = node.ReplacedDaemon(node.Claim(n, r.GetServices()[0]))
 		if sessions, counted := sessionsOf(n, r.GetServices()); counted {
 			r.Sessions = proto.Uint32(sessions)
 		}
@@ -50,7 +50,7 @@ func (s *simulation) daemonRestarts(moves []*v1.Move) []*v1.DaemonRestart {
 // false if the agent counted none of them.
 func sessionsOf(n *v1.Node, services []string) (sum uint32, counted bool) {
 	for _, service := range services {
-		if r := record.Report(n, service); r != nil && r.Sessions != nil {
+		if r := node.Report(n, service); r != nil && r.Sessions != nil {
 			sum, counted = sum+r.GetSessions(), true
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -127,7 +128,7 @@ func (s *simulation) settle() bool {
 		after := n
 		for _, a := range n.GetAssignments() {
 			state := v1.ServiceState_SERVICE_STATE_SERVING
-			switch phaseOf(n, a, record.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
+			switch phaseOf(n, a, node.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
 				longest, start = max(longest, StartDeadline), ExpectedStart
 			case draining:
@@ -140,7 +141,7 @@ func (s *simulation) settle() bool {
 				continue
 			}
 			if after == n {
-				after, changed = record.Copy(n), true
+				after, changed = node.Copy(n), true
 				after.ReportedGeneration = after.GetGeneration()
 			}
 			after.Reports = record.Assume(after, a.GetService(), state, s.since)

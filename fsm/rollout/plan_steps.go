@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,10 +46,10 @@ func (s *simulation) addSteps(m *v1.Move) {
 		m.Steps = slices.Concat([]*v1.Reason{stepStart}, restarts, []*v1.Reason{stepReady})
 		m.Timeout, m.Revert = durationpb.New(StartDeadline), revertLateStart
 	case v1.Action_ACTION_DRAIN:
-		drain := effect.Assignment(n, record.Assignment(n, m.GetService()), m, s.view.when())
+		drain := effect.Assignment(n, node.Assignment(n, m.GetService()), m, s.view.when())
 		bound := drain.GetDrainDelay().AsDuration() + drain.GetDrainTimeout().AsDuration()
 		m.Steps = []*v1.Reason{stepNoNewSessions, reasons.New(reasons.StepSessionsEnd, "timeout", reasons.Duration(bound)), stepStopsLater}
-		if record.Claim(n, m.GetService()).GetTask() {
+		if node.Claim(n, m.GetService()).GetTask() {
 			m.Steps = []*v1.Reason{reasons.New(reasons.StepSessionsEnd, "timeout", reasons.Duration(bound), "task", reasons.Flag(true)), stepStopsLater}
 		}
 		m.Timeout, m.Revert = durationpb.New(bound), revertDrain

@@ -3,8 +3,8 @@ package rollout
 import (
 	"time"
 
-	"roster/fsm/record"
 	"roster/internal/mail/service"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -18,14 +18,14 @@ const (
 // ExpectedDrain estimates how long a drain takes, from the sessions that its node has now. A client
 // keeps a long session open until the drain ends it.
 func ExpectedDrain(n *v1.Node, drain *v1.Assignment) time.Duration {
-	r, sessions := record.Report(n, drain.GetService()), drain.GetDrainTimeout().AsDuration()
+	r, sessions := node.Report(n, drain.GetService()), drain.GetDrainTimeout().AsDuration()
 	switch traits := service.Of(drain.GetService()); {
-	case record.IsUnknown(r, v1.Observed_OBSERVED_SESSIONS):
+	case node.IsUnknown(r, v1.Observed_OBSERVED_SESSIONS):
 	case r != nil && r.Sessions != nil && r.GetSessions() == 0:
 		sessions = 0
 	case drain.GetDrainIdle() != nil:
 		sessions = min(sessions, drain.GetDrainIdle().AsDuration()+expectedShortSessions)
-	case !traits.Long || traits.Known && traits.Confirms || record.Claim(n, drain.GetService()).GetTask():
+	case !traits.Long || traits.Known && traits.Confirms || node.Claim(n, drain.GetService()).GetTask():
 		sessions = min(sessions, expectedShortSessions)
 	}
 	return drain.GetDrainDelay().AsDuration() + sessions + time.Second

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,7 +34,7 @@ func anyNodes(t *rapid.T, least, most int, g groups) []*v1.Node {
 		n := newNode(fmt.Sprintf("node-%d", i+1), rapid.SampledFrom([]string{"a1", "a2", "b1"}).Draw(t, "zone"))
 		for _, c := range n.Claims.Services {
 			if c.Name == local && rapid.Bool().Draw(t, "holds") {
-				c.Storage = record.Local
+				c.Storage = node.Local
 			}
 			if g == oneGroup || g == someGroup && rapid.Bool().Draw(t, "grouped") {
 				c.ChangeMode, c.Daemon = mode, "g"
@@ -209,7 +209,7 @@ func TestNoCommandBreaksAFloorWhateverFails(t *testing.T) {
 				c.broken[instance{n.Id, service}] = !c.broken[instance{n.Id, service}]
 			case 6:
 				service := rapid.SampledFrom(five).Draw(t, "service")
-				if record.Assignment(n, service) != nil {
+				if node.Assignment(n, service) != nil {
 					c.report(n, service, rapid.SampledFrom([]v1.ServiceState{
 						v1.ServiceState_SERVICE_STATE_FAILING, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_STARTING,
 					}).Draw(t, "report"))
@@ -267,7 +267,7 @@ func TestWhatIsNotRefusedBreaksNoFloorAndWhatIsRefusedWould(t *testing.T) {
 		for range rapid.IntRange(1, 8).Draw(t, "moves") {
 			n, service := rapid.SampledFrom(c.nodes).Draw(t, "node"), rapid.SampledFrom(five).Draw(t, "service")
 			action := v1.Action_ACTION_START
-			if record.Assignment(n, service) != nil {
+			if node.Assignment(n, service) != nil {
 				action = rapid.SampledFrom([]v1.Action{v1.Action_ACTION_DRAIN, v1.Action_ACTION_STOP, v1.Action_ACTION_START, v1.Action_ACTION_UNDRAIN}).Draw(t, "action")
 			}
 			if !named[instance{n.Id, service}] {

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"roster/fsm/effect"
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -62,12 +62,12 @@ func stopReason(t *task) *v1.Reason {
 func phaseReason(t *task, now time.Time) *v1.Reason {
 	closes := effect.DrainCloses(t.host.Node, t.assignment)
 	messages := reasons.NumberOrEmpty(t.report.GetQueuedMessages())
-	isTask := record.Claim(t.host.Node, t.service).GetTask()
+	isTask := node.Claim(t.host.Node, t.service).GetTask()
 	switch {
 	case t.phase == starting:
 		return t.is(reasons.ServiceStarting)
 	case t.phase == stuck:
-		return record.Failing(t.host.Node, t.assignment)
+		return node.Failing(t.host.Node, t.assignment)
 	case t.phase == drained:
 		return t.is(reasons.ServiceDrained)
 	case t.phase == queued:

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -59,14 +59,14 @@ func TestReadyIsWantedServingReportedServingAndLive(t *testing.T) {
 		n.State = tc.state
 		n.Assignments = []*v1.Assignment{{Service: "imap", Wanted: tc.wanted}}
 		n.Reports = []*v1.ServiceReport{{Service: "imap", State: tc.report}}
-		if got := record.Ready(n, "imap"); got != tc.ready {
+		if got := node.CountsForFloor(n, "imap"); got != tc.ready {
 			t.Errorf("%v: ready is %v", tc, got)
 		}
-		if record.Ready(n, "jmap") {
+		if node.CountsForFloor(n, "jmap") {
 			t.Errorf("%v: jmap is ready without an assignment", tc)
 		}
 	}
-	if record.Ready(nil, "imap") {
+	if node.CountsForFloor(nil, "imap") {
 		t.Errorf("no node is ready")
 	}
 }
@@ -122,7 +122,7 @@ func TestARestartTakesTheWholeGroup(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			c := running(t, tc.nodes, topologyOf(count("imap", 1, "imap", "webdav")))
 			if tc.move.Action == v1.Action_ACTION_STOP {
-				record.Assignment(c.node("node-1"), "webdav").Wanted = v1.Wanted_WANTED_DRAINING
+				node.Assignment(c.node("node-1"), "webdav").Wanted = v1.Wanted_WANTED_DRAINING
 			}
 			got := ""
 			for _, r := range refuse(c.nodes, floorOf("imap", 1), []*v1.Move{tc.move}) {

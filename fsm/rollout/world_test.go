@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -23,9 +23,9 @@ func (c *cluster) unfixed() []string {
 		}
 		eligible, coming := false, false
 		for _, n := range c.nodes {
-			a := record.Assignment(n, service)
+			a := node.Assignment(n, service)
 			up := n.State == v1.NodeState_NODE_STATE_UP && n.Settings.GetDrain() == nil
-			coming = coming || up && a != nil && !record.Ready(n, service)
+			coming = coming || up && a != nil && !node.CountsForFloor(n, service)
 			eligible = eligible || up && a == nil
 		}
 		if eligible && !coming {

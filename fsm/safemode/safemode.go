@@ -16,7 +16,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/topology"
 	"roster/internal/health"
-	"roster/internal/unplaced"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -113,7 +113,7 @@ func (v View) recent() []*v1.Node {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1.Node) bool {
 		// The last report of a drained node may still have sessions, if its host went off first.
 		drained := n.GetSettings().GetDrain() != nil && len(n.GetAssignments()) == 0
-		if drained || unplaced.Node(n) {
+		if drained || node.WhollyUnplaced(n) {
 			return true
 		}
 		if v.Silent(n.GetId()) {

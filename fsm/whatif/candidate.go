@@ -10,7 +10,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -186,7 +186,7 @@ func (m *fixer) newPools(outside string, like *v1.Pool) []candidate {
 func (m *fixer) servingNodes(services []string) map[string]*v1.Node {
 	servers := map[string]*v1.Node{}
 	for _, n := range m.s.nodes {
-		if slices.ContainsFunc(services, func(s string) bool { return record.Ready(n, s) }) {
+		if slices.ContainsFunc(services, func(s string) bool { return health.Working(n, s) }) {
 			servers[n.GetId()] = n
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -146,8 +147,8 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 			fmt.Fprint(b, "\x02", claim.GetName(), is.Outlook, is.Doubtful, is.Cause)
 		}
 	}
-	if u := record.Users(n); u != nil {
-		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), record.GuardFault(n, v1.Grouping_GROUPING_BY_NAME), n.GetHostMembers())
+	if u := node.Users(n); u != nil {
+		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), health.GuardFault(n, v1.Grouping_GROUPING_BY_NAME).String(), n.GetHostMembers())
 		for _, id := range r.unfenced {
 			passed, tested := u.GetFenceTests()[id]
 			fmt.Fprint(b, id == n.GetId(), passed, tested)
@@ -155,7 +156,7 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	}
 	fmt.Fprint(b, n.GetUserGroups() > 0)
 	if len(r.domains) > 0 {
-		fmt.Fprint(b, record.SenderRefused(n, r.domains) != nil, record.SenderUnknown(n, r.domains), record.SenderUnchecked(n, r.domains))
+		fmt.Fprint(b, health.SenderRefused(n, r.domains) != nil, record.SenderUnknown(n, r.domains), record.SenderUnchecked(n, r.domains))
 	}
 }
 
@@ -163,11 +164,11 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 func (r *rules) set(b *strings.Builder, n *v1.Node) {
 	for _, a := range n.GetAssignments() {
 		fmt.Fprint(b, "\x01", a.GetService(), "\x00", a.GetPool(), "\x00", a.GetStandIn(), a.GetWanted())
-		report := record.Report(n, a.GetService())
+		report := node.Report(n, a.GetService())
 		since := report.GetChangeTime().AsTime()
 		// Once a service has been ready for long enough, its start time does not
 		// matter.
-		if record.Ready(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.policy.GetReturnAfter().AsDuration())) {
+		if node.CountsForFloor(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.policy.GetReturnAfter().AsDuration())) {
 			continue
 		}
 		fmt.Fprint(b, "\x00", health.FlagsOf(report), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())

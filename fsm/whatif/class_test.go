@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -46,7 +46,7 @@ services:
 			n.Claims.Services[0].ChangeMode, n.Claims.Services[0].Daemon = v1.ChangeMode_CHANGE_MODE_RESTART, "g"
 		}},
 		{"a service that never stops", true, func(n *v1.Node) { n.Claims.Services[0].NeverStop = true }},
-		{"where data lives", true, func(n *v1.Node) { n.Claims.Services[0].Storage = record.Local }},
+		{"where data lives", true, func(n *v1.Node) { n.Claims.Services[0].Storage = node.Local }},
 		{"data that it holds", true, func(n *v1.Node) { n.LocalData = []string{"imap"} }},
 		{"a cordon", true, func(n *v1.Node) { n.Settings = &v1.NodeSettings{Cordoned: true} }},
 		{"a drain", true, func(n *v1.Node) { n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}} }},

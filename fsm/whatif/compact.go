@@ -9,7 +9,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +29,7 @@ func (c *Cluster) compact() *Cluster {
 	claims, reports, assignments := interned[*v1.NodeClaims]{}, interned[*v1.ServiceReport]{}, interned[*v1.Assignment]{}
 	records, names := make([]v1.Node, len(c.Nodes)), map[string]string{}
 	for i, old := range compacted.Nodes {
-		n, rest := &records[i], record.Copy(old)
+		n, rest := &records[i], node.Copy(old)
 		rest.Claims, rest.Reports, rest.Assignments = nil, nil, nil
 		proto.Merge(n, rest)
 		n.Id = strings.Clone(n.GetId())
@@ -44,7 +44,7 @@ func (c *Cluster) compact() *Cluster {
 			n.Reports = append(n.Reports, reports.get(r))
 		}
 		for _, a := range old.GetAssignments() {
-			a = record.CopyAssignment(a)
+			a = node.CopyAssignment(a)
 			a.Node = ""
 			n.Assignments = append(n.Assignments, assignments.get(a))
 		}

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/mail/background"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -63,8 +64,8 @@ func (c *Cluster) filledByActivation(effective *v1.Topology, now *placement.Targ
 	}
 	waiting := map[string]bool{}
 	for _, n := range c.Nodes {
-		isOtherWork := func(service string) bool { return !background.Is(record.Claim(n, service)) }
-		doesTheWork := record.Observes(n) && !slices.ContainsFunc(lacking, isOtherWork)
+		isOtherWork := func(service string) bool { return !background.Is(node.Claim(n, service)) }
+		doesTheWork := node.Observes(n) && !slices.ContainsFunc(lacking, isOtherWork)
 		if doesTheWork || len(record.UnplacedServices(n)) > 0 {
 			waiting[n.GetId()] = true
 		}
@@ -99,7 +100,7 @@ func (c *Cluster) StopsMuch(effective *v1.Topology, target *placement.Target) bo
 func (c *Cluster) Stopped(effective *v1.Topology, target *placement.Target) (stopped, serving int) {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
 	for _, n := range c.Nodes {
-		if record.Observes(n) {
+		if node.Observes(n) {
 			continue
 		}
 		for _, a := range n.GetAssignments() {
@@ -129,7 +130,7 @@ func (c *Cluster) StoppedBy(activated string) (services []string) {
 		return nil // nothing can be placed, so nothing is moved
 	}
 	stopped := stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated])
-	onlyMoves := func(service string) bool { return background.Is(record.Claim(c.Nodes[at], service)) }
+	onlyMoves := func(service string) bool { return background.Is(node.Claim(c.Nodes[at], service)) }
 	return slices.DeleteFunc(slice.Map(stopped, (*v1.Assignment).GetService), onlyMoves)
 }
 

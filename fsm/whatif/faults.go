@@ -3,8 +3,8 @@ package whatif
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -18,7 +18,7 @@ func (s *lossAnalysis) faulty(service string) []*v1.Node {
 		return nil
 	}
 	return slice.Filter(s.nodes, func(n *v1.Node) bool {
-		canRun := record.Live(n) && record.Claim(n, service) != nil
+		canRun := node.Live(n) && node.Claim(n, service) != nil
 		return canRun && health.Of(n, service).Outlook != health.Good && !s.reliable.includes(n, service)
 	})
 }

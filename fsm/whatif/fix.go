@@ -10,6 +10,8 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -95,7 +97,7 @@ func (m *fixer) refusedSender(g *lossGroup) []*v1.Reason {
 func (m *fixer) down(g *lossGroup, keys []int) (ids []string) {
 	for i, n := range m.s.nodes {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN && !slices.Contains(g.nodes, i) && slices.ContainsFunc(keys, func(key int) bool {
-			return record.Claim(n, m.s.c.Floors[m.s.keys[key]].GetService()) != nil
+			return node.Claim(n, m.s.c.Floors[m.s.keys[key]].GetService()) != nil
 		}) {
 			ids = append(ids, n.GetId())
 		}
@@ -117,7 +119,7 @@ func (m *fixer) silentMembers(g *lossGroup) []*v1.Reason {
 
 // storeFixes returns the fixes for mailboxes that no node would serve. Those on a node's disk need a shared
 // store. A shared store needs another node.
-func storeFixes(gone []record.Mailboxes) (fixes []*v1.Reason) {
+func storeFixes(gone []health.Group) (fixes []*v1.Reason) {
 	services := map[string][]string{}
 	for _, m := range gone {
 		services[m.Store] = append(services[m.Store], m.Service)
@@ -125,7 +127,7 @@ func storeFixes(gone []record.Mailboxes) (fixes []*v1.Reason) {
 	for _, store := range slices.Sorted(maps.Keys(services)) {
 		slices.Sort(services[store])
 		fix := reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services[store])))
-		if store != record.Local {
+		if store != node.Local {
 			fix.Args["store"] = store
 		}
 		fixes = append(fixes, fix)

@@ -11,9 +11,9 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -128,11 +128,11 @@ func peersWith(t *testing.T, give signalCase, nodes int) *Cluster {
 	before := c.Nodes[0]
 	b, a := proto.CloneOf(before), proto.CloneOf(c.Nodes[1])
 	c.Nodes[0], c.Nodes[1] = b, a
-	record.Report(a, sending).Certificate = v1.Validity_VALIDITY_VALID
-	record.Report(a, sending).Signals = []*v1.Signal{
+	node.Report(a, sending).Certificate = v1.Validity_VALIDITY_VALID
+	node.Report(a, sending).Signals = []*v1.Signal{
 		{Name: health.Works, Value: health.True, Passed: true, Config: "a", KnownFailureTime: timestamppb.New(c.Now)},
 	}
-	r := record.Report(b, sending)
+	r := node.Report(b, sending)
 	r.ChangeTime = timestamppb.New(c.Now)
 	give(b, r)
 	health.Complete(r, b, func() health.Passes { return health.FindPasses(c.Nodes) })
@@ -166,7 +166,7 @@ func ask(t *testing.T, give signalCase) (got answers) {
 	later := peersWith(t, give, 3).later(time.Hour)
 	got.replaced = targetOf(t, later, later.Topology).Wanted(later.Topology)["n-3"] != nil
 	endsSessions := slices.ContainsFunc(c.Traffic(nil).Refused(b, later.Now), (*v1.RefusedService).GetEndSessions)
-	if record.Live(b) && endsSessions != got.replaced {
+	if node.Live(b) && endsSessions != got.replaced {
 		t.Errorf("its sessions end: %v", endsSessions)
 	}
 

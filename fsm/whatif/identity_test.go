@@ -10,6 +10,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -108,7 +109,7 @@ func TestAnExpiredCertificateIsTheLastChoice(t *testing.T) {
 	for expired, want := range []string{"n-2", "n-3", "n-4", "n-2"} {
 		c := offline(t, pools, []byte(fourNodes))
 		for i := 1; i <= expired; i++ {
-			c.Nodes[i] = record.Copy(c.Nodes[i])
+			c.Nodes[i] = node.Copy(c.Nodes[i])
 			c.Nodes[i].Reports = record.With(c.Nodes[i].GetReports(), &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, Certificate: v1.Validity_VALIDITY_EXPIRED})
 		}
 		if got := standIn(t, c); got != want {

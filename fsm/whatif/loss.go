@@ -6,7 +6,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,7 +20,7 @@ type lossAnalysis struct {
 	serves   [][]int  // by node: indexes of the floors for which the node is ready
 	ready    []uint32 // by floor, before anything is lost
 	reliable reliable
-	served   map[record.Mailboxes]int
+	served   map[health.Group]int
 	// shared has the servers that several nodes claim; serversOf is their serversByNode.
 	shared    floor.Shared
 	serversOf map[string][]int
@@ -198,7 +198,7 @@ func (s *lossAnalysis) harmless(lost []int) bool {
 }
 
 // gone lists the mailboxes that only the lost nodes serve now.
-func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
+func (s *lossAnalysis) gone(lost []int) []health.Group {
 	if len(s.served) == 0 {
 		return nil
 	}
@@ -206,7 +206,7 @@ func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
 		names := s.idsOf(lost)
 		return missing(s.served, s.remaining(names).served(without(s.c.Nodes, names)))
 	}
-	var gone []record.Mailboxes
+	var gone []health.Group
 	for m, count := range s.reliable.served(slice.Map(lost, s.node)) {
 		if count == s.served[m] {
 			gone = append(gone, m)

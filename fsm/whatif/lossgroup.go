@@ -6,7 +6,8 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,9 +22,9 @@ type lossGroup struct {
 	count      int    // number of losses in this group
 	alike      int    // number of losses that no rule distinguishes
 	outcome
-	atOnce, after []int              // floors that the loss breaks, see broken
-	gone          []record.Mailboxes // mailboxes that no node serves, even after failover
-	stranded      []*v1.Reason       // users that no fence frees
+	atOnce, after []int          // floors that the loss breaks, see broken
+	gone          []health.Group // mailboxes that no node serves, even after failover
+	stranded      []*v1.Reason   // users that no fence frees
 	fixes         []*v1.Reason
 	shortages     []*v1.Reason // why floors stay broken
 }
@@ -157,7 +158,7 @@ func (s *lossAnalysis) examineOne(g *lossGroup) {
 	g.shortages = s.shortages(after, g.after)
 	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
 		serves := s.reliable.served(after.Nodes)
-		g.gone = slices.DeleteFunc(g.gone, func(m record.Mailboxes) bool { return serves[m] > 0 })
+		g.gone = slices.DeleteFunc(g.gone, func(m health.Group) bool { return serves[m] > 0 })
 	}
 }
 
@@ -198,9 +199,9 @@ func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 	} else {
 		nodes = slice.Filter(s.nodes, func(n *v1.Node) bool { return slices.Contains(lost, n.GetId()) })
 	}
-	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m record.Mailboxes) bool { return m.Store == record.Local })
+	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m health.Group) bool { return m.Store == node.Local })
 	for m := range served(nodes) {
-		if m.Store == record.Local {
+		if m.Store == node.Local {
 			gone = append(gone, m)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/topology"
 	"roster/internal/health"
 	"roster/internal/mail/background"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -58,7 +59,7 @@ func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason)
 	}
 	add(reasons.NodeDown, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_DOWN })
 	add(reasons.CheckNeverPassed, func(n *v1.Node) bool {
-		return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return health.NeverPassed(r) && record.Ready(n, r.GetService()) })
+		return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return health.NeverPassed(r) && node.CountsForFloor(n, r.GetService()) })
 	})
 	return notices
 }
@@ -66,9 +67,9 @@ func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason)
 // senders returns the failed checks of senders. Without `domains`, it warns if a node without a slot
 // could begin to send.
 func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, record.Outbound)
+	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, node.Outbound)
 	if len(out.GetDomains()) > 0 {
-		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return health.RefusedSender(record.Sender(n), out.GetDomains()) != nil })
+		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return health.SenderRefused(n, out.GetDomains()) != nil })
 		if len(refused) > 0 {
 			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
 		}
@@ -78,7 +79,7 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 	} else if out != nil && len(out.GetRequires()) == 0 {
 		slots := target.Wanted(effective)
 		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool {
-			return slots[n.GetId()][record.Outbound] == "" && record.Claim(n, record.Outbound) != nil && record.Sender(n).GetRelayHost() == ""
+			return slots[n.GetId()][node.Outbound] == "" && node.Claim(n, node.Outbound) != nil && node.Sender(n).GetRelayHost() == ""
 		}) {
 			notices = append(notices, reasons.New(reasons.SendingMayMove))
 		}
@@ -92,7 +93,7 @@ func (c *Cluster) withoutDrainIdle(effective *v1.Topology) (notices []*v1.Reason
 	for _, s := range effective.GetServices() {
 		var old []string
 		for _, n := range c.Nodes {
-			if c.PlanningIndex > 0 && s.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) && record.Assignment(n, s.GetName()) != nil {
+			if c.PlanningIndex > 0 && s.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) && node.Assignment(n, s.GetName()) != nil {
 				old = append(old, n.GetId())
 			}
 		}
@@ -125,8 +126,8 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 		all := slices.SortedFunc(slices.Values(runs[service]), placement.Compare)
 		also := slice.Filter(all, func(node string) bool { return !wants(node, service) })
 		for _, own := range []bool{false, true} {
-			some := slice.Filter(also, func(node string) bool {
-				return record.Claim(slice.Find(c.Nodes, (*v1.Node).GetId, node), service).GetTask() == own
+			some := slice.Filter(also, func(id string) bool {
+				return node.Claim(slice.Find(c.Nodes, (*v1.Node).GetId, id), service).GetTask() == own
 			})
 			if len(some) > 0 && slices.Contains(placed, service) {
 				notices = append(notices, reasons.New(reasons.AlsoSends, "service", service, "nodes", reasons.List(some), "own", reasons.Flag(own)))
@@ -147,11 +148,11 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 // fixedTasks returns a notice for each placed background task that some Stalwart runs anyway.
 func (c *Cluster) fixedTasks(effective *v1.Topology) (notices []*v1.Reason) {
 	for _, name := range background.All() {
-		isOwn := func(n *v1.Node) bool { claim := record.Claim(n, name); return claim != nil && !claim.GetTask() }
+		isOwn := func(n *v1.Node) bool { claim := node.Claim(n, name); return claim != nil && !claim.GetTask() }
 		if !slices.Contains(topology.Placed(effective), name) || slices.ContainsFunc(c.Nodes, isOwn) {
 			continue
 		}
-		fixed := slice.Filter(c.Nodes, func(n *v1.Node) bool { return record.Claim(n, name) == nil && record.HasStalwart(n) })
+		fixed := slice.Filter(c.Nodes, func(n *v1.Node) bool { return node.Claim(n, name) == nil && record.HasStalwart(n) })
 		if len(fixed) > 0 {
 			notices = append(notices, reasons.New(reasons.AlsoRunsTask, "service", name, "nodes", reasons.List(slice.Map(fixed, (*v1.Node).GetId))))
 		}

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -25,7 +25,7 @@ var drawn = []string{"imap", "jmap", "webdav", "lmtp"}
 func drawNodes(t *rapid.T) []*v1.Node {
 	var nodes []*v1.Node
 	grouped, choosy := rapid.Bool().Draw(t, "grouped"), rapid.Bool().Draw(t, "choosy")
-	storage := rapid.SampledFrom([]string{"", "", "", record.Local, "files"}).Draw(t, "storage")
+	storage := rapid.SampledFrom([]string{"", "", "", node.Local, "files"}).Draw(t, "storage")
 	for i := range rapid.IntRange(1, 7).Draw(t, "nodes") {
 		region := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "region")
 		claims := &v1.NodeClaims{}

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -27,7 +27,7 @@ func (c *Cluster) reliable() reliable {
 	isWorse := func(n *v1.Node) bool {
 		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return health.Of(n, c.GetName()).Grade != health.Good })
 	}
-	allGood := !slices.ContainsFunc(slice.Filter(c.Nodes, record.Live), isWorse)
+	allGood := !slices.ContainsFunc(slice.Filter(c.Nodes, node.Live), isWorse)
 	return reliable{peers: health.Count(c.Nodes), floors: c.Floors, keys: c.floorKeys(), all: allGood}
 }
 
@@ -38,7 +38,7 @@ func (r reliable) without(nodes []*v1.Node) uncounted {
 		return out
 	}
 	for n, a := range health.Assigned(nodes) {
-		if record.Ready(n, a.GetService()) && !r.includes(n, a.GetService()) {
+		if node.CountsForFloor(n, a.GetService()) && !r.includes(n, a.GetService()) {
 			out.add(n, a.GetService())
 		}
 	}
@@ -61,7 +61,7 @@ func (r reliable) counts(nodes []*v1.Node) []uint32 {
 }
 
 // served is like the function served.
-func (r reliable) served(nodes []*v1.Node) map[record.Mailboxes]int {
+func (r reliable) served(nodes []*v1.Node) map[health.Group]int {
 	return r.without(nodes).servedByOthers(nodes)
 }
 

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -63,7 +64,7 @@ func (c *Cluster) refuseNew(effective *v1.Topology, kind error, faults, notices 
 // assigned returns the nodes with other assignments. Each map has their pools by node and service.
 func assigned(nodes []*v1.Node, wanted ...map[string]map[string]string) []*v1.Node {
 	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
-		n = record.Copy(n)
+		n = node.Copy(n)
 		n.Assignments = nil
 		for _, pools := range wanted {
 			for _, service := range slices.Sorted(maps.Keys(pools[n.GetId()])) {

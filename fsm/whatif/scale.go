@@ -10,7 +10,7 @@ import (
 	"roster/fsm/internal/poolsize"
 	"roster/fsm/internal/schema"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +28,7 @@ func (c *Cluster) SizesUnder(effective *v1.Topology) []*v1.PoolSize {
 func (c *Cluster) sizesForOrder(effective *v1.Topology) []*v1.PoolSize {
 	nodes := func() []*v1.Node { return c.Nodes }
 	return poolsize.ForOrder(c.Sizes, c.Topology, effective, c.Restraints.Open, nodes, func(n *v1.Node, p *v1.Pool) bool {
-		return schema.Number(c.Schema).Since(schema.Third) && record.SlotGone(n, p.GetServices(), c.Topology.GetPolicy(), c.Now)
+		return schema.Number(c.Schema).Since(schema.Third) && node.SlotGone(n, p.GetServices(), c.Topology.GetPolicy(), c.Now)
 	})
 }
 
@@ -84,7 +84,7 @@ func (r *Resizer) count(target *placement.Target) Resized {
 	}
 	for _, slot := range target.Slots {
 		p, n := pools[slot.GetPool()], r.nodes[slot.GetNode()]
-		if p.Capacity += uint64(n.GetCapacity()); record.Live(n) {
+		if p.Capacity += uint64(n.GetCapacity()); node.Live(n) {
 			p.Live++
 		}
 		pools[slot.GetPool()] = p

@@ -11,10 +11,10 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -77,15 +77,15 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 			want = maps.Clone(standIns[old.GetId()])
 			maps.Copy(want, wanted[old.GetId()]) // a slot overrides a stand-in
 		}
-		n := record.Copy(old)
+		n := node.Copy(old)
 		n.Assignments, n.Reports, n.Backoffs, n.ReturnTime, n.Flaps = nil, nil, nil, nil, 0
 		for _, service := range slices.Sorted(maps.Keys(want)) {
 			n.Assignments = append(n.Assignments, &v1.Assignment{
 				Service: service, Node: n.GetId(), Pool: want[service], StandIn: wanted[n.GetId()][service] == "",
 				Wanted: v1.Wanted_WANTED_SERVING, Revision: c.Revision,
 			})
-			if record.Live(n) {
-				n.Reports = append(n.Reports, health.Forecast(record.Report(old, service), service, v1.ServiceState_SERVICE_STATE_SERVING, long))
+			if node.Live(n) {
+				n.Reports = append(n.Reports, health.Forecast(node.Report(old, service), service, v1.ServiceState_SERVICE_STATE_SERVING, long))
 			}
 		}
 		for _, r := range old.GetReports() {

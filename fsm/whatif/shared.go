@@ -8,6 +8,7 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,7 +16,7 @@ import (
 // for them.
 func lostServers(shared floor.Shared, lost map[string]bool) floor.Shared {
 	return slices.DeleteFunc(slices.Clone(shared), func(server *floor.Server) bool {
-		return !slices.ContainsFunc(server.Nodes, func(n *v1.Node) bool { return lost[n.GetId()] && record.Ready(n, server.Service) })
+		return !slices.ContainsFunc(server.Nodes, func(n *v1.Node) bool { return lost[n.GetId()] && node.CountsForFloor(n, server.Service) })
 	})
 }
 
@@ -29,7 +30,7 @@ func (c *Cluster) withoutServers(servers floor.Shared, lost map[string]bool) *Cl
 			others[n.GetId()] = !lost[n.GetId()]
 		}
 		c = c.editNodes(others, func(n *v1.Node) {
-			if record.Ready(n, server.Service) {
+			if node.CountsForFloor(n, server.Service) {
 				n.Reports = record.With(n.GetReports(), &v1.ServiceReport{Service: server.Service, State: v1.ServiceState_SERVICE_STATE_FAILING, ChangeTime: now})
 				effect.Ready(n, server.Service, false, c.Now)
 			}

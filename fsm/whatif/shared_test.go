@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,7 +15,7 @@ func claiming(t *testing.T, file string, hosts ...string) *Cluster {
 	t.Helper()
 	nodes := topology.SampleNodes(len(hosts))
 	for i, n := range nodes {
-		record.Claim(n, "imap").Endpoints = []*v1.Endpoint{{Host: hosts[i], Port: 143}}
+		node.Claim(n, "imap").Endpoints = []*v1.Endpoint{{Host: hosts[i], Port: 143}}
 	}
 	c, err := Offline(nodes, parsed(t, file), midday)
 	if err != nil {
@@ -77,7 +77,7 @@ func TestARolloutDoesNotDrainAServerForItsCopy(t *testing.T) {
 
 func TestAnotherServerStandsInForAFloorThatACopyDoesNotMeet(t *testing.T) {
 	c := claiming(t, twoWithIMAP+"services: [{name: imap, floor: 2}]\n", "10.0.0.1", "10.0.0.2", "10.0.0.1", "10.0.0.4")
-	record.Claim(c.Nodes[1], "imap").Endpoints[0].Host = "10.0.0.1"
+	node.Claim(c.Nodes[1], "imap").Endpoints[0].Host = "10.0.0.1"
 	target, err := c.place(c.Topology)
 	if err != nil || len(target.StandIns) != 1 || target.StandIns[0].GetNode() != "node-4" {
 		t.Errorf("stand-ins are %v, %v", target.StandIns, err)

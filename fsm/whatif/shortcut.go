@@ -11,6 +11,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -60,7 +61,7 @@ func (c *Cluster) reached(target *placement.Target) (nodes []*v1.Node, certain b
 	nodes = slices.Clone(c.Nodes)
 	for i, n := range c.Nodes {
 		slots, standIns := wanted[n.GetId()], allStandIns[n.GetId()]
-		if !record.Live(n) {
+		if !node.Live(n) {
 			if !recordUnchanged(n, slots) {
 				return nil, false
 			}
@@ -94,7 +95,7 @@ func movesToTarget(n *v1.Node, slots, standIns map[string]string) (moves []*v1.M
 		if pool == "" {
 			pool, isStandIn = standIns[a.GetService()], true
 		}
-		if pool == "" || !record.Ready(n, a.GetService()) {
+		if pool == "" || !node.CountsForFloor(n, a.GetService()) {
 			return nil, false
 		}
 		if a.GetPool() != pool || a.GetStandIn() != isStandIn {
@@ -106,7 +107,7 @@ func movesToTarget(n *v1.Node, slots, standIns map[string]string) (moves []*v1.M
 	}
 	for isStandIn, wanted := range map[bool]map[string]string{false: slots, true: standIns} {
 		for service, pool := range wanted {
-			if record.Assignment(n, service) != nil || isStandIn && slots[service] != "" {
+			if node.Assignment(n, service) != nil || isStandIn && slots[service] != "" {
 				continue
 			}
 			if !startable(n, service) {

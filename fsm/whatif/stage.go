@@ -8,9 +8,9 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/safemode"
+	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -50,7 +50,7 @@ func (c *Cluster) editNodes(ids map[string]bool, edit func(*v1.Node)) *Cluster {
 	edited.Nodes = slices.Clone(c.Nodes)
 	for i, n := range c.Nodes {
 		if ids[n.GetId()] {
-			edited.Nodes[i] = record.Copy(n)
+			edited.Nodes[i] = node.Copy(n)
 			edit(edited.Nodes[i])
 		}
 	}

@@ -10,9 +10,8 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
-	"roster/internal/onlynode"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -90,11 +89,11 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 }
 
 // withoutGivenUp leaves out the mailboxes whose outage the topology accepts, and returns a note about them.
-func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool) (rest []record.Mailboxes, notes []*v1.Reason) {
+func withoutGivenUp(gone []health.Group, nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool) (rest []health.Group, notes []*v1.Reason) {
 	stops := func(n *v1.Node) bool { return stopping[n.GetId()] }
 	var services []string
 	for _, m := range gone {
-		if onlynode.MayLeave(health.Group(m), floors[m.Service], nodes, stops) {
+		if health.OnlyNodeMayLeave(m, floors[m.Service], nodes, stops) {
 			services = append(services, m.Service)
 		} else {
 			rest = append(rest, m)
@@ -109,13 +108,13 @@ func withoutGivenUp(gone []record.Mailboxes, nodes []*v1.Node, floors map[string
 
 // heldByHealth returns the mailboxes that would have no node, and the other reasons for which package
 // health holds the stopping nodes. lost has the shared servers that stop with them.
-func heldByHealth(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool, lost floor.Shared) (gone []record.Mailboxes, others []*v1.Reason) {
+func heldByHealth(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, stopping map[string]bool, lost floor.Shared) (gone []health.Group, others []*v1.Reason) {
 	cluster := health.Cluster{Nodes: nodes, Floors: floors, FloorsOf: floor.PartsAmong(floors).Keys}
 	cluster.MayHaveEnded = func(n *v1.Node, service string) bool {
 		return slices.ContainsFunc(lost, func(s *floor.Server) bool { return s.Service == service && slices.Contains(s.Nodes, n) })
 	}
 	for _, hold := range cluster.HoldsTogether(func(n *v1.Node) bool { return stopping[n.GetId()] }) {
-		m := record.Mailboxes(hold.Group)
+		m := hold.Group
 		switch hold.Kind {
 		case health.BelowFloor: // checkFloors has the counts
 		case health.LastOfStore:
@@ -160,7 +159,7 @@ const maxDoubts = 10
 // not rely on such a node either.
 func doubt(n *v1.Node) *v1.Reason {
 	switch {
-	case !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return record.Ready(n, a.GetService()) }):
+	case !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return node.CountsForFloor(n, a.GetService()) }):
 		return nil
 	case n.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
 		return eligible.NodeReason(eligible.Suspect, n)

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -153,7 +153,7 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 		of, want := map[string]uint32{}, true
 		for _, s := range services {
 			of[s] = rapid.Uint32Range(0, 4).Draw(t, "floor")
-			loses := len(ids) == 0 || slices.ContainsFunc(nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.Id) && record.Assignment(n, s) != nil })
+			loses := len(ids) == 0 || slices.ContainsFunc(nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.Id) && node.Assignment(n, s) != nil })
 			want = want && (left[s] >= int(of[s]) || !loses) && (left[s] > 0 || !served[s]) // a floor of 0 is below its target here
 		}
 		before := proto.CloneOf(&v1.ListNodesResponse{Nodes: nodes})
@@ -202,7 +202,7 @@ func TestASickNodeMayStopOnlyWithConsentWhileNoNodeIsReady(t *testing.T) {
 }
 
 func TestANodeWithAnUnknownStoreDoesNotLetTheLastNodeOfAStoreStop(t *testing.T) {
-	c := peersWith(t, func(b *v1.Node, _ *v1.ServiceReport) { record.Claim(b, sending).Storage = "main" }, 2)
+	c := peersWith(t, func(b *v1.Node, _ *v1.ServiceReport) { node.Claim(b, sending).Storage = "main" }, 2)
 	check, err := CheckStop(c.Nodes, c.Floors, []string{"n-1"}, false)
 	if err != nil || check.OK || check.Reasons[0].GetCode() != reasons.StoreNotServed {
 		t.Error(check, err)

@@ -6,19 +6,18 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
-	"roster/internal/onlynode"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // served returns how many nodes serve the mailboxes in each place.
-func served(nodes []*v1.Node) map[record.Mailboxes]int {
-	all := map[record.Mailboxes]int{}
+func served(nodes []*v1.Node) map[health.Group]int {
+	all := map[health.Group]int{}
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			if m := record.MailboxesOf(n, a.GetService()); m.Store != "" && record.Ready(n, a.GetService()) {
+			if m := health.GroupOf(n, a.GetService()); m.Store != "" && health.Working(n, a.GetService()) {
 				all[m]++
 			}
 		}
@@ -28,10 +27,10 @@ func served(nodes []*v1.Node) map[record.Mailboxes]int {
 
 // unreachable returns the reasons for mailboxes that no node serves any more. A service
 // with mailboxes on the disks of several nodes gets one reason.
-func unreachable(gone []record.Mailboxes) []*v1.Reason {
+func unreachable(gone []health.Group) []*v1.Reason {
 	nodes, stores := map[string][]string{}, map[string][]string{}
 	for _, m := range gone {
-		if m.Store == record.Local {
+		if m.Store == node.Local {
 			nodes[m.Service] = append(nodes[m.Service], m.Node)
 		} else {
 			stores[m.Service] = append(stores[m.Service], m.Store)
@@ -57,8 +56,8 @@ func byPlaces(code, name string, places map[string][]string) []*v1.Reason {
 }
 
 // missing lists the mailboxes that were served before but not after.
-func missing(before, after map[record.Mailboxes]int) []record.Mailboxes {
-	var gone []record.Mailboxes
+func missing(before, after map[health.Group]int) []health.Group {
+	var gone []health.Group
 	for m := range before {
 		if after[m] == 0 {
 			gone = append(gone, m)
@@ -71,7 +70,7 @@ func missing(before, after map[record.Mailboxes]int) []record.Mailboxes {
 // disk.
 func OnlyOn(n *v1.Node) []*v1.Reason {
 	gone := missing(served([]*v1.Node{n}), nil)
-	return unreachable(slices.DeleteFunc(gone, func(m record.Mailboxes) bool { return m.Store != record.Local }))
+	return unreachable(slices.DeleteFunc(gone, func(m health.Group) bool { return m.Store != node.Local }))
 }
 
 // AbandonedMailboxes lists the mailboxes that are served now, but that no node would serve
@@ -85,21 +84,21 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 // `floor: 0` allows.
 func (c *Cluster) abandonsWithoutConsent(effective *v1.Topology, target *placement.Target) bool {
 	floors := floor.Advance(nil, effective, nil, nil)
-	return slices.ContainsFunc(c.abandoned(effective, target), func(m record.Mailboxes) bool {
-		return !onlynode.MayLeave(health.Group(m), floors[m.Service], c.Nodes, onlynode.Drained)
+	return slices.ContainsFunc(c.abandoned(effective, target), func(m health.Group) bool {
+		return !health.OnlyNodeMayLeave(m, floors[m.Service], c.Nodes, node.HasDrain)
 	})
 }
 
-func (c *Cluster) abandoned(effective *v1.Topology, target *placement.Target) []record.Mailboxes {
+func (c *Cluster) abandoned(effective *v1.Topology, target *placement.Target) []health.Group {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
 	if !slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(stops(n, slots[n.GetId()], standIns[n.GetId()])) > 0 }) {
 		return nil
 	}
-	after := map[record.Mailboxes]int{}
+	after := map[health.Group]int{}
 	for _, n := range c.Nodes {
 		for _, set := range []map[string]string{slots[n.GetId()], standIns[n.GetId()]} {
 			for service := range set {
-				after[record.MailboxesOf(n, service)]++
+				after[health.GroupOf(n, service)]++
 			}
 		}
 	}
@@ -109,10 +108,10 @@ func (c *Cluster) abandoned(effective *v1.Topology, target *placement.Target) []
 // retainedMailboxes lists the local mailboxes on nodes that have no slot for the service.
 // The service stays there as a stand-in.
 func retainedMailboxes(target *placement.Target) []*v1.Reason {
-	var there []record.Mailboxes
+	var there []health.Group
 	for _, x := range target.StandIns {
 		if x.GetReason().GetCode() == reasons.StandInHasMailboxes {
-			there = append(there, record.Mailboxes{Service: x.GetService(), Store: record.Local, Node: x.GetNode()})
+			there = append(there, health.Group{Service: x.GetService(), Store: node.Local, Node: x.GetNode()})
 		}
 	}
 	return unreachable(there)
@@ -122,7 +121,7 @@ func retainedMailboxes(target *placement.Target) []*v1.Reason {
 func undelivered(lost []*v1.Node) []*v1.Reason {
 	var waiting []*v1.Reason
 	for _, n := range lost {
-		if queue := (record.Remaining{Queued: record.InUse(n).Queued}); !queue.None() {
+		if queue := (node.Remaining{Queued: node.InUse(n).Queued}); !queue.None() {
 			waiting = append(waiting, queue.Reason(n.GetId()))
 		}
 	}

@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,7 +28,7 @@ func storing(t *testing.T, src string, of func(n *v1.Node) string) *Cluster {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
-		record.Claim(n, "imap").Storage = of(n)
+		node.Claim(n, "imap").Storage = of(n)
 	}
 	c, err := Offline(nodes, topology.Effective(parsed(t, src)), midday)
 	if err != nil {
@@ -46,7 +46,7 @@ func parsed(t *testing.T, src string) *v1.Topology {
 	return top
 }
 
-func local(*v1.Node) string { return record.Local }
+func local(*v1.Node) string { return node.Local }
 
 func TestALossNamesTheMailboxesThatExistThereOnly(t *testing.T) {
 	c := storing(t, onDisks, local)
@@ -113,7 +113,7 @@ func TestAPlanNamesMailboxesThatExistOnSomeNodesOnlyAndLeavesThemThere(t *testin
 		}
 		for _, w := range plan.GetWaves() {
 			for _, m := range w.GetMoves() {
-				if row.of(c.Nodes[0]) == record.Local && !row.ends && m.GetAction() != v1.Action_ACTION_CHANGE_POOL {
+				if row.of(c.Nodes[0]) == node.Local && !row.ends && m.GetAction() != v1.Action_ACTION_CHANGE_POOL {
 					t.Errorf("%s: %v", name, m)
 				}
 			}
@@ -143,7 +143,7 @@ func TestANodeWithMailboxesIsStoppedOnlyWhereTheOperatorAllowsIt(t *testing.T) {
 func TestALossNamesItsServicesTogether(t *testing.T) {
 	const src = "name: one\npools: [{name: m, services: [imap, jmap], count: 1, nodes: [node-1]}]\n"
 	c := storing(t, src, local)
-	record.Claim(c.Nodes[0], "jmap").Storage = record.Local
+	node.Claim(c.Nodes[0], "jmap").Storage = node.Local
 	c, err := Offline(c.Nodes, c.Topology, midday)
 	if err != nil {
 		t.Fatal(err)
@@ -157,8 +157,8 @@ func TestALossNamesItsServicesTogether(t *testing.T) {
 func TestAPromiseIsNotKeptWhereMailboxesAreOnOneDisk(t *testing.T) {
 	const src = "name: promised\npools: [{name: m, services: [imap], count: 2, spread: [region]}]\nservices: [{name: imap, floor: 1}]\nsurvives: {nodes: 1}\n"
 	for store, want := range map[string]string{
-		"files":      "",
-		record.Local: "PROMISE_BROKEN count=1 more=1 promise=nodes (LOSS_NOT_SURVIVED nodes=node-1 (DATA_ON_NODES nodes=node-1 services=imap); FIX_STORAGE services=imap)",
+		"files":    "",
+		node.Local: "PROMISE_BROKEN count=1 more=1 promise=nodes (LOSS_NOT_SURVIVED nodes=node-1 (DATA_ON_NODES nodes=node-1 services=imap); FIX_STORAGE services=imap)",
 	} {
 		c := storing(t, src, func(*v1.Node) string { return store })
 		got, err := c.BrokenPromises(parsed(t, src))
@@ -229,7 +229,7 @@ pools:
 	}{
 		"a shared store":        {zero, "files", true},
 		"an unknown store":      {zero, "", true},
-		"local mailboxes":       {zero, record.Local, false},
+		"local mailboxes":       {zero, node.Local, false},
 		"one of two stores":     {"  - {name: other, services: [imap], nodes: [node-2], count: 1}\n" + zero, "files", false},
 		"a floor never reached": {"", "files", false},
 	} {

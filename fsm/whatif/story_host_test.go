@@ -11,7 +11,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -199,7 +199,7 @@ func (w *world) works(id, service string, well bool) {
 		return
 	}
 	w.broken[[2]string{id, service}] = true
-	if record.Ready(n, service) {
+	if node.CountsForFloor(n, service) {
 		w.report(n, service, v1.ServiceState_SERVICE_STATE_FAILING)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,8 +24,8 @@ pools:
 		c := storing(t, src, func(*v1.Node) string { return "" })
 		alwaysOn(c)
 		for _, n := range c.Nodes {
-			if record.Claim(n, "imap").Driver = "stalwart"; n.GetId() != "node-1" { // that one has an older agent
-				record.Claim(n, "smtp-outbound").Task = true
+			if node.Claim(n, "imap").Driver = "stalwart"; n.GetId() != "node-1" { // that one has an older agent
+				node.Claim(n, "smtp-outbound").Task = true
 				n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{Name: "indexing", Task: !own}, &v1.ServiceClaim{Name: "push", Task: !own})
 				slices.SortFunc(n.Claims.Services, func(a, b *v1.ServiceClaim) int { return strings.Compare(a.GetName(), b.GetName()) })
 			}
@@ -84,7 +84,7 @@ pools:
 	} {
 		cluster := storing(t, fmt.Sprintf(pools, 2, 1), func(*v1.Node) string { return "" })
 		for _, n := range cluster.Nodes {
-			record.Claim(n, "smtp-outbound").Task = c.isTask
+			node.Claim(n, "smtp-outbound").Task = c.isTask
 		}
 		plan, err := cluster.Plan(parsed(t, fmt.Sprintf(pools, c.senders, c.files)))
 		if got := reasons.Keys(plan.GetNotices()); err != nil || slices.Contains(got, reasons.PublishesSettings) != c.says {

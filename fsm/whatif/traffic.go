@@ -6,9 +6,9 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/internal/schema"
 	"roster/fsm/internal/traffic"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -55,8 +55,8 @@ func (c *Cluster) nodesWith(counts func(n *v1.Node, service string) bool) []*v1.
 		if !n.GetNeedsPool() {
 			return n
 		}
-		seen := record.Copy(n)
-		seen.Assignments = slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return !record.Unplaced(n, a.GetService()) || counts(n, a.GetService()) })
+		seen := node.Copy(n)
+		seen.Assignments = slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return !node.Unplaced(n, a.GetService()) || counts(n, a.GetService()) })
 		return seen
 	})
 }
@@ -64,7 +64,7 @@ func (c *Cluster) nodesWith(counts func(n *v1.Node, service string) bool) []*v1.
 // asksFor reports whether a topology asks for an unplaced service on this node, and not merely on some
 // node: a pool names the node, or takes all nodes. The latter waits until the service is known to work.
 func asksFor(effective *v1.Topology, n *v1.Node, service string) bool {
-	works := health.Runs(record.Report(n, service)) && health.Of(n, service).Outlook == health.Good
+	works := health.Runs(node.Report(n, service)) && health.Of(n, service).Outlook == health.Good
 	return slices.ContainsFunc(effective.GetPools(), func(p *v1.Pool) bool {
 		return slices.Contains(p.GetServices(), service) && (len(p.GetNodes()) > 0 || p.GetAll() && works) && eligible.Selects(p)(n)
 	})

@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,15 +47,15 @@ func (u uncounted) countOthers(nodes []*v1.Node, floors map[string]*storev1.Floo
 }
 
 // servedByOthers is like served.
-func (u uncounted) servedByOthers(nodes []*v1.Node) map[record.Mailboxes]int {
+func (u uncounted) servedByOthers(nodes []*v1.Node) map[health.Group]int {
 	all := served(nodes)
 	for service, ids := range u {
 		for _, n := range nodes {
 			if ids[n.GetId()] {
-				all[record.MailboxesOf(n, service)]--
+				all[health.GroupOf(n, service)]--
 			}
 		}
 	}
-	maps.DeleteFunc(all, func(_ record.Mailboxes, count int) bool { return count <= 0 })
+	maps.DeleteFunc(all, func(_ health.Group, count int) bool { return count <= 0 })
 	return all
 }

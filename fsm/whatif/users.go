@@ -7,6 +7,7 @@ import (
 	"roster/fsm/internal/users"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -73,7 +74,7 @@ func (c *Cluster) assumesFence() []*v1.Reason {
 // failedFenceTests returns the nodes for which some agent's test of the fence fails, sorted.
 func failedFenceTests(nodes []*v1.Node) (ids []string) {
 	for _, n := range nodes {
-		for id, passed := range record.Users(n).GetFenceTests() {
+		for id, passed := range node.Users(n).GetFenceTests() {
 			if !passed {
 				ids = append(ids, id)
 			}

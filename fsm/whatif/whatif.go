@@ -28,10 +28,10 @@ import (
 
 	"roster/fsm/canonical"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/internal/mail/taskreload"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -86,7 +86,7 @@ type Cluster struct {
 func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, error) {
 	c := &Cluster{Now: now, Nodes: make([]*v1.Node, len(nodes))}
 	for i, n := range nodes {
-		up := record.Copy(n)
+		up := node.Copy(n)
 		up.State, up.Mode, up.Generation, up.ReportedGeneration = v1.NodeState_NODE_STATE_UP, v1.AgentMode_AGENT_MODE_ACT, 1, 1
 		up.StateChangeTime, up.RegisterTime = timestamppb.New(now), timestamppb.New(now)
 		c.Nodes[i] = up

@@ -3,7 +3,6 @@ package conventions
 import (
 	"go/ast"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -11,18 +10,18 @@ import (
 var healthFlags = []string{
 	"CheckFailed", "GetCheckFailed", "CheckFailedLong", "GetCheckFailedLong", "GetGone", "PortClosed", "GetPortClosed",
 	"Unchecked", "GetUnchecked", "Observed_OBSERVED_HEALTH",
-	"health.Fails", "record.Fails", "record.FailsOrDrainsSick", "record.MayLoseClients", "record.CertificateRefused",
-	"record.Gone", "record.MayWork", "record.NeverPassed", "record.Proven", "record.WithSharedFailures", "record.ChecksFailSince",
+	"node.Fails", "node.CountsUnproven",
 }
 
 // frozenByApply are the packages whose rules belong to a released schema, so that they cannot follow
 // the table of signals.
-var frozenByApply = []string{"fsm", "fsm/effect", "fsm/record"}
+var frozenByApply = []string{"fsm", "fsm/effect"}
 
 func TestDecidersAskPackageHealth(t *testing.T) {
-	for _, s := range sources(t) {
+	for _, s := range product(t) {
 		decides := within(s.dir, "fsm") || within(s.dir, "server") || within(s.dir, "cmd")
-		if !decides || slices.Contains(frozenByApply, s.dir) || strings.HasSuffix(s.name, "_test.go") {
+		isReleased := slices.Contains(frozenByApply, s.dir) || s.dir == "fsm/record" && s.name == "deprecated.go"
+		if !decides || isReleased {
 			continue
 		}
 		for node := range ast.Preorder(s.file) {

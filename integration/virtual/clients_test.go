@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -129,7 +129,7 @@ func (w *world) weightOf(h *host, c judge.Client) int {
 
 // inPool reports whether an operator would list a host in a balancer: it acts, or a pool has taken it.
 func (w *world) inPool(h *host, service string) bool {
-	return !h.observes || record.Assignment(w.state().Node(h.ID), service).GetPool() != ""
+	return !h.observes || node.Assignment(w.state().Node(h.ID), service).GetPool() != ""
 }
 
 // weightInFile returns the weight of a server. HAProxy ignores an agent that does not answer.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -98,7 +98,7 @@ func (w *world) awaitMove(h *host) {
 				}
 			}
 		}
-		return record.RunningQueueMove(n) == nil
+		return node.RunningQueueMove(n) == nil
 	})
 }
 
@@ -130,7 +130,7 @@ func (w *world) followUnconfirmed(sentences []*v1.Reason) {
 		var stays, runs bool
 		w.locked(func() {
 			stays = slices.ContainsFunc(h.daemons, func(d *mailDaemon) bool { return slices.ContainsFunc(d.queue, named) })
-			runs = record.RunningQueueMove(w.state().Node(h.ID)) != nil
+			runs = node.RunningQueueMove(w.state().Node(h.ID)) != nil
 		})
 		if !stays || runs {
 			continue
@@ -150,7 +150,7 @@ func (w *world) followHeld() {
 	for _, h := range w.hosts {
 		n := w.state().Node(h.ID)
 		shown := slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool { return d.GetQueue().GetHeld() > 0 })
-		if shown && w.state().Cluster().GetSchema() < 3 && record.RunningQueueMove(n) == nil {
+		if shown && w.state().Cluster().GetSchema() < 3 && node.RunningQueueMove(n) == nil {
 			w.settleByHand(h, func(m queued) bool { return m.held })
 		}
 	}

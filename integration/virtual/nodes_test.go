@@ -5,8 +5,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -49,7 +49,7 @@ func (w *world) drain(s story.Step, h *host) {
 func (w *world) empty(h *host) bool {
 	return w.drainNode(h, 0) && w.await(w.ctx, drainsWithin, func() bool {
 		n := w.state().Node(h.ID)
-		if n == nil || !record.Drained(n) || n.GetState() != v1.NodeState_NODE_STATE_UP {
+		if n == nil || !node.Drained(n) || n.GetState() != v1.NodeState_NODE_STATE_UP {
 			return false
 		}
 		h.giveAway("host-called-empty")

@@ -8,6 +8,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -122,7 +123,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	w.observeOrders(&seen, h)
 	for _, d := range h.daemons {
-		seen.Services[d.service] = d.observe(record.Assignment(n, d.service).GetPool())
+		seen.Services[d.service] = d.observe(node.Assignment(n, d.service).GetPool())
 	}
 	look.Hosts[h.ID] = seen
 	if h.agent != nil {

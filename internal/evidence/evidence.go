@@ -13,8 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/internal/health"
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -53,7 +52,7 @@ type List []Item
 // List returns all evidence.
 func (r Reports) List() (all List) {
 	for _, n := range r.Nodes {
-		if lookup.Live(n) { // otherwise its reports are too old
+		if node.Live(n) { // otherwise its reports are too old
 			all = append(all, stalledQueues(n)...)
 		}
 	}
@@ -69,8 +68,8 @@ func (r Reports) List() (all List) {
 // contradicts reports whether a failure that was seen at some time is news: the service counts as
 // ready, and has not been started again since.
 func contradicts(n *v1.Node, service string, seen time.Time) bool {
-	ready := n.GetState() == v1.NodeState_NODE_STATE_UP && health.Serves(lookup.Report(n, service))
-	a := lookup.Assignment(n, service)
+	ready := n.GetState() == v1.NodeState_NODE_STATE_UP && node.Serves(node.Report(n, service))
+	a := node.Assignment(n, service)
 	return ready && ShouldServe(a) && !seen.Before(StartOf(a))
 }
 

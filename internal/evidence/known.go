@@ -3,7 +3,7 @@ package evidence
 import (
 	"slices"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,7 +33,7 @@ func (r Reports) notAwaited(v *v1.Verifier) (keys []string) {
 			continue
 		}
 		last := p.GetLast()
-		a := lookup.Assignment(r.Node(last.GetNode()), last.GetService())
+		a := node.Assignment(r.Node(last.GetNode()), last.GetService())
 		hadItsChance := ShouldServe(a) && v.GetRoundTime().AsTime().After(StartOf(a))
 		if hadItsChance || !AnyPathOf(v, last.GetService(), passes) {
 			keys = append(keys, PathKey("missed", v, p))

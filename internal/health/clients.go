@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,9 +34,9 @@ func (p Peers) Refuses(n *v1.Node, service string) bool {
 	switch {
 	case readCertificate(s).counts() && t.valid > 0:
 		return true // no doubt is left, so one valid certificate is enough
-	case !lookup.Live(n) || !Fails(s.report):
+	case !node.Live(n) || !node.Fails(s.report):
 		return false
-	case !WasReady(n, service):
+	case !node.WasReady(n, service):
 		return t.ready > 0 // it has no clients that could overload the others
 	}
 	return t.halfReady()
@@ -56,8 +56,8 @@ func FailsSince(a *v1.Assignment) *timestamppb.Timestamp {
 // later. Otherwise the whole store may be down, and the peers have yet to notice it. Peers without a
 // check, or with an older agent, cannot show that.
 func (p Peers) Confirmed(n *v1.Node, service string) bool {
-	t, since := p.of(n, service), FailsSince(lookup.Assignment(n, service))
-	r := lookup.Report(n, service)
+	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
+	r := node.Report(n, service)
 	if !r.GetCheckFailed() || since == nil {
 		return true
 	}
@@ -100,4 +100,6 @@ func (p Peers) SharedFaults(n *v1.Node) (services []string) {
 }
 
 // lostItsResult reports whether an entry is a check that has passed before, and gives no result now.
-func lostItsResult(s *v1.Signal) bool { return ofWorks(s) && s.GetPassed() && s.GetValue() == NoResult }
+func lostItsResult(s *v1.Signal) bool {
+	return node.OfWorks(s) && s.GetPassed() && s.GetValue() == NoResult
+}

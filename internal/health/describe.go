@@ -2,7 +2,7 @@ package health
 
 import (
 	"roster/internal/diagnosis"
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -13,7 +13,7 @@ import (
 func Describe(n *v1.Node, service string) *v1.ServiceHealth {
 	s := subjectOf(n, service)
 	h := s.health()
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: lookup.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
 	for i := range signals {
 		kind := &signals[i]
 		r, reported := kind.readFrom(s), Reported(s.report, kind.name)

@@ -3,7 +3,7 @@ package health
 import (
 	"iter"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,15 +15,15 @@ type Group struct {
 
 // GroupOf returns the group of a service on a node.
 func GroupOf(n *v1.Node, service string) Group {
-	return GroupAt(n.GetId(), service, lookup.Store(n, service))
+	return GroupAt(n.GetId(), service, node.Store(n, service))
 }
 
 // GroupAt returns the group of a service on a node with a store.
-func GroupAt(node, service, store string) Group {
-	if store != lookup.Local {
-		node = ""
+func GroupAt(id, service, store string) Group {
+	if store != node.Local {
+		id = ""
 	}
-	return Group{service, store, node}
+	return Group{service, store, id}
 }
 
 // MayBeIn reports whether the nodes of another group may reach the mailboxes of g.
@@ -31,11 +31,11 @@ func (g Group) MayBeIn(other Group) bool {
 	if g.Node != "" {
 		return g == other
 	}
-	return g.Service == other.Service && MayBeSameStore(g.Store, other.Store)
+	return g.Service == other.Service && node.MayBeSameStore(g.Store, other.Store)
 }
 
-// MayBeSameStore compares the names of two stores. An unknown store may be any store.
-func MayBeSameStore(a, b string) bool { return a == b || a == "" || b == "" }
+// MayBeOn reports whether a node may reach the mailboxes of g.
+func (g Group) MayBeOn(n *v1.Node) bool { return g.MayBeIn(GroupOf(n, g.Service)) }
 
 // Assigned yields each service that should serve, with its node. These nodes are the peers of their groups.
 func Assigned(nodes []*v1.Node) iter.Seq2[*v1.Node, *v1.Assignment] {
@@ -51,6 +51,6 @@ func Assigned(nodes []*v1.Node) iter.Seq2[*v1.Node, *v1.Assignment] {
 }
 
 func isPeer(n *v1.Node, a *v1.Assignment) bool {
-	lostSlot := !lookup.Live(n) && a.GetStandIn()
-	return a.GetWanted() == v1.Wanted_WANTED_SERVING && !lostSlot && !lookup.Unplaced(n, a.GetService())
+	lostSlot := !node.Live(n) && a.GetStandIn()
+	return a.GetWanted() == v1.Wanted_WANTED_SERVING && !lostSlot && !node.Unplaced(n, a.GetService())
 }

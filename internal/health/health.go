@@ -12,13 +12,16 @@
 //	did the change work?   Peers.Expected for a canary, and work.go for a maintenance
 //	is a loss survived?    Peers.Reliable
 //
+// [Working] is the plain question whether clients can use a service. The rules that Apply has frozen, such
+// as whether a service counts for a floor, are in package node.
+//
 // The package is pure, and must not know pools, moves or who asks. Begin reading at [Of].
 package health
 
 import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -85,7 +88,7 @@ type subject struct {
 }
 
 func subjectOf(n *v1.Node, service string) subject {
-	return subject{n, service, lookup.Report(n, service), lookup.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING}
+	return subject{n, service, node.Report(n, service), node.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING}
 }
 
 func (s subject) health() Health {

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	storev1 "roster/proto/roster/store/v1"
@@ -106,7 +107,7 @@ func TestACheckCountsOnceItHasPassedInTheGroup(t *testing.T) {
 		r := nodes[0].GetReports()[0]
 		r.Signals[0].PassedElsewhere = true // only members may say that
 		Complete(r, nodes[0], func() Passes { return FindPasses(nodes) })
-		if got := Of(nodes[0], "imap").Grade; got != want || Serves(r) != (want == Unknown) {
+		if got := Of(nodes[0], "imap").Grade; got != want || node.Serves(r) != (want == Unknown) {
 			t.Errorf("beside %s: %v with %v", other, got, r)
 		}
 		if passes := FindPasses(nodes[:1]); len(passes.ever) > 0 {

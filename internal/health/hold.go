@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -90,7 +90,7 @@ func (d *Departure) remainingFor(g Group) (sum remaining) {
 // lastSick reports whether no other sick node is as likely to work as p. One that hangs does not replace
 // one that answers.
 func (d *Departure) lastSick(p *peer, store remaining) bool {
-	onlyOneThatAnswers := CheckFailed(lookup.Report(p.node, d.service)) && d.half.at(p.group).failedChecks == 0
+	onlyOneThatAnswers := node.CheckFailed(node.Report(p.node, d.service)) && d.half.at(p.group).failedChecks == 0
 	return store.grades.best() == Gone || onlyOneThatAnswers
 }
 
@@ -129,7 +129,7 @@ func (d *Departure) replacedAsWell(p *peer, key string, grade Grade) bool {
 
 // startedFor reports whether the drain or the topology that takes the service from p has started it on o.
 func (d *Departure) startedFor(p, o *peer) bool {
-	own, other := lookup.Assignment(p.node, d.service), lookup.Assignment(o.node, d.service)
+	own, other := node.Assignment(p.node, d.service), node.Assignment(o.node, d.service)
 	if drain := p.node.GetSettings().GetDrain(); drain != nil {
 		return !other.GetChangeTime().AsTime().Before(drain.GetCreateTime().AsTime())
 	}
@@ -173,7 +173,7 @@ func (d *Departure) opensImpaired(p *peer, store remaining) *v1.Reason {
 		return nil
 	case p.ready:
 		return d.reason(reasons.SickNodesNeedIt, p, "ready", reasons.Number(t.ready+1), "sick", reasons.Number(t.sick))
-	case store.ready == 0 && CheckFailed(lookup.Report(p.node, d.service)):
+	case store.ready == 0 && node.CheckFailed(node.Report(p.node, d.service)):
 		// It answers, so it may be the only node that works.
 		return d.reason(reasons.SickNodesNeedIt, p, "ready", "0", "sick", reasons.Number(t.sick+1))
 	}

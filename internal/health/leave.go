@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -65,7 +65,7 @@ func (c Cluster) Departure(service string) *Departure {
 		floors: map[string]*remaining{}, groups: map[Group]*remaining{}, half: Peers{map[Group]*tally{}},
 	}
 	for _, n := range c.Nodes {
-		a := lookup.Assignment(n, service)
+		a := node.Assignment(n, service)
 		if !isPeer(n, a) {
 			continue
 		}
@@ -82,11 +82,11 @@ func (c Cluster) Departure(service string) *Departure {
 func (d *Departure) peerOf(n *v1.Node) *peer {
 	s := subjectOf(n, d.service)
 	is := s.health()
-	if is.Grade == Gone || !WasReady(n, d.service) {
+	if is.Grade == Gone || !node.WasReady(n, d.service) {
 		return nil
 	}
 	p := d.newPeer(n, is.Outlook)
-	p.ready = Serves(s.report)
+	p.ready = node.Serves(s.report)
 	p.doubted = readHeard(s).value != True
 	if d.c.MayHaveEnded != nil && d.c.MayHaveEnded(n, d.service) {
 		p.doubted = true
@@ -100,7 +100,7 @@ func (d *Departure) peerOf(n *v1.Node) *peer {
 func (d *Departure) newPeer(n *v1.Node, grade Grade) *peer {
 	return &peer{
 		node: n, group: GroupOf(n, d.service), floors: d.c.FloorsOf(n, d.service),
-		outlook: grade, grade: grade, ready: true, inDNS: !lookup.OutOfDNS(d.c.DNS, n, d.service),
+		outlook: grade, grade: grade, ready: true, inDNS: !node.OutOfDNS(d.c.DNS, n, d.service),
 	}
 }
 
@@ -137,7 +137,7 @@ func (d *Departure) Leave(n *v1.Node) {
 	if p := d.counted[n.GetId()]; p != nil {
 		delete(d.counted, n.GetId())
 		d.count(p, -1)
-		d.half.at(p.group).add(n, lookup.Assignment(n, d.service), -1)
+		d.half.at(p.group).add(n, node.Assignment(n, d.service), -1)
 	}
 }
 
@@ -151,7 +151,7 @@ func (d *Departure) Holds(n *v1.Node) []Hold {
 	holds := d.holdsWithout(p)
 	d.counted[n.GetId()] = p
 	d.count(p, 1)
-	d.half.at(p.group).add(n, lookup.Assignment(n, d.service), 1)
+	d.half.at(p.group).add(n, node.Assignment(n, d.service), 1)
 	return holds
 }
 

@@ -4,35 +4,29 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
 // The signal works has parts. A report has the operator's own check under the name "works", and each part
 // of a default check under a name such as "works/envelope". The worst of them is the value of the signal.
 
-const partPrefix = Works + "/"
-
 // PartSignal returns the name that a part of a default check has in a report. For "", it returns Works.
 func PartSignal(part string) string {
 	if part == "" {
 		return Works
 	}
-	return partPrefix + part
+	return node.PartPrefix + part
 }
 
-func isPart(s *v1.Signal) bool { return strings.HasPrefix(s.GetName(), partPrefix) }
-
-func hasParts(r *v1.ServiceReport) bool { return slices.ContainsFunc(r.GetSignals(), isPart) }
-
-// ofWorks reports whether an entry is the operator's check, or a part of a default check.
-func ofWorks(s *v1.Signal) bool { return s.GetName() == Works || isPart(s) }
+func hasParts(r *v1.ServiceReport) bool { return slices.ContainsFunc(r.GetSignals(), node.IsPart) }
 
 // worstOfWorks returns the worst reading among the entries of the signal works.
 func worstOfWorks(r *v1.ServiceReport) reading {
 	var worst reading
 	worstRank := -1
 	for _, s := range r.GetSignals() {
-		if !ofWorks(s) || leftOut(s) {
+		if !node.OfWorks(s) || leftOut(s) {
 			continue
 		}
 		is := readingOf(s)
@@ -77,7 +71,7 @@ func rankOf(r reading) int {
 // FailedParts returns the entries of the signal works that are false, whether or not they count.
 func FailedParts(r *v1.ServiceReport) (all []*v1.Signal) {
 	for _, s := range r.GetSignals() {
-		if ofWorks(s) && s.GetValue() == False {
+		if node.OfWorks(s) && s.GetValue() == False {
 			all = append(all, s)
 		}
 	}
@@ -87,7 +81,7 @@ func FailedParts(r *v1.ServiceReport) (all []*v1.Signal) {
 // describeParts returns the parts of a default check under their own names.
 func describeParts(r *v1.ServiceReport) (all []*v1.Signal) {
 	for _, s := range r.GetSignals() {
-		if name, is := strings.CutPrefix(s.GetName(), partPrefix); is {
+		if name, is := strings.CutPrefix(s.GetName(), node.PartPrefix); is {
 			all = append(all, &v1.Signal{
 				Name: name, Value: s.GetValue(), ChangeTime: s.GetChangeTime(), Detail: s.GetDetail(), Diagnosis: s.GetDiagnosis(),
 				Passed: s.GetPassed(), PassedElsewhere: s.GetPassedElsewhere(), Added: s.GetAdded(), Uncompared: s.GetUncompared(),

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -35,7 +36,7 @@ func TestAPartIsComparedOnlyAmongTheNodesThatTryIt(t *testing.T) {
 			r := proto.CloneOf(sent)
 			Complete(r, nodes[0], func() Passes { return FindPasses(nodes) })
 			nodes[0].Reports[0] = r
-			if got := Of(nodes[0], "imap").Grade; got != want || Serves(r) == (want == Impaired) {
+			if got := Of(nodes[0], "imap").Grade; got != want || node.Serves(r) == (want == Impaired) {
 				t.Errorf("%s, heartbeat %d: %v, want %v: %v", words, heartbeat, got, want, r)
 			}
 		}
@@ -60,7 +61,7 @@ func TestAPartCountsLikeTheCheckOfTheOperator(t *testing.T) {
 		nodes := nodesOf(kind + "+sick " + kind + " " + kind + "+unknown+idle")
 		sick, peer := nodes[0].GetReports()[0], nodes[1].GetReports()[0]
 		sick.RefusesClients, peer.Signals[0].KnownFailureTime = true, timestamppb.New(drainedAt)
-		if !StartFailsAlone(nil, sick) || !Count(nodes).FailsAlone(nodes[0], "imap", nodes) {
+		if !node.StartFailsAlone(nil, sick) || !Count(nodes).FailsAlone(nodes[0], "imap", nodes) {
 			t.Errorf("%s: it does not fail alone", kind)
 		}
 		if !AwaitsStart(nodes[2], "imap") {

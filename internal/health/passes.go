@@ -4,8 +4,7 @@ import (
 	"slices"
 
 	"roster/internal/diagnosis"
-	"roster/internal/lookup"
-	"roster/internal/unplaced"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -41,7 +40,7 @@ func (p *partResults) add(s *v1.Signal, by int) {
 // may have no other node to compare with.
 func FindPasses(nodes []*v1.Node) Passes {
 	all := Passes{map[checkOfGroup]bool{}, map[Group]int{}, map[checkOfGroup]*partResults{}}
-	for _, n := range unplaced.Without(nodes) {
+	for _, n := range node.WithoutUnplaced(nodes) {
 		if n.GetRenamedTo() != "" {
 			continue
 		}
@@ -65,14 +64,14 @@ func (p Passes) add(n *v1.Node, r *v1.ServiceReport) {
 			p.ever[checkOfGroup{g, s.GetName(), ""}] = true
 			p.ever[checkOfGroup{g, s.GetName(), s.GetConfig()}] = true
 		}
-		if runs && isPart(s) {
+		if runs && node.IsPart(s) {
 			entry(p.results, checkOfGroup{g, s.GetName(), ""}).add(s, 1)
 		}
 	}
 }
 
 func runsAsPeer(n *v1.Node, service string) bool {
-	return lookup.Live(n) && isPeer(n, lookup.Assignment(n, service)) && Runs(lookup.Report(n, service))
+	return node.Live(n) && isPeer(n, node.Assignment(n, service)) && Runs(node.Report(n, service))
 }
 
 func passedHere(r *v1.ServiceReport, check string) bool {
@@ -101,7 +100,7 @@ func (p Passes) cannotCompare(n *v1.Node, service, part string) bool {
 	}
 	if runsAsPeer(n, service) { // the counts include its own last report
 		peers--
-		results.add(Reported(lookup.Report(n, service), part), -1)
+		results.add(Reported(node.Report(n, service), part), -1)
 	}
 	failing := results.tried - results.passing + 1
 	return results.tried < peers && results.passing < failing
@@ -121,7 +120,7 @@ func Complete(r *v1.ServiceReport, n *v1.Node, passes func() Passes) {
 			continue
 		}
 		s.PassedElsewhere = !s.GetPassed() && passes().hasPassed(g, s)
-		s.Uncompared = isPart(s) && readingOf(s).counts() && passes().cannotCompare(n, r.GetService(), s.GetName())
+		s.Uncompared = node.IsPart(s) && readingOf(s).counts() && passes().cannotCompare(n, r.GetService(), s.GetName())
 	}
 	if len(r.GetSignals()) > 0 && Runs(r) {
 		completeFlags(r)
@@ -130,7 +129,7 @@ func Complete(r *v1.ServiceReport, n *v1.Node, passes func() Passes) {
 
 // checkOfReleasedAgent returns an entry for a check that has never passed, if the agent sends none.
 func checkOfReleasedAgent(r *v1.ServiceReport) *v1.Signal {
-	if slices.ContainsFunc(r.GetSignals(), ofWorks) || !NeverPassed(r) {
+	if slices.ContainsFunc(r.GetSignals(), node.OfWorks) || !NeverPassed(r) {
 		return nil
 	}
 	return &v1.Signal{Name: Works, Value: False, Detail: healthNotice(r).GetText()}

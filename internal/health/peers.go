@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,7 +63,7 @@ func Count(nodes []*v1.Node) Peers {
 			if isPeer(n, a) {
 				p.at(GroupOf(n, a.GetService())).add(n, a, 1)
 			}
-			if r := lookup.Report(n, a.GetService()); r.GetCheckFailed() && lookup.Live(n) {
+			if r := node.Report(n, a.GetService()); r.GetCheckFailed() && node.Live(n) {
 				t := p.at(GroupOf(n, a.GetService()))
 				t.lastFailure = later(t.lastFailure, FailsSince(a))
 			}
@@ -95,17 +95,17 @@ func (p Peers) of(n *v1.Node, service string) tally {
 
 // add counts a peer. With by = -1, it takes the counts back.
 func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
-	s := subject{n, a.GetService(), lookup.Report(n, a.GetService()), true}
-	if lookup.Live(n) && Serves(s.report) {
+	s := subject{n, a.GetService(), node.Report(n, a.GetService()), true}
+	if node.Live(n) && node.Serves(s.report) {
 		t.addReady(s, by)
 		return
 	}
 	if a.GetUnreadyTime() != nil && !restarts(n, a) {
 		t.lost += by
 	}
-	if lookup.Live(n) && s.listens() {
+	if node.Live(n) && s.listens() {
 		t.sick += by
-		if CheckFailed(s.report) {
+		if node.CheckFailed(s.report) {
 			t.failedChecks += by
 		}
 	}
@@ -124,7 +124,7 @@ func (t *tally) addReady(s subject, by int) {
 		t.expired += by
 	}
 	for _, check := range s.report.GetSignals() {
-		if !ofWorks(check) || check.GetValue() == NotApplicable {
+		if !node.OfWorks(check) || check.GetValue() == NotApplicable {
 			continue
 		}
 		if t.passedAfter == nil {
@@ -143,7 +143,7 @@ func later(a time.Time, b *timestamppb.Timestamp) time.Time {
 
 // restarts reports whether a service is not ready only because a move restarts its daemon.
 func restarts(n *v1.Node, a *v1.Assignment) bool {
-	starts := lookup.Live(n) && lookup.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STARTING
+	starts := node.Live(n) && node.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STARTING
 	return starts && a.GetRestartTime() != nil && !a.GetRestartTime().AsTime().Before(a.GetUnreadyTime().AsTime())
 }
 

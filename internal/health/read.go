@@ -2,11 +2,9 @@ package health
 
 import (
 	"cmp"
-	"slices"
 
 	"roster/internal/diagnosis"
-	"roster/internal/lookup"
-	"roster/internal/slice"
+	"roster/internal/node"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -19,7 +17,7 @@ func readHeard(s subject) reading {
 	switch {
 	case s.node == nil:
 		return reading{}
-	case !lookup.Live(s.node):
+	case !node.Live(s.node):
 		r.value, r.detail = False, "the node is down"
 	case s.node.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
 		r.value, r.detail = NoResult, "its heartbeats are late"
@@ -47,7 +45,7 @@ func (s subject) listens() bool {
 	case s.node == nil:
 		return !s.report.GetGone()
 	}
-	return !Closed(s.node, s.service)
+	return !node.Closed(s.node, s.service)
 }
 
 func readAnswers(s subject) reading {
@@ -112,49 +110,12 @@ func readCertificate(s subject) reading {
 	return reading{}
 }
 
-func readSender(s subject) reading {
-	sender := lookup.Sender(s.node)
-	if len(sender.GetDomains()) == 0 || !lookup.Sends(s.node, s.service) {
-		return reading{}
-	}
-	if fault := RefusedSender(sender, sender.GetDomains()); fault != nil {
-		return failure(diagnosis.Text{Cause: "receivers refuse its mail", Fix: fault.GetFix()})
-	}
-	switch {
-	case sender.GetUnknown() == "":
-		return reading{value: True}
-	case len(sender.GetAddresses()) == 0:
-		return reading{} // nothing can be tried without a public address
-	}
-	return reading{value: NoResult, detail: sender.GetUnknown(), parts: sender.GetUnknownDiagnosis()}
-}
-
-// SenderFaults returns the failed checks of a sender that matter for some domains.
-func SenderFaults(s *v1.Sender, domains []string) []*v1.SenderFault {
-	if len(domains) == 0 {
-		return nil
-	}
-	return slice.Filter(s.GetFaults(), func(f *v1.SenderFault) bool {
-		return f.GetCheck() != v1.SenderCheck_SENDER_CHECK_SPF || slices.Contains(domains, f.GetName())
-	})
-}
-
-// RefusedSender returns a fault for which receivers refuse the mail of a sender, or nil.
-func RefusedSender(s *v1.Sender, domains []string) *v1.SenderFault {
-	for _, f := range SenderFaults(s, domains) {
-		if f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO {
-			return f
-		}
-	}
-	return nil
-}
-
 func readGuard(s subject) reading {
-	by := lookup.Users(s.node).GetGrouping()
-	if !usergroup.On(by) || !lookup.HasUsers(s.node, s.service) {
+	by := node.Users(s.node).GetGrouping()
+	if !usergroup.On(by) || !node.HasUsers(s.node, s.service) {
 		return reading{}
 	}
-	if fault := lookup.GuardFault(s.node, by); fault.Cause != "" {
+	if fault := GuardFault(s.node, by); fault.Cause != "" {
 		return failure(fault)
 	}
 	return reading{value: True}

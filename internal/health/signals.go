@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -17,7 +18,7 @@ const (
 	// Answers: its probe passes.
 	Answers = "answers"
 	// Works: the check of its daemon passes.
-	Works = "works"
+	Works = node.Works
 	// IdleCheck: that check passes while the daemon is stopped. Many checks cannot do that.
 	IdleCheck = "idle-check"
 	// Space: the store of its mailboxes has space for new mail.
@@ -88,7 +89,7 @@ func (k *signal) isCheck() bool { return k.ifNeverPassed != v1.Grade_GRADE_UNSPE
 
 // isCheck reports whether an entry of a report is a check, or a part of one.
 func isCheck(s *v1.Signal) bool {
-	return isPart(s) || slices.ContainsFunc(signals, func(k signal) bool { return k.name == s.GetName() && k.isCheck() })
+	return node.IsPart(s) || slices.ContainsFunc(signals, func(k signal) bool { return k.name == s.GetName() && k.isCheck() })
 }
 
 func (k *signal) readFrom(s subject) reading {

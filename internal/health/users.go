@@ -1,12 +1,14 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"roster/internal/diagnosis"
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -20,15 +22,15 @@ type UserServer struct {
 
 // UserServerOf returns that daemon of a node. n may be nil.
 func UserServerOf(n *v1.Node) UserServer {
-	hasUsers := func(a *v1.Assignment) bool { return lookup.HasUsers(n, a.GetService()) }
+	hasUsers := func(a *v1.Assignment) bool { return node.HasUsers(n, a.GetService()) }
 	return UserServer{n, slice.Filter(n.GetAssignments(), hasUsers)}
 }
 
 func (u UserServer) report(a *v1.Assignment) *v1.ServiceReport {
-	return lookup.Report(u.node, a.GetService())
+	return node.Report(u.node, a.GetService())
 }
 
-func (u UserServer) wasReady(a *v1.Assignment) bool { return WasReady(u.node, a.GetService()) }
+func (u UserServer) wasReady(a *v1.Assignment) bool { return node.WasReady(u.node, a.GetService()) }
 
 // WasReady reports whether one of its services should serve, and has been ready.
 func (u UserServer) WasReady() bool { return slices.ContainsFunc(u.Assignments, u.wasReady) }
@@ -42,16 +44,16 @@ func (u UserServer) Answers() bool {
 }
 
 // Guarded reports whether it runs, and has shown that it refuses the users of other nodes.
-func (u UserServer) Guarded() bool { return lookup.Users(u.node).GetGuard().GetProven() }
+func (u UserServer) Guarded() bool { return node.Users(u.node).GetGuard().GetProven() }
 
 // GuardFault returns why it must get no users under a grouping that is on, or nothing. A guard without a
 // result counts only while a service is ready.
 func (u UserServer) GuardFault(by v1.Grouping) diagnosis.Text {
-	if fault := lookup.GuardFault(u.node, by); fault.Cause != "" {
+	if fault := GuardFault(u.node, by); fault.Cause != "" {
 		return fault
 	}
-	if slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return Serves(u.report(a)) }) {
-		guard := lookup.Users(u.node).GetGuard()
+	if slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return node.Serves(u.report(a)) }) {
+		guard := node.Users(u.node).GetGuard()
 		return diagnosis.Read(guard.GetUnknown(), guard.GetUnknownDiagnosis())
 	}
 	return diagnosis.Text{}
@@ -71,10 +73,10 @@ func (u UserServer) Fails() bool {
 	switch {
 	case u.WasReady():
 		return slices.ContainsFunc(u.Assignments, u.relapsed)
-	case lookup.Users(u.node).GetFails():
+	case node.Users(u.node).GetFails():
 		return true
 	case len(u.Assignments) == 0: // it runs only for its users
-		hasUsers := func(b *v1.Backoff) bool { return lookup.HasUsers(u.node, b.GetService()) }
+		hasUsers := func(b *v1.Backoff) bool { return node.HasUsers(u.node, b.GetService()) }
 		return slices.ContainsFunc(u.node.GetBackoffs(), hasUsers) || !u.Guarded()
 	}
 	return slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return Of(u.node, a.GetService()).Sick })
@@ -84,11 +86,11 @@ func (u UserServer) Fails() bool {
 // harms no user.
 func (u UserServer) relapsed(a *v1.Assignment) bool {
 	r := u.report(a)
-	if !u.wasReady(a) || Serves(r) {
+	if !u.wasReady(a) || node.Serves(r) {
 		return false
 	}
 	agentJustReturned := r.GetChangeTime().AsTime().Equal(u.node.GetReturnTime().AsTime())
-	return Fails(r) || !agentJustReturned
+	return node.Fails(r) || !agentJustReturned
 }
 
 // Confirmed is Peers.Confirmed for all its services.
@@ -118,5 +120,13 @@ func (u UserServer) Overdue(now time.Time, downAfter, startDeadline time.Duratio
 // restarts reports whether a service starts, and nothing shows that the daemon fails.
 func (u UserServer) restarts(a *v1.Assignment) bool {
 	starts := u.report(a).GetState() == v1.ServiceState_SERVICE_STATE_STARTING
-	return starts && !lookup.Users(u.node).GetFails() && !Of(u.node, a.GetService()).Sick
+	return starts && !node.Users(u.node).GetFails() && !Of(u.node, a.GetService()).Sick
+}
+
+// GuardFault returns why a node must get no users under a grouping, or nothing.
+func GuardFault(n *v1.Node, by v1.Grouping) diagnosis.Text {
+	if !usergroup.On(by) {
+		return diagnosis.Text{}
+	}
+	return cmp.Or(usergroup.Fault(node.Users(n).GetGuard(), by), diagnosis.Read(node.Users(n).GetError(), node.Users(n).GetErrorDiagnosis()))
 }

@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,7 +34,7 @@ func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 // stopped. Only a start can show a repair.
 func AwaitsStart(n *v1.Node, service string) bool {
 	s := subjectOf(n, service)
-	runs := s.shouldServe || lookup.Daemon(n, lookup.Claim(n, service).GetDaemon()).GetRunning()
+	runs := s.shouldServe || node.Daemon(n, node.Claim(n, service).GetDaemon()).GetRunning()
 	return !runs && worstOfWorks(s.report).value == NoResult && s.health().Outlook == Unknown
 }
 

@@ -2,7 +2,8 @@
 // status share: its settings, its phases, and which hosts the members' quorum can spare.
 //
 // The package must not know how records are stored or who decides. It is pure: it takes the time
-// as an argument and changes no message. Begin reading at [Quorum].
+// as an argument and changes no message. A change of what Apply calls needs a schema. Begin
+// reading at [Quorum].
 package maintenance
 
 import (

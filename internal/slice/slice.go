@@ -1,5 +1,6 @@
 // Package slice converts, filters and searches slices in the ways that the standard package slices
 // lacks. It changes no argument, and an empty result is nil. The package is pure.
+// The package is frozen: a change of its results needs a schema.
 package slice
 
 // Map returns the result of convert for each item.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
-	"roster/internal/lookup"
+	noderecord "roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/verify/plan"
 	v1 "roster/proto/roster/v1"
@@ -126,9 +126,9 @@ type start struct {
 }
 
 func startOf(n *v1.Node, service string) start {
-	a := lookup.Assignment(n, service)
+	a := noderecord.Assignment(n, service)
 	return start{
-		boot: n.GetBootId(), pid: lookup.Report(n, service).GetPid(),
+		boot: n.GetBootId(), pid: noderecord.Report(n, service).GetPid(),
 		assigned: a.GetChangeTime().AsTime().UnixNano(), restarted: a.GetRestartTime().AsTime().UnixNano(),
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -41,7 +41,7 @@ func (a *Assignments) ListAssignments(ctx context.Context, r *v1.ListAssignments
 func setsOf(nodes []*v1.Node, service string) iter.Seq[*v1.NodeAssignments] {
 	return func(yield func(*v1.NodeAssignments) bool) {
 		for _, n := range nodes {
-			if service != "" && record.Assignment(n, service) == nil {
+			if service != "" && node.Assignment(n, service) == nil {
 				continue
 			}
 			set := fsm.Assignments(n)

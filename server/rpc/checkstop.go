@@ -8,16 +8,15 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"roster/internal/mail/taskreload"
-	"roster/internal/slice"
-	"roster/proto/reasons"
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/mail/taskreload"
+	"roster/internal/node"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
 	"roster/server/internal/stop"
 	"roster/server/problem"
 )
@@ -94,8 +93,8 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 	if err != nil {
 		return nil, err
 	}
-	node := state.Node(r.GetId())
-	if node == nil || record.Observes(node) {
+	host := state.Node(r.GetId())
+	if host == nil || node.Observes(host) {
 		return &v1.DrainNodeResponse{}, nil // Apply refuses these
 	}
 	answer, err := n.mayStop(ctx, state, stop.Question{Nodes: []string{r.GetId()}, Drain: true, AllowStop: r.GetAllowStop()})
@@ -117,7 +116,7 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 		lost = stop.Only(answer.Against, reasons.DataOnNodes, reasons.StoreNotServed)
 	}
 	switch {
-	case r.GetAllowStop(), node.GetSettings().GetDrain() != nil: // the request may be a repeated one
+	case r.GetAllowStop(), host.GetSettings().GetDrain() != nil: // the request may be a repeated one
 	case len(lost) > 0:
 		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop,
 			"%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", strings.Join(reasons.Texts(lost), "; "))
@@ -129,7 +128,7 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 		response.Notices = slices.Insert(response.GetNotices(), 1, reasons.New(reasons.MembersOnDrained))
 	}
 	sends := stop.Only(answer.Against, reasons.GoesOnSending) // it holds the stop, and not the drain
-	response.Warnings = slices.Concat(response.GetWarnings(), sends, taskreload.NoticesOfDrains(node))
+	response.Warnings = slices.Concat(response.GetWarnings(), sends, taskreload.NoticesOfDrains(host))
 	holds := func(why *v1.Reason) bool { return !slices.Contains(sends, why) }
 	if waits := append(floors, slice.Filter(stop.Outages(answer.Against), holds)...); len(waits) > 0 {
 		response.Warnings = append(response.Warnings, reasons.With(reasons.New(reasons.DrainWaits), waits...))

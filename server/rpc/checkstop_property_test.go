@@ -12,9 +12,9 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -40,7 +40,7 @@ func (m knownMembers) Unavailable(ctx context.Context, ids []string) []string {
 // down or draining, and members may be silent. n-0 is up, and serves or is sick.
 func drawCluster(t *testing.T, r *rapid.T) *testAPI {
 	l, serving, file := serveUntil(t, r.Cleanup), map[string][]string{}, "name: t\npools:\n"
-	stores := rapid.SampledFrom([][]string{{"a"}, {"a", "b"}, {""}, {record.Local}}).Draw(r, "stores")
+	stores := rapid.SampledFrom([][]string{{"a"}, {"a", "b"}, {""}, {node.Local}}).Draw(r, "stores")
 	count := rapid.IntRange(1, 6).Draw(r, "nodes")
 	for i := range count {
 		id, claims, store := fmt.Sprint("n-", i), fixture.Claims("imap"), rapid.SampledFrom(stores).Draw(r, "store")
@@ -171,7 +171,7 @@ func TestACommandThatOutlivesAnAbortStillCounts(t *testing.T) {
 		Nodes: []*v1.MaintenanceNode{{Node: "n-2", Phase: maintenance.Working, Members: []string{"id-2"}}},
 	}
 	for _, drain := range []*v1.NodeDrain{{Maintenance: 1}, nil} {
-		n := record.Copy(l.node("n-2"))
+		n := node.Copy(l.node("n-2"))
 		n.Settings = &v1.NodeSettings{Drain: drain}
 		cluster.Nodes = []*v1.Node{l.node("n-1"), n}
 		site := stop.Site{

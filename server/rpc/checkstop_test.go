@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -106,9 +106,9 @@ func TestAStopNamesSessionsMessagesAndMailboxesThatExistThereOnly(t *testing.T) 
 		{name: "sessions that drain are waited for", drains: true, says: cut},
 		{name: "messages are waited for", messages: 12, says: left},
 		{name: "messages are waited for, whatever is allowed", messages: 12, allowed: true, says: left},
-		{name: "mailboxes are on this disk alone", storage: record.Local, says: disk},
-		{name: "the operator allows it", storage: record.Local, allowed: true, ok: true, says: disk + "\n" + cut, whatIsLeftIsFine: true},
-		{name: "mailboxes and messages", storage: record.Local, messages: 12, says: disk + "\n" + left},
+		{name: "mailboxes are on this disk alone", storage: node.Local, says: disk},
+		{name: "the operator allows it", storage: node.Local, allowed: true, ok: true, says: disk + "\n" + cut, whatIsLeftIsFine: true},
+		{name: "mailboxes and messages", storage: node.Local, messages: 12, says: disk + "\n" + left},
 		{name: "other nodes have the same store", storage: "files", ok: true, says: cut, whatIsLeftIsFine: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/backends"
@@ -81,7 +81,7 @@ func endpointsFrom(nodes []*v1.Node, only, last string) iter.Seq[*v1.Endpoint] {
 }
 
 func sortedEndpoints(n *v1.Node, service string) []*v1.Endpoint {
-	if record.Assignment(n, service) == nil {
+	if node.Assignment(n, service) == nil {
 		return nil
 	}
 	endpoints := slices.DeleteFunc(fsm.Endpoints(n), func(e *v1.Endpoint) bool { return e.GetService() != service })
@@ -141,7 +141,7 @@ func (d *doubtfulNodes) changed(state *fsm.State) (nodes []*v1.Node) {
 	for _, n := range state.Nodes() {
 		differs := false
 		for _, a := range n.GetAssignments() {
-			if health.Of(n, a.GetService()).MayLoseClients || record.Verdict(n, a.GetService()) == v1.Verdict_VERDICT_SILENT {
+			if health.Of(n, a.GetService()).MayLoseClients || node.Verdict(n, a.GetService()) == v1.Verdict_VERDICT_SILENT {
 				key := [2]string{n.GetId(), a.GetService()}
 				d.told[key] = d.rule.GetsClients(n, a.GetService())
 				was, known := told[key]

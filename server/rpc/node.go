@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/pause"
 	"roster/proto/readable"
 	"roster/proto/reasons"
@@ -132,7 +132,7 @@ func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.Re
 		if err != nil {
 			return nil, err
 		}
-		if mail := record.Stranded(state.Node(r.GetId())); mail != nil {
+		if mail := node.Stranded(state.Node(r.GetId())); mail != nil {
 			return nil, problem.New(codes.FailedPrecondition, reasons.MailStranded, "%s; if the mail is lost, add --force", reasons.Text(mail))
 		}
 	}
@@ -210,8 +210,8 @@ func (n *Nodes) awaitFirstChecks(ctx context.Context, id string) {
 		if err != nil {
 			return
 		}
-		node := state.Node(id)
-		waits := record.Live(node) && len(health.AwaitedByActivation(node)) > 0
+		host := state.Node(id)
+		waits := node.Live(host) && len(health.AwaitedByActivation(host)) > 0
 		if !waits || !pause.For(ctx, 50*time.Millisecond) {
 			return
 		}

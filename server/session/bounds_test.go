@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -76,7 +76,7 @@ func TestTheNewestReportArrivesAfterTooMany(t *testing.T) {
 		// No further heartbeat arrives.
 		time.Sleep(beat)
 		synctest.Wait()
-		if got := record.Report(d.Machine.State().Node("n"), "imap").GetQueuedMessages(); got != last {
+		if got := node.Report(d.Machine.State().Node("n"), "imap").GetQueuedMessages(); got != last {
 			t.Errorf("the record has %d queued messages, not %d", got, last)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/diagnosis/errtext"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/internal/zone"
@@ -28,12 +29,12 @@ var daemonsSchema = sync.OnceValue(func() uint32 {
 })
 
 // daemonsDiffer returns how much the daemons in a heartbeat differ from the record of its node.
-func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
-	if len(node.GetDaemons()) != len(beat.GetDaemons()) {
+func daemonsDiffer(n *v1.Node, beat *v1.Heartbeat) (most difference) {
+	if len(n.GetDaemons()) != len(beat.GetDaemons()) {
 		return diffState
 	}
 	for i, r := range beat.GetDaemons() {
-		known := node.GetDaemons()[i]
+		known := n.GetDaemons()[i]
 		if proto.Equal(known, r) {
 			continue
 		}
@@ -41,7 +42,7 @@ func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
 		if rest.Queue = known.GetQueue(); rest.GetStoreUse() != nil && known.GetStoreUse().GetAdmitted() {
 			rest.StoreUse.Admitted = true // the answer is on its way to the agent
 		}
-		drains := slices.ContainsFunc(record.QueueReports(node, r.GetName()), func(r *v1.ServiceReport) bool {
+		drains := slices.ContainsFunc(node.QueueReports(n, r.GetName()), func(r *v1.ServiceReport) bool {
 			return r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING
 		})
 		switch {
@@ -100,31 +101,31 @@ func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
 func isDrained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
 
 // userTable returns the value of HeartbeatAck.user_table.
-func userTable(state *fsm.State, node *v1.Node) *v1.UserTable {
-	r := record.Users(node)
+func userTable(state *fsm.State, n *v1.Node) *v1.UserTable {
+	r := node.Users(n)
 	t := state.UserTable(r.GetStore())
 	has := r.GetEpoch() == t.GetEpoch() && r.GetVersion() == t.GetVersion()
-	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetRunner() != node.GetId() {
+	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetRunner() != n.GetId() {
 		return nil
 	}
-	if usergroup.HostOf(t, node.GetId(), r) == nil {
+	if usergroup.HostOf(t, n.GetId(), r) == nil {
 		return nil // the agent would open the groups of any host with its ticket
 	}
 	return t
 }
 
 // addIdentity adds what an agent needs for the checks of a sender, and for the reload of a certificate.
-func addIdentity(ack *v1.HeartbeatAck, all *common, node *v1.Node) {
-	if t := all.state.Effective(); record.Claim(node, record.Outbound) != nil {
+func addIdentity(ack *v1.HeartbeatAck, all *common, n *v1.Node) {
+	if t := all.state.Effective(); node.Claim(n, node.Outbound) != nil {
 		if ack.SenderDomains = record.SenderDomains(t); len(ack.GetSenderDomains()) > 0 && t.GetDns() != nil {
 			ack.SpfInclude = zone.SPFName(t.GetDns())
 		}
 	}
-	for _, d := range node.GetDaemons() {
+	for _, d := range n.GetDaemons() {
 		if d.GetStoreUse() != nil && len(d.GetCertificates()) > 0 {
 			ack.GuardsReloads = ack.GetHasLeader()
 			harmed := all.badFiles()[d.GetStoreUse().GetStore()]
-			ack.ReloadHarms = append(ack.ReloadHarms, slice.Filter(harmed[:min(len(harmed), 5)], func(id string) bool { return id != node.GetId() })...)
+			ack.ReloadHarms = append(ack.ReloadHarms, slice.Filter(harmed[:min(len(harmed), 5)], func(id string) bool { return id != n.GetId() })...)
 		}
 	}
 }
@@ -132,7 +133,7 @@ func addIdentity(ack *v1.HeartbeatAck, all *common, node *v1.Node) {
 // badFiles returns, by store, the nodes whose running Stalwart could not load its certificate.
 func badFiles(nodes []*v1.Node) map[string][]string {
 	all := map[string][]string{}
-	for _, n := range slice.Filter(nodes, record.Live) {
+	for _, n := range slice.Filter(nodes, node.Live) {
 		for _, d := range n.GetDaemons() {
 			if use := d.GetStoreUse(); use != nil && d.GetRunning() && record.CannotLoadCertificate(d) {
 				all[use.GetStore()] = append(all[use.GetStore()], n.GetId())

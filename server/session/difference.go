@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -44,7 +44,7 @@ func (n difference) every() int {
 func compare(known, r *v1.ServiceReport) difference {
 	same := func(a, b *uint32) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 	switch {
-	case known == nil, !known.SameState(r), !slices.EqualFunc(known.GetNotices(), r.GetNotices(), record.SameNotice):
+	case known == nil, !known.SameState(r), !slices.EqualFunc(known.GetNotices(), r.GetNotices(), node.SameNotice):
 		return diffState
 	case same(known.Sessions, r.Sessions) && same(known.QueuedMessages, r.QueuedMessages):
 		return diffNone
@@ -66,16 +66,16 @@ func farApart(a, b *uint32) bool {
 }
 
 // differenceOf returns how much a heartbeat differs from the record of its node.
-func differenceOf(node *v1.Node, beat *v1.Heartbeat) difference {
-	if node.GetReportedGeneration() != beat.GetGeneration() || len(node.GetReports()) != len(beat.GetReports()) || heldBack(node, beat) {
+func differenceOf(n *v1.Node, beat *v1.Heartbeat) difference {
+	if n.GetReportedGeneration() != beat.GetGeneration() || len(n.GetReports()) != len(beat.GetReports()) || heldBack(n, beat) {
 		return diffState
 	}
-	most := daemonsDiffer(node, beat)
-	if !fsm.Reported(node, beat.GetGeneration(), beat.GetReports()) {
+	most := daemonsDiffer(n, beat)
+	if !fsm.Reported(n, beat.GetGeneration(), beat.GetReports()) {
 		most = max(most, diffTexts)
 	}
 	for _, r := range beat.GetReports() {
-		most = max(most, compare(record.Report(node, r.GetService()), r))
+		most = max(most, compare(node.Report(n, r.GetService()), r))
 	}
 	return most
 }

@@ -11,6 +11,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
@@ -117,7 +118,7 @@ type common struct {
 	authorities *storev1.Authorities
 	trust       uint32
 	// These functions read all nodes at their first call.
-	storeUsers  func() record.StoreUsers
+	storeUsers  func() node.StoreUsers
 	taskHolders func() record.TaskHolders
 	pushSenders func() []*v1.Node
 	passes      func() health.Passes
@@ -133,7 +134,7 @@ func (h *Hub) commonNow() *common {
 		return last
 	}
 	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
-	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
+	next.storeUsers = sync.OnceValue(func() node.StoreUsers { return node.UsersOfStores(state.Nodes()) })
 	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
 	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
 	next.passes = sync.OnceValue(func() health.Passes { return health.FindPasses(state.Nodes()) })

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -21,12 +21,12 @@ type queueMoves struct {
 }
 
 // queueTarget returns what the agent of a node must know to reach the target of its queue, or nil.
-func queueTarget(state *fsm.State, node *v1.Node) *v1.QueueHandover {
-	m := record.RunningQueueMove(node)
+func queueTarget(state *fsm.State, n *v1.Node) *v1.QueueHandover {
+	m := node.RunningQueueMove(n)
 	if m.GetToDaemon() == "" {
 		return nil
 	}
-	return record.Daemon(state.Node(m.GetTo()), m.GetToDaemon()).GetHandover()
+	return node.Daemon(state.Node(m.GetTo()), m.GetToDaemon()).GetHandover()
 }
 
 // queueSources returns the nodes whose messages the agent of a node must take.
@@ -46,8 +46,8 @@ func (h *Hub) queueSources(state *fsm.State, node *v1.Node) []*v1.QueueSource {
 func sourcesByTarget(nodes []*v1.Node) map[string][]*v1.QueueSource {
 	all := make(map[string][]*v1.QueueSource)
 	for _, n := range nodes {
-		if m := record.RunningQueueMove(n); m.GetToDaemon() != "" && record.Live(n) {
-			key := record.Daemon(n, m.GetDaemon()).GetHandover().GetKey()
+		if m := node.RunningQueueMove(n); m.GetToDaemon() != "" && node.Live(n) {
+			key := node.Daemon(n, m.GetDaemon()).GetHandover().GetKey()
 			all[m.GetTo()] = append(all[m.GetTo()], &v1.QueueSource{Node: n.GetId(), Key: key, ToDaemon: m.GetToDaemon(), Host: m.GetHost()})
 		}
 	}

@@ -8,10 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
 	"roster/server/internal/fixture"
 )
 
@@ -70,7 +69,7 @@ func TestAReportThatWasNotWrittenIsTriedAgainByItself(t *testing.T) {
 		// No other heartbeat arrives.
 		time.Sleep(beat / 2)
 		synctest.Wait()
-		if got := record.Report(d.Machine.State().Node("n"), "imap").GetState(); got != v1.ServiceState_SERVICE_STATE_SERVING {
+		if got := node.Report(d.Machine.State().Node("n"), "imap").GetState(); got != v1.ServiceState_SERVICE_STATE_SERVING {
 			t.Errorf("the record has %v", got)
 		}
 	})
@@ -133,7 +132,7 @@ func TestAnAgentThatLagsDoesNotFillTheLog(t *testing.T) {
 		}
 		a.beat(generation, serving("imap"))
 		a.settle()
-		if got := record.Report(d.Machine.State().Node("n"), "imap").GetState(); got != v1.ServiceState_SERVICE_STATE_SERVING {
+		if got := node.Report(d.Machine.State().Node("n"), "imap").GetState(); got != v1.ServiceState_SERVICE_STATE_SERVING {
 			t.Errorf("of the new set: %v", got)
 		}
 	})
@@ -174,7 +173,7 @@ func TestANodeThatWasDownWhileItReportedReportsAgain(t *testing.T) {
 			a.settle()
 			time.Sleep(beat)
 		}
-		if got := record.Report(d.Machine.State().Node("n"), "imap"); got.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
+		if got := node.Report(d.Machine.State().Node("n"), "imap"); got.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
 			t.Errorf("it serves, and the record has %v", got)
 		}
 	})
@@ -217,7 +216,7 @@ func TestAServiceThatFlapsDoesNotFillTheLog(t *testing.T) {
 		}
 		time.Sleep(beat)
 		synctest.Wait()
-		if got := record.Report(d.Machine.State().Node("n"), "imap").GetState(); got != states[1] {
+		if got := node.Report(d.Machine.State().Node("n"), "imap").GetState(); got != states[1] {
 			t.Errorf("the last word was not written: %v", got)
 		}
 	})
@@ -248,7 +247,7 @@ func TestCountsDoNotFillTheLog(t *testing.T) {
 				if n := d.reports(); n == 0 || n > c.most {
 					t.Errorf("%d reports of %d heartbeats, at most %d", n, beats, c.most)
 				}
-				known, last := record.Report(d.Machine.State().Node("n"), "imap").GetQueuedMessages(), c.queued(beats-1)
+				known, last := node.Report(d.Machine.State().Node("n"), "imap").GetQueuedMessages(), c.queued(beats-1)
 				if max(known, last) > 2*min(known, last)+uint32(textsEvery) {
 					t.Errorf("the record has %d messages, and there are %d", known, last)
 				}

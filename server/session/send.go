@@ -11,6 +11,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
@@ -112,23 +113,23 @@ func (c *agentSession) write(m *v1.SessionResponse) error {
 	return c.stream.Send(m)
 }
 
-func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.SessionResponse {
+func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.SessionResponse {
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, node), Weights: map[string]uint32{},
-		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node), UserTable: userTable(all.state, node),
-		QueueMove: record.RunningQueueMove(node), QueueTarget: queueTarget(all.state, node), QueueSources: c.hub.queueSources(all.state, node),
+		Refused: c.hub.refusedServices(all.state, n), Weights: map[string]uint32{},
+		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
+		QueueMove: node.RunningQueueMove(n), QueueTarget: queueTarget(all.state, n), QueueSources: c.hub.queueSources(all.state, n),
 	}
-	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(node)
-	c.acked.SharedFaults = rule.Peers.SharedFaults(node)
-	c.acked.RepairRefusal = repairRefusal(all, node, c.acked.GetHasLeader())
+	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(n)
+	c.acked.SharedFaults = rule.Peers.SharedFaults(n)
+	c.acked.RepairRefusal = repairRefusal(all, n, c.acked.GetHasLeader())
 	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
-	c.acked.Drained = isDrained(node)
-	c.acked.FailingDomains = all.domains().For(node)
-	addIdentity(c.acked, all, node)
-	for _, a := range node.GetAssignments() {
-		if weight := rule.Weight(node, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
+	c.acked.Drained = isDrained(n)
+	c.acked.FailingDomains = all.domains().For(n)
+	addIdentity(c.acked, all, n)
+	for _, a := range n.GetAssignments() {
+		if weight := rule.Weight(n, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
 			c.acked.Weights[a.GetService()] = weight
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -90,20 +91,20 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 
 // assignments returns the assignments of a node without what its agent does not know. A released
 // agent would discard a stored set that has an unknown field.
-func (w agentUpdate) assignments(node *v1.Node) []*v1.Assignment {
-	return slice.Map(node.GetAssignments(), func(a *v1.Assignment) *v1.Assignment {
+func (w agentUpdate) assignments(n *v1.Node) []*v1.Assignment {
+	return slice.Map(n.GetAssignments(), func(a *v1.Assignment) *v1.Assignment {
 		if a.GetDnsWait() != nil { // agents of every release follow a delay that changes
-			closes, ends := effect.DrainCloses(node, a), effect.DrainEnds(node, a)
-			a = record.CopyAssignment(a)
+			closes, ends := effect.DrainCloses(n, a), effect.DrainEnds(n, a)
+			a = node.CopyAssignment(a)
 			a.DrainDelay, a.DrainTimeout = durationpb.New(closes.Sub(a.GetChangeTime().AsTime())), durationpb.New(ends.Sub(closes))
 			a.DnsWait, a.AwaitedZone = nil, 0
 		}
-		if a.GetDrainIdle() != nil && !record.KnowsDrainIdle(node) {
-			a = record.CopyAssignment(a)
+		if a.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) {
+			a = node.CopyAssignment(a)
 			a.DrainIdle = nil
 		}
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING && a.GetDrainDelay().AsDuration() < w.leastDelay {
-			a = record.CopyAssignment(a)
+			a = node.CopyAssignment(a)
 			a.DrainDelay = durationpb.New(w.leastDelay)
 		}
 		return a

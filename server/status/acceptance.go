@@ -8,6 +8,7 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/explain"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/zone"
 	"roster/proto/reasons"
@@ -17,7 +18,7 @@ import (
 
 // certificateWarnings counts the live nodes with a certificate that needs an operator.
 func certificateWarnings(nodes []*v1.Node) (count uint32) {
-	for _, n := range slice.Filter(nodes, record.Live) {
+	for _, n := range slice.Filter(nodes, node.Live) {
 		if slices.ContainsFunc(record.CertificateProblems(n), func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
 			count++
 		}
@@ -30,7 +31,7 @@ func (t *sources) certificates() []*problem {
 	var found, closed []*v1.Reason
 	refused := map[string]bool{}
 	lacking := lackingNames(t.f.zone.traffic, t.in.State.Node)
-	for _, n := range slice.Filter(t.f.nodes, record.Live) {
+	for _, n := range slice.Filter(t.f.nodes, node.Live) {
 		own := record.CertificateProblems(n)
 		found = append(found, own...)
 		// After a renewal, the reports of the services follow that of the certificate a moment later.
@@ -84,13 +85,13 @@ func (t *sources) senders() []*problem {
 	var refused []*problem
 	var unknown []*v1.Reason
 	domains := record.SenderDomains(t.f.traffic.Topology)
-	for _, n := range slice.Filter(t.f.nodes, record.Live) {
-		for _, f := range health.SenderFaults(record.Sender(n), domains) {
+	for _, n := range slice.Filter(t.f.nodes, node.Live) {
+		for _, f := range health.SenderFaults(n, domains) {
 			r := reasons.OfSenderFault(f, n.GetId())
 			refused = append(refused, faultIf(record.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
 		}
 		if record.SenderUnknown(n, domains) {
-			why := reasons.QuoteAgent(record.Sender(n).GetUnknown(), record.Sender(n).GetUnknownDiagnosis())
+			why := reasons.QuoteAgent(node.Sender(n).GetUnknown(), node.Sender(n).GetUnknownDiagnosis())
 			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), why))
 		}
 	}
@@ -99,7 +100,7 @@ func (t *sources) senders() []*problem {
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
 	for _, service := range failingFor(n, health.Certificate) {
-		if record.Ready(n, service) && !rule.GetsClients(n, service) {
+		if node.CountsForFloor(n, service) && !rule.GetsClients(n, service) {
 			all = append(all, reasons.New(reasons.GetsNoClients, "service", service, "node", n.GetId(), "certificate", "true"))
 		}
 	}
@@ -107,13 +108,13 @@ func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
 }
 
 // lackingNames returns the names of the zone that the certificates of each daemon lack.
-func lackingNames(traffic *v1.Traffic, node func(id string) *v1.Node) map[*v1.DaemonReport][]string {
+func lackingNames(traffic *v1.Traffic, nodeOf func(id string) *v1.Node) map[*v1.DaemonReport][]string {
 	if traffic.GetDns() == nil {
 		return nil
 	}
 	lacking := map[*v1.DaemonReport][]string{}
 	zone.Dialled(traffic, func(s *v1.BackendServer, port uint32, name string) {
-		d := record.Daemon(node(s.GetNode()), s.GetDaemon())
+		d := node.Daemon(nodeOf(s.GetNode()), s.GetDaemon())
 		atPort := slice.Filter(d.GetCertificates(), func(c *v1.MailCertificate) bool {
 			return slices.Contains(c.GetPorts(), port) && c.GetEndTime() != nil
 		})

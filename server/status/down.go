@@ -11,8 +11,8 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -107,7 +107,7 @@ func (t *sources) downReason() *v1.Reason {
 	return r
 }
 
-func hasStrandedMail(n *v1.Node) bool { return record.Stranded(n) != nil }
+func hasStrandedMail(n *v1.Node) bool { return node.Stranded(n) != nil }
 
 // slots collects the nodes and pools that one sentence names.
 type slots struct{ nodes, pools []string }
@@ -149,7 +149,7 @@ func (t *sources) atStake(lost []*v1.Node) (all []*v1.Reason) {
 				open = append(open, n.GetId())
 				continue
 			}
-			if record.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now) {
+			if node.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now) {
 				continue // the slot is already being reassigned
 			}
 			if !t.canAct() {

@@ -9,6 +9,8 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -48,7 +50,7 @@ func (t *sources) undrainOneOf(nodes []*v1.Node) *v1.Reason {
 func (t *sources) drain(n *v1.Node) *v1.Reason {
 	d := n.GetSettings().GetDrain()
 	args := t.since(d.GetCreateTime(), "node", n.GetId(), "actor", d.GetActor())
-	if record.Drained(n) {
+	if node.Drained(n) {
 		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || record.GoesOnSending(n)), "stale", reasons.Flag(t.in.Stale))
 		return reasons.With(reasons.New(reasons.NodeDrainDone, args...), d.GetReason())
 	}
@@ -56,7 +58,7 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() != v1.Wanted_WANTED_DRAINING {
 			serving = append(serving, a.GetService())
-		} else if record.Report(n, a.GetService()).GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
+		} else if node.Report(n, a.GetService()).GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
 			draining = append(draining, a.GetService())
 		}
 	}
@@ -64,26 +66,26 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 	if late {
 		args = append(args, "why", t.lateCause(n, serving))
 	}
-	runs := func(service string) bool { return record.Runs(n, service) }
+	runs := func(service string) bool { return node.StillRuns(n, service) }
 	args = append(args, "waiting", reasons.List(slices.DeleteFunc(slices.Clone(serving), runs)))
 	serving = slice.Filter(serving, runs)
 	args = t.until(d.GetDeadlineTime(), append(args, "serving", reasons.List(serving), "draining", reasons.List(draining), "late", reasons.Flag(late))...)
-	return reasons.With(reasons.New(reasons.NodeDraining, args...), d.GetReason(), record.Ending(n).Reason(n.GetId()))
+	return reasons.With(reasons.New(reasons.NodeDraining, args...), d.GetReason(), node.Ending(n).Reason(n.GetId()))
 }
 
 // queues returns the queues that drains wait for, and the moves of queues.
 func (t *sources) queues() []*problem {
 	var all []*v1.Reason
-	for _, n := range slice.Filter(t.f.nodes, record.Live) {
+	for _, n := range slice.Filter(t.f.nodes, node.Live) {
 		if awaited := record.AwaitedQueues(n, t.in.Now); len(awaited) > 0 {
 			all = append(all, awaited...)
 		} else {
 			all = append(all, record.UnconfirmedMessages(n)...) // they wait for an operator, also without a drain
 			all = append(all, record.GrowingQueues(n)...)
 		}
-		if m := record.RunningQueueMove(n); m != nil {
+		if m := node.RunningQueueMove(n); m != nil {
 			all = append(all, reasons.With(reasons.New(reasons.QueueMoving, "node", n.GetId(), "to", m.GetTo(),
-				"messages", reasons.NumberOrEmpty(m.GetProgress().GetLeft())), record.QueueMoveFailure(n)))
+				"messages", reasons.NumberOrEmpty(m.GetProgress().GetLeft())), node.QueueMoveFailure(n)))
 		}
 	}
 	return some(all, note)
@@ -92,19 +94,19 @@ func (t *sources) queues() []*problem {
 // lateCause returns why a drain has passed its deadline, as an argument of reasons.NodeDraining.
 // serving are the services that do not drain yet.
 func (t *sources) lateCause(n *v1.Node, serving []string) string {
-	left := record.Ending(n)
+	left := node.Ending(n)
 	atFloor := func(service string) bool {
 		row := t.s.GetServices()[service]
-		return record.Ready(n, service) && row.GetReady() <= cmp.Or(row.GetFloorInForce(), row.GetFloor())
+		return node.CountsForFloor(n, service) && row.GetReady() <= cmp.Or(row.GetFloorInForce(), row.GetFloor())
 	}
 	switch {
-	case !record.Live(n):
+	case !node.Live(n):
 		return "down"
-	case record.Observes(n):
+	case node.Observes(n):
 		return "observes"
 	case n.GetHostFreeze() != "" || slices.ContainsFunc(t.s.GetFreezes(), func(f *v1.Freeze) bool { return len(freeze.Services(f, n)) > 0 }):
 		return "frozen"
-	case slices.ContainsFunc(serving, func(service string) bool { return record.Claim(n, service).GetNeverStop() }):
+	case slices.ContainsFunc(serving, func(service string) bool { return node.Claim(n, service).GetNeverStop() }):
 		return "never_stop"
 	case len(serving) > 0 && t.s.GetSafeMode() != nil:
 		return "safe_mode"
@@ -122,7 +124,7 @@ func (t *sources) lateCause(n *v1.Node, serving []string) string {
 
 // drainedMailboxes returns the mailboxes that are only on a drained node.
 func (t *sources) drainedMailboxes() []*problem {
-	return some(t.mailboxes(record.Drained), func(r *v1.Reason) *problem { return note(r).Follows(usersWaitFor(explain.Nodes(r)...)...) })
+	return some(t.mailboxes(node.Drained), func(r *v1.Reason) *problem { return note(r).Follows(usersWaitFor(explain.Nodes(r)...)...) })
 }
 
 // mailboxes returns a reason for each matching node whose local mailboxes are not served.
@@ -140,6 +142,6 @@ func (t *sources) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 // node does not serve them. No other node can serve these mailboxes.
 func unreadable(n *v1.Node, services []string) []string {
 	return slice.Filter(n.GetLocalData(), func(service string) bool {
-		return slices.Contains(services, service) && record.HasMailboxes(n, service) && !record.Ready(n, service)
+		return slices.Contains(services, service) && record.HasMailboxes(n, service) && !health.Working(n, service)
 	})
 }

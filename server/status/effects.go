@@ -7,6 +7,8 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +24,7 @@ func (t *sources) effectsOf(l *loss) []*v1.Reason {
 		all = append(all, reasons.New(reasons.EffectMailAtRisk))
 	}
 	lost := slice.Filter(slice.Map(l.nodes(), t.in.State.Node), t.f.isLost)
-	if stranded := present(slice.Map(lost, record.Stranded)...); len(stranded) > 0 {
+	if stranded := present(slice.Map(lost, node.Stranded)...); len(stranded) > 0 {
 		all = append(all, reasons.New(reasons.EffectMailWaits, "messages", reasons.NumberOrEmpty(sum(stranded, "messages"))))
 	}
 	if len(all) == 0 {
@@ -59,7 +61,7 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 			if effect == reasons.MailboxesAway {
 				local = append(local, id)
 			} else if effect == reasons.EffectUnserved && t.s.GetServices()[service].GetReady() > 0 {
-				stores = append(stores, record.Store(n, service))
+				stores = append(stores, node.Store(n, service))
 			}
 		}
 	}
@@ -86,20 +88,20 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 		return reasons.EffectUnknown
 	case record.HasMailboxes(n, service):
 		return reasons.MailboxesAway
-	case !t.hasNode(record.MailboxesOf(n, service)):
+	case !t.hasNode(health.GroupOf(n, service)):
 		return reasons.EffectUnserved
-	case up && !record.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
+	case up && !node.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
 		return reasons.EffectMayFail
 	case row.GetReady() < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
-	case row.GetReady() < row.GetSlots() && t.limitOf(record.Assignment(n, service).GetPool()) != nil:
+	case row.GetReady() < row.GetSlots() && t.limitOf(node.Assignment(n, service).GetPool()) != nil:
 		return reasons.EffectMayBeSlow
 	}
 	return reasons.EffectServed
 }
 
 // hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.
-func (t *sources) hasNode(m record.Mailboxes) bool {
+func (t *sources) hasNode(m health.Group) bool {
 	if _, known := t.f.served[m]; !known {
 		t.f.served[m] = slices.ContainsFunc(t.s.GetServices()[m.Service].GetNodes(), func(id string) bool {
 			return m.Node != "" || m.MayBeOn(t.in.State.Node(id))

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -42,7 +42,7 @@ type facts struct {
 	// nodes that are down do not count.
 	failing []serviceFailure
 	// served caches the results of hasNode.
-	served map[record.Mailboxes]bool
+	served map[health.Group]bool
 	// waiting lists why the next step waits, except for reasons that have another source or are
 	// left to the operator. impossible explains why the placement failed.
 	waiting    []*v1.Reason

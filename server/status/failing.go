@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/agenttext"
 	"roster/internal/explain"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -45,11 +45,11 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 			continue
 		}
 		for _, a := range n.GetAssignments() {
-			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) || record.Unplaced(n, a.GetService()) {
+			if a.GetWanted() != v1.Wanted_WANTED_SERVING || health.Working(n, a.GetService()) || node.Unplaced(n, a.GetService()) {
 				continue
 			}
-			x := serviceFailure{a.GetService(), n.GetId(), record.Report(n, a.GetService())}
-			if x.hasFailed() || !record.MayStillStart(n, a, x.report, policy, now) {
+			x := serviceFailure{a.GetService(), n.GetId(), node.Report(n, a.GetService())}
+			if x.hasFailed() || !node.MayStillStart(n, a, x.report, policy, now) {
 				out = append(out, x)
 			}
 		}
@@ -108,7 +108,7 @@ func (t *sources) sharesStore(l *loss) bool {
 }
 
 func (t *sources) daemonOf(x serviceFailure) string {
-	return cmp.Or(record.Claim(t.in.State.Node(x.node), x.service).GetDaemon(), x.service)
+	return cmp.Or(node.Claim(t.in.State.Node(x.node), x.service).GetDaemon(), x.service)
 }
 
 func (t *sources) faultOfService(x serviceFailure) string {
@@ -148,13 +148,13 @@ func (t *sources) failingServices() []*problem {
 
 // traffic returns the nodes that get no clients, or unusually many.
 func (t *sources) traffic() []*problem {
-	node := t.in.State.Node
+	nodeOf := t.in.State.Node
 	isClosed := func(x serviceFailure) bool {
-		return x.hasFailed() && !record.Claim(node(x.node), x.service).GetTask() && !t.f.traffic.GetsClients(node(x.node), x.service)
+		return x.hasFailed() && !node.Claim(nodeOf(x.node), x.service).GetTask() && !t.f.traffic.GetsClients(nodeOf(x.node), x.service)
 	}
 	closed := some(slice.Filter(t.f.failing, isClosed), func(x serviceFailure) *problem {
 		r := reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node,
-			"check", reasons.Flag(x.failsCheck()), "gone", reasons.Flag(health.Closed(node(x.node), x.service)))
+			"check", reasons.Flag(x.failsCheck()), "gone", reasons.Flag(node.Closed(nodeOf(x.node), x.service)))
 		return note(r).Follows(lossOfNode(x.node)...)
 	})
 	odd := some(t.f.traffic.Odd(), func(r *v1.Reason) *problem { return &problem{Cause: r, Severity: problems.Note, Priority: late} })

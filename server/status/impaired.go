@@ -3,9 +3,9 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
@@ -19,7 +19,7 @@ var ownSources = []string{health.Certificate, health.Sender, health.Guard}
 func (t *sources) impairedServices() (all []*problem) {
 	for n, a := range health.Assigned(t.f.nodes) {
 		h := health.Of(n, a.GetService())
-		if h.Grade >= health.Impaired && record.Ready(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
+		if h.Grade >= health.Impaired && node.CountsForFloor(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
 			p := fault(health.Why(n, a.GetService()))
 			p.Alike = h.Cause + " " + faultOf(n, diagnosis.Quoted(p.Cause))
 			all = append(all, p)
@@ -30,7 +30,7 @@ func (t *sources) impairedServices() (all []*problem) {
 
 // hasSickService reports whether an assigned service of a live node is sick.
 func hasSickService(n *v1.Node) bool {
-	return record.Live(n) && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Of(n, a.GetService()).Sick })
+	return node.Live(n) && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Of(n, a.GetService()).Sick })
 }
 
 // failingFor returns the services of a node, assigned or not, for which a signal is false.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/mail/taskreload"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -85,7 +85,7 @@ func (t *sources) describe(l *loss, standIns []standIn) {
 // lossesOfNodes returns the losses, and the mail that is left on nodes that are down.
 func (t *sources) lossesOfNodes() []*problem {
 	stranded := some(slice.Filter(slice.Filter(t.f.nodes, t.f.isLost), hasStrandedMail), func(n *v1.Node) *problem {
-		return note(record.Stranded(n)).Follows(downNodes)
+		return note(node.Stranded(n)).Follows(downNodes)
 	})
 	return append(slice.Map(t.losses, func(l *loss) *problem { return l.problem }), stranded...)
 }

@@ -5,9 +5,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -69,7 +69,7 @@ func (t *sources) runningMaintenance(m *v1.Maintenance) *problem {
 	}
 	held := slice.Filter(m.GetNodes(), func(e *v1.MaintenanceNode) bool {
 		waits := !maintenance.Granted(e) && isOwnProblem(e.GetWaiting())
-		isLost := e.GetPhase() == maintenance.Draining && !record.Live(t.in.State.Node(e.GetNode()))
+		isLost := e.GetPhase() == maintenance.Draining && !node.Live(t.in.State.Node(e.GetNode()))
 		return waits || isLost
 	})
 	p.Shown = proto.CloneOf(p.Cause)

@@ -3,10 +3,10 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
 	"roster/internal/explain"
 	"roster/internal/mail/taskreload"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -15,7 +15,7 @@ import (
 
 // notices returns what the agents warn of, and what they cannot observe.
 func (t *sources) notices() []*problem {
-	all := slice.Map(slices.Concat(slice.Map(slice.Filter(t.f.nodes, record.Live), record.Notices)...), t.notice)
+	all := slice.Map(slices.Concat(slice.Map(slice.Filter(t.f.nodes, node.Live), node.Notices)...), t.notice)
 	// A refused reload keeps all running nodes from taking a lost task. So its fix is the next step of that loss.
 	refused := slice.Filter(all, func(p *problem) bool { return slices.Contains(p.From, lossOfTask) })
 	if len(refused) > 0 {
@@ -26,9 +26,9 @@ func (t *sources) notices() []*problem {
 	return problems.Limited(all)
 }
 
-func (t *sources) notice(notice record.Notice) *problem {
+func (t *sources) notice(notice node.Notice) *problem {
 	n := t.in.State.Node(notice.Node)
-	p := faultIf(notice.MayHideFailure() && !record.Observes(n), notice.Reason())
+	p := faultIf(notice.MayHideFailure() && !node.Observes(n), notice.Reason())
 	p.Planned, p.Priority = t.f.away[notice.Node], late
 	p.Shown = reasons.OfNotice(notice.Notice, "", reasons.List(notice.Services))
 	p.Shown.Args["nodes"] = notice.Node

@@ -6,10 +6,11 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -36,7 +37,7 @@ func markOutages(s *v1.Status, in Input) {
 		}
 		// Mail that is left on a host is a fault, unless its work was granted.
 		excused := func(away time.Duration) bool {
-			return away < limit && e.GetFailure() == nil && (maintenance.Granted(e) || record.Drained(n))
+			return away < limit && e.GetFailure() == nil && (maintenance.Granted(e) || node.Drained(n))
 		}
 		overdue := false
 		if n.GetState() != v1.NodeState_NODE_STATE_UP {
@@ -92,21 +93,21 @@ func shortUndrained(view placement.View, target *placement.Target) bool {
 // usersWithoutNode names the users whose only node is drained, or has not started yet. It leaves out
 // the services for which a floor says so.
 func usersWithoutNode(c *whatif.Cluster) (all []*v1.Reason) {
-	unserved := stop.Unserved(c, func(n *v1.Node) bool { return isDrained(n) || record.Live(n) && !record.Observes(n) })
+	unserved := stop.Unserved(c, func(n *v1.Node) bool { return isDrained(n) || node.Live(n) && !node.Observes(n) })
 	if len(unserved) == 0 {
 		return nil
 	}
 	ready := map[string]bool{}
 	for _, n := range c.Nodes {
 		for _, a := range n.GetAssignments() {
-			ready[a.GetService()] = ready[a.GetService()] || record.Ready(n, a.GetService())
+			ready[a.GetService()] = ready[a.GetService()] || health.Working(n, a.GetService())
 		}
 	}
 	noFloorSaysSo := func(service string) bool { return c.Floors[service].GetTarget() == 0 || ready[service] }
 	for _, n := range c.Nodes {
 		if services := slice.Filter(unserved[n.GetId()], noFloorSaysSo); len(services) > 0 {
 			why := reasons.New(reasons.UsersWithoutNode, "node", n.GetId(), "services", reasons.List(services))
-			if store := record.Store(n, services[0]); store != record.Local {
+			if store := node.Store(n, services[0]); store != node.Local {
 				why.Args["store"] = store
 			}
 			all = append(all, why)

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/mail/background"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -30,7 +31,7 @@ type pushStore struct {
 // that Roster does not know.
 func pushProblems(nodes []*v1.Node) (all []*problem) {
 	stores := map[string]*pushStore{}
-	for _, n := range slice.Filter(nodes, record.Live) {
+	for _, n := range slice.Filter(nodes, node.Live) {
 		for _, d := range n.GetDaemons() {
 			if use := d.GetStoreUse(); use != nil {
 				if stores[use.GetStore()] == nil {
@@ -54,8 +55,8 @@ func pushProblems(nodes []*v1.Node) (all []*problem) {
 }
 
 func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
-	if claim := record.Claim(n, background.Push); claim != nil && claim.GetDaemon() == d.GetName() {
-		state := record.Report(n, background.Push).GetState()
+	if claim := node.Claim(n, background.Push); claim != nil && claim.GetDaemon() == d.GetName() {
+		state := node.Report(n, background.Push).GetState()
 		s.listed, s.served = append(s.listed, n.GetId()), s.served || record.SendsPush(n)
 		s.moves = s.moves || state == v1.ServiceState_SERVICE_STATE_STARTING || state == v1.ServiceState_SERVICE_STATE_DRAINING
 	}

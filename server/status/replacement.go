@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -20,7 +21,7 @@ func poolsWithSpares(view placement.View, now *placement.Target) map[string]bool
 		return nil
 	}
 	// A start and a failed check have their own time, also if replace_after is shorter.
-	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration() + record.StartDeadline)
+	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration() + node.StartDeadline)
 	later, err := placement.Place(view)
 	if err != nil {
 		return nil
@@ -40,7 +41,7 @@ func poolsWithSpares(view placement.View, now *placement.Target) map[string]bool
 
 // willReplace reports whether Roster gives the slot of a failing service to another node by itself.
 func (t *sources) willReplace(x serviceFailure) bool {
-	pool := record.Assignment(t.in.State.Node(x.node), x.service).GetPool()
+	pool := node.Assignment(t.in.State.Node(x.node), x.service).GetPool()
 	latest := t.in.Now.Add(t.f.policy.GetReplaceAfter().AsDuration())
 	return t.f.poolsWithSpares[pool] && t.forbidsReplacement(pool, latest) == nil
 }
@@ -53,7 +54,7 @@ func (t *sources) standInDue(x serviceFailure) *v1.Reason {
 		return nil
 	}
 	at := record.LostAt(n, x.service, t.f.policy, t.in.Now)
-	if !x.failsCheck() || !at.After(t.in.Now) || t.forbidsReplacement(record.Assignment(n, x.service).GetPool(), at) != nil {
+	if !x.failsCheck() || !at.After(t.in.Now) || t.forbidsReplacement(node.Assignment(n, x.service).GetPool(), at) != nil {
 		return nil
 	}
 	for _, spare := range t.s.GetSpares() {

@@ -11,6 +11,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/explain"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -75,7 +76,7 @@ func (t *sources) heldRepair() (why *v1.Reason, isDue bool) {
 func (t *sources) forbidsStandIn(f *v1.Freeze, l *loss) bool {
 	for id, services := range l.services {
 		for _, service := range services {
-			start := &v1.Move{Service: service, Pool: record.Assignment(t.in.State.Node(id), service).GetPool()}
+			start := &v1.Move{Service: service, Pool: node.Assignment(t.in.State.Node(id), service).GetPool()}
 			if freeze.Covers(f.GetScope(), &v1.Node{}, start) {
 				return true
 			}

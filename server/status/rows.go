@@ -12,20 +12,20 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
 func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeStatus {
 	rows := make([]*v1.NodeStatus, 0, len(nodes))
 	for _, n := range nodes {
-		left := record.InUse(n)
+		left := node.InUse(n)
 		row := &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(),
 			QueuedMessages: left.Queued, QueueUnknown: left.Uncounted,
-			UserGroups: n.GetUserGroups(), Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
+			UserGroups: n.GetUserGroups(), Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: node.Drained(n), BeingDrained: isDrained(n) && !node.Drained(n),
 			Frozen:       n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
 			AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(),
 		}
@@ -81,7 +81,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	var unknown []**uint32 // the sums to which an unknown count belongs
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			if record.Unplaced(n, a.GetService()) {
+			if node.Unplaced(n, a.GetService()) {
 				continue
 			}
 			row := of(a.GetService())
@@ -91,18 +91,18 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 					row.StandIns = append(row.StandIns, n.GetId())
 				}
 			}
-			report := record.Report(n, a.GetService())
+			report := node.Report(n, a.GetService())
 			if report != nil && n.GetState() != v1.NodeState_NODE_STATE_DOWN {
 				row.Sessions = added(row.Sessions, report.Sessions)
 				row.QueuedMessages = added(row.QueuedMessages, report.QueuedMessages)
-				if record.IsUnknown(report, v1.Observed_OBSERVED_SESSIONS) {
+				if node.IsUnknown(report, v1.Observed_OBSERVED_SESSIONS) {
 					unknown = append(unknown, &row.Sessions)
 				}
-				if record.IsUnknown(report, v1.Observed_OBSERVED_QUEUE) {
+				if node.IsUnknown(report, v1.Observed_OBSERVED_QUEUE) {
 					unknown = append(unknown, &row.QueuedMessages)
 				}
 			}
-			if record.Ready(n, a.GetService()) && !sick.Include(n, a.GetService()) {
+			if node.CountsForFloor(n, a.GetService()) && !sick.Include(n, a.GetService()) {
 				row.Ready++
 				row.Nodes = append(row.Nodes, n.GetId())
 			}

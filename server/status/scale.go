@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -53,7 +54,7 @@ func (t *sources) overload(s *v1.PoolSize) *problem {
 // slowsPool reports whether a loss has taken a service of a pool, and says that clients may be slow.
 func (t *sources) slowsPool(l *loss, pool string) bool {
 	for id, services := range l.services {
-		inPool := func(service string) bool { return record.Assignment(t.in.State.Node(id), service).GetPool() == pool }
+		inPool := func(service string) bool { return node.Assignment(t.in.State.Node(id), service).GetPool() == pool }
 		if slices.ContainsFunc(services, inPool) {
 			return explain.AnyIs(l.Effects, reasons.EffectMayBeSlow, reasons.EffectBelowFloor)
 		}
@@ -82,7 +83,7 @@ func (t *sources) missingFigures() (all []*problem) {
 		if scale == nil {
 			continue // the topology has changed since
 		}
-		live := slice.Filter(missing.GetNodes(), func(id string) bool { return record.Live(t.in.State.Node(id)) })
+		live := slice.Filter(missing.GetNodes(), func(id string) bool { return node.Live(t.in.State.Node(id)) })
 		sends := func(id string) bool { return record.SendsFigures(t.in.State.Node(id)) }
 		if old := slices.DeleteFunc(slices.Clone(live), sends); len(old) > 0 {
 			all = append(all, note(reasons.New(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))))

@@ -3,7 +3,8 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,7 +38,7 @@ func (f *facts) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 			return false
 		}
 		for _, a := range n.GetAssignments() {
-			if !record.Unplaced(n, a.GetService()) && (!record.Ready(n, a.GetService()) || f.kept(n, a)) {
+			if !node.Unplaced(n, a.GetService()) && (!health.Working(n, a.GetService()) || f.kept(n, a)) {
 				return false
 			}
 		}
@@ -49,14 +50,14 @@ func (f *facts) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 // Either it has not confirmed the set, or a process still runs for a service that the
 // set no longer names.
 func setPending(n *v1.Node) bool {
-	if record.Observes(n) {
+	if node.Observes(n) {
 		return false
 	}
 	return n.GetReportedGeneration() < n.GetGeneration() || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool {
-		if record.Assignment(n, r.GetService()) != nil || r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINING && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
+		if node.Assignment(n, r.GetService()) != nil || r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINING && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
 			return false
 		}
-		daemon, _ := record.ReplacedDaemon(record.Claim(n, r.GetService()))
+		daemon, _ := node.ReplacedDaemon(node.Claim(n, r.GetService()))
 		// The agent never replaces a daemon that has a NeverStop service, so do not wait.
 		return daemon != "" && !slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			return c.GetDaemon() == daemon && c.GetNeverStop()
@@ -66,7 +67,7 @@ func setPending(n *v1.Node) bool {
 
 // slotAtStake reports whether a node that is down still has a slot, which it loses after replace_after.
 func (f *facts) slotAtStake(n *v1.Node) bool {
-	return slices.ContainsFunc(f.slotsOf(n), func(pool string) bool { return !record.SlotGone(n, f.pools[pool], f.policy, f.now) })
+	return slices.ContainsFunc(f.slotsOf(n), func(pool string) bool { return !node.SlotGone(n, f.pools[pool], f.policy, f.now) })
 }
 
 // slotsOf returns the pools in which the record of a node has a slot.

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -73,7 +73,7 @@ func (t *sources) noSpareFor(short *v1.Reason) problems.Addition {
 		return adds
 	}
 	spares := slice.Filter(t.f.nodes, func(n *v1.Node) bool {
-		return record.Live(n) && record.Assignment(n, short.GetArgs()["service"]) == nil
+		return node.Live(n) && node.Assignment(n, short.GetArgs()["service"]) == nil
 	})
 	frees := t.undrainOneOf(spares)
 	if kept[0].GetCode() == reasons.NodeCordoned {

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -87,7 +88,7 @@ func (t *sources) standIns() (standIns []standIn) {
 			}
 			l := &standIns[i]
 			l.services = append(l.services, a.GetService())
-			l.ready = l.ready && record.Ready(n, a.GetService())
+			l.ready = l.ready && health.Working(n, a.GetService())
 			row := t.s.GetServices()[a.GetService()]
 			keepsFloor := slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce()
 			l.needed = l.needed || t.f.standInNeeded(n, a)

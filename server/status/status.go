@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -90,7 +90,7 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		paused:         in.State.RolloutOrder().GetPause() != nil,
 		workInProgress: workInProgress(s.GetMaintenance(), nodes),
 		away:           map[string]bool{},
-		served:         map[record.Mailboxes]bool{},
+		served:         map[health.Group]bool{},
 	}
 	f.drainsAreHarmless = f.workInProgress && !belowFloorOfPlace(in, nodes)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {

@@ -7,8 +7,8 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -61,7 +61,7 @@ func wantPlaced(t *testing.T, state *fsm.State, want bool) {
 	s, n := of(state), state.Node("n-3")
 	gets := planner.Cluster(state, state.Effective(), state.Time()).Traffic(nil).GetsClients(n, "imap")
 	named := slices.Contains(reasons.Keys(s.GetSentences()), "NODE_UNPLACED node=n-3 services=imap")
-	if gets != want || record.Ready(n, "imap") != want || (s.GetServices()["imap"].GetReady() == 3) != want || named == want {
+	if gets != want || node.CountsForFloor(n, "imap") != want || (s.GetServices()["imap"].GetReady() == 3) != want || named == want {
 		t.Errorf("want placed %v; it gets clients: %v, status: %v", want, gets, reasons.Keys(s.GetSentences()))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/mail/background"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -14,7 +15,7 @@ import (
 // unusedNodes returns the nodes on which the operator does not let Roster start services.
 func (t *sources) unusedNodes() []*problem {
 	var all []*problem
-	if r := t.aboutNodes(reasons.NodeObserves, record.Observes); r != nil {
+	if r := t.aboutNodes(reasons.NodeObserves, node.Observes); r != nil {
 		all = append(all, note(r).Advises(t.activateOne()))
 	}
 	lacksPool := func(n *v1.Node) bool { return len(record.UnplacedServices(n)) > 0 || t.withoutSlot(n) }
@@ -27,7 +28,7 @@ func (t *sources) unusedNodes() []*problem {
 
 // activateOne returns how to activate the first observing node that would lose no service, or nil.
 func (t *sources) activateOne() *v1.Reason {
-	ready := t.nodeIDs(func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
+	ready := t.nodeIDs(func(n *v1.Node) bool { return node.Observes(n) && !t.withoutSlot(n) })
 	if len(ready) == 0 || t.s.GetTopology() == nil {
 		return nil
 	}
@@ -53,9 +54,9 @@ func (t *sources) withoutSlot(n *v1.Node) bool {
 	if len(record.UnplacedServices(n)) > 0 {
 		return !slices.ContainsFunc(t.f.moves, func(m *v1.Move) bool { return m.GetNode() == n.GetId() })
 	}
-	return record.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {
+	return node.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {
 		ends := h.Move.GetAction() == v1.Action_ACTION_DRAIN || h.Move.GetAction() == v1.Action_ACTION_STOP
-		return ends && h.Move.GetNode() == n.GetId() && !background.Is(record.Claim(n, h.Move.GetService()))
+		return ends && h.Move.GetNode() == n.GetId() && !background.Is(node.Claim(n, h.Move.GetService()))
 	})
 }
 
@@ -74,7 +75,7 @@ func (t *sources) missingTopology() []*problem {
 	switch {
 	case t.s.GetTopology() != nil || t.in.State.Cluster() == nil:
 		return nil
-	case slices.ContainsFunc(t.f.nodes, record.Observes):
+	case slices.ContainsFunc(t.f.nodes, node.Observes):
 		return present(advice(reasons.New(reasons.FixImportTopology)))
 	}
 	return present(advice(reasons.New(reasons.FixApplyTopology)))

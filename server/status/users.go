@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -56,7 +57,7 @@ func (t *sources) explainsOutage(l *loss, outage *v1.Reason) bool {
 	}
 	return slices.ContainsFunc(t.in.State.UserTable(outage.GetArgs()["store"]).GetHosts(), func(h *v1.UserHost) bool {
 		wasFenced := h.GetOff() && l.has(h.GetNode())
-		hasUsers := func(service string) bool { return record.HasUsers(t.in.State.Node(h.GetNode()), service) }
+		hasUsers := func(service string) bool { return node.HasUsers(t.in.State.Node(h.GetNode()), service) }
 		return wasFenced || slices.ContainsFunc(l.services[h.GetNode()], hasUsers)
 	})
 }
@@ -79,7 +80,7 @@ func (t *sources) describeOutage(l *loss) {
 // isFenced reports whether the host of a node is known to be off.
 func (t *sources) isFenced(id string) bool {
 	n := t.in.State.Node(id)
-	hosts := t.in.State.UserTable(record.Users(n).GetStore()).GetHosts()
+	hosts := t.in.State.UserTable(node.Users(n).GetStore()).GetHosts()
 	return !t.in.State.Retired(id, n.GetInstance()) && slice.Find(hosts, (*v1.UserHost).GetInstance, n.GetInstance()).GetOff()
 }
 
@@ -115,8 +116,8 @@ func opensOthers(r *v1.Reason) bool {
 // mayOpenOthers reports whether a node serves a store with groups, and its guard is not proven.
 func (t *sources) mayOpenOthers(id string) bool {
 	n := t.in.State.Node(id)
-	return !record.Users(n).GetGuard().GetProven() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-		return record.IsDovecot(n, c) && record.Serving(n, c.GetName()) && usergroup.On(t.in.State.UserTable(c.GetStorage()).GetGrouping())
+	return !node.Users(n).GetGuard().GetProven() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
+		return record.IsDovecot(n, c) && node.Serving(n, c.GetName()) && usergroup.On(t.in.State.UserTable(c.GetStorage()).GetGrouping())
 	})
 }
 

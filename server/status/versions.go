@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -24,7 +24,7 @@ type softwareState struct {
 // Neither degrades the cluster.
 func (t *sources) daemonVersions() []*problem {
 	all := map[string]*softwareState{}
-	for _, n := range slice.Filter(t.f.nodes, record.Live) {
+	for _, n := range slice.Filter(t.f.nodes, node.Live) {
 		for _, d := range slice.Filter(n.GetDaemons(), (*v1.DaemonReport).GetRunning) {
 			s := all[d.GetSoftware()]
 			if s == nil {
@@ -42,20 +42,20 @@ func (t *sources) daemonVersions() []*problem {
 }
 
 func (s *softwareState) add(n *v1.Node, d *v1.DaemonReport) {
-	node := n.GetId()
+	id := n.GetId()
 	with := func(nodes []string) []string {
-		if len(nodes) > 0 && nodes[len(nodes)-1] == node {
+		if len(nodes) > 0 && nodes[len(nodes)-1] == id {
 			return nodes // another instance on the same node
 		}
-		return append(nodes, node)
+		return append(nodes, id)
 	}
 	if d.GetVersion() == "" {
 		s.unknown = with(s.unknown)
 	} else {
 		s.versions[d.GetVersion()] = with(s.versions[d.GetVersion()])
 	}
-	warns := func(notice record.Notice) bool { return usergroup.WarnsOfReload(notice.Notice) }
-	if d.GetUsers() != nil && slices.ContainsFunc(record.Notices(n), warns) {
+	warns := func(notice node.Notice) bool { return usergroup.WarnsOfReload(notice.Notice) }
+	if d.GetUsers() != nil && slices.ContainsFunc(node.Notices(n), warns) {
 		return // that notice says what to do first
 	}
 	if d.GetProgramChanged() {
@@ -85,11 +85,11 @@ func (s *softwareState) sentences(software string) (all []*v1.Reason) {
 // seriesConflicts returns the daemons that Roster does not start, and those that run beside another
 // series although Roster has not started them. Only the latter are faults.
 func seriesConflicts(nodes []*v1.Node) (all []*problem) {
-	users := record.UsersOfStores(nodes)
+	users := node.UsersOfStores(nodes)
 	if len(users) == 0 {
 		return nil
 	}
-	for _, n := range slice.Filter(nodes, record.Live) {
+	for _, n := range slice.Filter(nodes, node.Live) {
 		for _, d := range n.GetDaemons() {
 			if conflict := users.Conflict(n.GetId(), d); conflict != nil {
 				all = append(all, faultIf(d.GetRunning(), conflict))

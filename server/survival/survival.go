@@ -20,6 +20,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"
@@ -131,7 +132,7 @@ func (c *Cache) key(state *fsm.State) string {
 	for _, n := range state.Nodes() {
 		write("node", n.GetId())
 		write(n.GetLocalData()...)
-		if r := record.Users(n); r != nil {
+		if r := node.Users(n); r != nil {
 			write("fence", fmt.Sprint(record.CanFence(n), r.GetFenceTests(), n.GetUserGroups() > 0)) // fmt sorts the map
 		}
 		for _, claim := range n.GetClaims().GetServices() {
@@ -140,7 +141,7 @@ func (c *Cache) key(state *fsm.State) string {
 			}
 		}
 		for _, a := range n.GetAssignments() {
-			if record.Ready(n, a.GetService()) {
+			if node.CountsForFloor(n, a.GetService()) {
 				write("ready", a.GetService())
 			}
 		}

@@ -5,6 +5,7 @@ import (
 
 	"roster/internal/health"
 	"roster/internal/mail/service"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -113,7 +114,7 @@ func (s Standing) Impaired() bool {
 }
 
 // Ready reports whether the service answers, and nothing is known against it.
-func (s Standing) Ready() bool { return health.Serves(s.Report) && !s.Impaired() }
+func (s Standing) Ready() bool { return node.Serves(s.Report) && !s.Impaired() }
 
 // sick reports whether the service has a fault for which its sessions may end.
 func (s Standing) sick() bool { return health.OfReport(s.Report).Sick || s.refusedForCheck() }

@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/mail/background"
 	"roster/internal/mail/service"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -25,8 +25,8 @@ type Options struct {
 // sharesTask reports whether a service of a node belongs in a shared pool. A node with its own store must
 // do all work for it.
 func (o Options) sharesTask(n *v1.Node, name string) bool {
-	claim := record.Claim(n, name)
-	return o.Tasks && background.Is(claim) && claim.GetStorage() != record.Local
+	claim := node.Claim(n, name)
+	return o.Tasks && background.Is(claim) && claim.GetStorage() != node.Local
 }
 
 // withoutTasks removes the services of a node that belong in shared pools.
@@ -39,7 +39,7 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 	for _, task := range background.All() {
 		byStore, listing := map[string][]string{}, 0
 		for _, n := range nodes {
-			claim := record.Claim(n, task)
+			claim := node.Claim(n, task)
 			if claim != nil {
 				listing++
 			}

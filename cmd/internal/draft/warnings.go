@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"roster/cmd/internal/word"
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -49,7 +49,7 @@ func whyInNoPool(n *v1.Node) string {
 // sharedStore returns the shared store of these services of a node, or "".
 func sharedStore(n *v1.Node, services []string) string {
 	for _, name := range services {
-		if store := record.Claim(n, name).GetStorage(); store != "" && store != record.Local {
+		if store := node.Claim(n, name).GetStorage(); store != "" && store != node.Local {
 			return store
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -56,17 +57,17 @@ func settleObstacle(ctx context.Context, s *v1.Status) block {
 
 // drainObstacle returns why a draining node cannot become empty: it is down, no other node can
 // take over its services, or no move may be made there.
-func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) block {
-	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
+func drainObstacle(ctx context.Context, n *v1.Node, s *v1.Status) block {
+	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		// Only its agent can end its services, which may still run.
-		why := reasons.With(eligible.NodeReason(eligible.Down, node),
-			reasons.New(reasons.FixStartAgents, "nodes", node.GetId()), reasons.New(reasons.FixRemoveNode, "node", node.GetId()))
+		why := reasons.With(eligible.NodeReason(eligible.Down, n),
+			reasons.New(reasons.FixStartAgents, "nodes", n.GetId()), reasons.New(reasons.FixRemoveNode, "node", n.GetId()))
 		return block{why, aMoment}
 	}
-	if code := eligible.AgentBlocks(node); code != eligible.Yes {
-		return block{eligible.NodeReason(code, node), aMoment}
+	if code := eligible.AgentBlocks(n); code != eligible.Yes {
+		return block{eligible.NodeReason(code, n), aMoment}
 	}
-	needsMove, forbidden := movesLeft(ctx, node, s)
+	needsMove, forbidden := movesLeft(ctx, n, s)
 	if forbidden != nil {
 		return block{forbidden, aMoment}
 	}
@@ -74,16 +75,16 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) block {
 		return block{why: why}
 	}
 	var holding []*v1.Problem
-	moves := record.RunningQueueMove(node) != nil || slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
-		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), node.GetId())
+	moves := node.RunningQueueMove(n) != nil || slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
+		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), n.GetId())
 	})
 	if !moves { // status lists only the first queues
-		for _, queue := range record.AwaitedQueues(node, time.Time{}) {
+		for _, queue := range record.AwaitedQueues(n, time.Time{}) {
 			holding = append(holding, &v1.Problem{Cause: queue, Wait: explain.Wait(queue)})
 		}
 	}
 	for _, p := range explain.Problems(s) {
-		if !holdsDrain(p.GetCause(), node, needsMove) {
+		if !holdsDrain(p.GetCause(), n, needsMove) {
 			continue
 		}
 		if p.GetCause().GetCode() == reasons.FloorShort && !bringsNodeBack(s.GetMaintenance()) {
@@ -95,24 +96,24 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) block {
 }
 
 // movesLeft returns the next move of each service of a draining node, or why one of them is forbidden.
-func movesLeft(ctx context.Context, node *v1.Node, s *v1.Status) (_ map[string]v1.Action, forbidden *v1.Reason) {
+func movesLeft(ctx context.Context, n *v1.Node, s *v1.Status) (_ map[string]v1.Action, forbidden *v1.Reason) {
 	// A service that is draining needs no move until its sessions have ended.
 	needsMove := map[string]v1.Action{}
-	for _, a := range node.GetAssignments() {
+	for _, a := range n.GetAssignments() {
 		action := v1.Action_ACTION_DRAIN
 		if a.GetWanted() != v1.Wanted_WANTED_SERVING {
-			if r := record.Report(node, a.GetService()); view.Runs(r) && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
+			if r := node.Report(n, a.GetService()); view.Runs(r) && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
 				continue
 			}
 			action = v1.Action_ACTION_STOP
 		}
 		needsMove[a.GetService()] = action
-		move := &v1.Move{Node: node.GetId(), Service: a.GetService(), Action: action}
-		if why := freeze.ForbiddenByNode(node, move); why != nil {
+		move := &v1.Move{Node: n.GetId(), Service: a.GetService(), Action: action}
+		if why := freeze.ForbiddenByNode(n, move); why != nil {
 			return nil, why
 		}
 		for _, f := range s.GetFreezes() {
-			if freeze.Covers(f.GetScope(), node, move) && outlastsWait(ctx, f.GetExpireTime()) {
+			if freeze.Covers(f.GetScope(), n, move) && outlastsWait(ctx, f.GetExpireTime()) {
 				return nil, freeze.Reason(f)
 			}
 		}
@@ -121,9 +122,9 @@ func movesLeft(ctx context.Context, node *v1.Node, s *v1.Status) (_ map[string]v
 }
 
 // holdsDrain reports whether the drain of a node depends on a cause.
-func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) bool {
+func holdsDrain(r *v1.Reason, n *v1.Node, needsMove map[string]v1.Action) bool {
 	serves := slices.ContainsFunc(explain.Services(r), func(service string) bool { return needsMove[service] == v1.Action_ACTION_DRAIN })
-	here := r.GetArgs()["node"] == node.GetId() && len(needsMove) > 0
+	here := r.GetArgs()["node"] == n.GetId() && len(needsMove) > 0
 	starts := r.GetArgs()["action"] == enum.Word(v1.Action_ACTION_START) && serves // the replacement
 	switch r.GetCode() {
 	case reasons.QueueLeft, reasons.ServiceCheckFails:
@@ -135,7 +136,7 @@ func holdsDrain(r *v1.Reason, node *v1.Node, needsMove map[string]v1.Action) boo
 	case reasons.NothingPlaced:
 		return len(needsMove) > 0
 	case reasons.UsersMove, reasons.UsersOffline:
-		return node.GetUserGroups() > 0 && r.GetArgs()["store"] == record.Users(node).GetStore()
+		return n.GetUserGroups() > 0 && r.GetArgs()["store"] == node.Users(n).GetStore()
 	case reasons.MoveHeld:
 		mayBeAmongThem := explain.Has(r, reasons.SafeModeHolds) && r.GetArgs()["more"] != "" && len(needsMove) > 0 // status names only one of these moves
 		return here || starts || mayBeAmongThem

@@ -9,7 +9,7 @@ import (
 
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -81,11 +81,11 @@ func drains(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_S
 
 // unassigned reports whether nothing is assigned to a node, its agent has
 // received that, and no session or message is left.
-func unassigned(node *v1.Node) bool {
-	if !record.Drained(node) {
+func unassigned(n *v1.Node) bool {
+	if !node.Drained(n) {
 		return false
 	}
-	return node.GetState() == v1.NodeState_NODE_STATE_DOWN || node.GetReportedGeneration() >= node.GetGeneration()
+	return n.GetState() == v1.NodeState_NODE_STATE_DOWN || n.GetReportedGeneration() >= n.GetGeneration()
 }
 
 // empty reports whether no service runs on the node any more, as far as members
@@ -117,12 +117,12 @@ func drainHint(id string) string {
 func QueueMoved(ctx context.Context, id string, read ReadNode, progress Progress) (*v1.Node, error) {
 	var left []string
 	for {
-		node, s, err := read(ctx)
+		n, s, err := read(ctx)
 		switch {
-		case err == nil && record.RunningQueueMove(node) == nil:
-			return node, nil
+		case err == nil && node.RunningQueueMove(n) == nil:
+			return n, nil
 		case err == nil:
-			left = view.QueueMoveLines(node)
+			left = view.QueueMoveLines(n)
 			progress(s, left, nil)
 		case ctx.Err() != nil:
 		case Temporary(err):

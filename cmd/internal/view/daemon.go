@@ -10,6 +10,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -45,12 +46,12 @@ func daemonTable(look Look, node *v1.Node) *table.Table {
 func Queues(look Look, nodes []*v1.Node) string {
 	t := look.table("NODE", "DAEMON", ">MESSAGES", ">DEFERRED", ">HELD", ">OLDEST", "DETAIL")
 	destinations := look.table("NODE", "DESTINATION", ">MESSAGES", "LAST ERROR")
-	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
-		for _, daemon := range QueueDaemons(node) {
-			q := record.Daemon(node, daemon).GetQueue()
-			t.Row(append([]any{node.GetId(), daemon}, append(queueCounts(node, daemon), queueDetail(node, daemon))...)...)
+	for _, n := range slices.SortedStableFunc(slices.Values(nodes), byID) {
+		for _, daemon := range QueueDaemons(n) {
+			q := node.Daemon(n, daemon).GetQueue()
+			t.Row(append([]any{n.GetId(), daemon}, append(queueCounts(n, daemon), queueDetail(n, daemon))...)...)
 			for _, to := range q.GetDestinations() {
-				destinations.Row(node.GetId(), word.Or(to.GetDomain()), to.GetMessages(), word.Or(to.GetLastError()))
+				destinations.Row(n.GetId(), word.Or(to.GetDomain()), to.GetMessages(), word.Or(to.GetLastError()))
 			}
 		}
 	}
@@ -71,8 +72,8 @@ func QueueDaemons(node *v1.Node) (names []string) {
 }
 
 // queueCounts returns the cells for all, deferred and held messages, and for the oldest one's age.
-func queueCounts(node *v1.Node, daemon string) []any {
-	if q := record.Daemon(node, daemon).GetQueue(); q.GetMessages() > 0 {
+func queueCounts(n *v1.Node, daemon string) []any {
+	if q := node.Daemon(n, daemon).GetQueue(); q.GetMessages() > 0 {
 		all, age := fmt.Sprint(q.GetMessages()), word.None
 		if q.GetPartial() {
 			all += "+"
@@ -83,7 +84,7 @@ func queueCounts(node *v1.Node, daemon string) []any {
 		return []any{all, q.GetDeferred(), q.GetHeld(), age}
 	}
 	all := unknown
-	for _, r := range record.QueueReports(node, daemon) {
+	for _, r := range node.QueueReports(n, daemon) {
 		if r.QueuedMessages != nil {
 			all = fmt.Sprint(r.GetQueuedMessages())
 		}
@@ -91,16 +92,16 @@ func queueCounts(node *v1.Node, daemon string) []any {
 	return []any{all, word.None, word.None, word.None}
 }
 
-func queueDetail(node *v1.Node, daemon string) string {
-	q := record.Daemon(node, daemon).GetQueue()
-	if !record.Live(node) {
+func queueDetail(n *v1.Node, daemon string) string {
+	q := node.Daemon(n, daemon).GetQueue()
+	if !node.Live(n) {
 		return "the node is down; this is its last report"
 	}
 	detail := cmp.Or(q.GetListError(), q.GetFlushError())
-	if m := node.GetQueueMove(); m.GetDaemon() == daemon && (record.RunningQueueMove(node) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
-		detail = QueueMove(node)
+	if m := n.GetQueueMove(); m.GetDaemon() == daemon && (node.RunningQueueMove(n) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
+		detail = QueueMove(n)
 	}
-	all := append([]string{detail}, reasons.Texts(record.QueueStays(node, q.GetUnconfirmed()))...)
+	all := append([]string{detail}, reasons.Texts(record.QueueStays(n, q.GetUnconfirmed()))...)
 	return strings.TrimPrefix(strings.Join(all, "; "), "; ")
 }
 
@@ -129,10 +130,10 @@ func QueueFallback(move *v1.QueueMove) []string {
 }
 
 // QueueMove says how far the last move of a node's queue is.
-func QueueMove(node *v1.Node) string {
-	m := node.GetQueueMove()
+func QueueMove(n *v1.Node) string {
+	m := n.GetQueueMove()
 	p, why := m.GetProgress(), ""
-	if failure := record.QueueMoveFailure(node); failure != nil {
+	if failure := node.QueueMoveFailure(n); failure != nil {
 		why = ": " + reasons.Text(failure)
 	}
 	switch p.GetState() {
@@ -143,7 +144,7 @@ func QueueMove(node *v1.Node) string {
 	case v1.QueueMoveState_QUEUE_MOVE_STATE_CANCELLED:
 		return fmt.Sprintf("the move to %s was cancelled", m.GetTo())
 	}
-	if !record.Live(node) {
+	if !node.Live(n) {
 		return "the move to " + m.GetTo() + " waits for the node's agent, which is down"
 	}
 	if p.GetTotal() == 0 {

@@ -12,6 +12,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -77,30 +78,30 @@ func addSettings(t *table.Table, node *v1.Node, settings *v1.NodeSettings) {
 }
 
 // nodeFacts returns the facts about a node and its agent, without a header.
-func nodeFacts(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table {
+func nodeFacts(look Look, n *v1.Node, settings *v1.NodeSettings) *table.Table {
 	t := look.table("", "")
 	if !look.inPipe() {
-		addSettings(t, node, settings)
+		addSettings(t, n, settings)
 	}
-	for _, text := range drivers(node) {
+	for _, text := range drivers(n) {
 		t.Row("driver", text)
 	}
-	t.Row("instance", word.Or(node.GetInstance()))
-	t.Row("generation", fmt.Sprintf("%d, its agent holds %d", node.GetGeneration(), node.GetReportedGeneration()))
-	t.Row("agent", word.Or(node.GetAgentVersion()))
-	if capability := node.GetAgentCapability(); capability > 0 {
+	t.Row("instance", word.Or(n.GetInstance()))
+	t.Row("generation", fmt.Sprintf("%d, its agent holds %d", n.GetGeneration(), n.GetReportedGeneration()))
+	t.Row("agent", word.Or(n.GetAgentVersion()))
+	if capability := n.GetAgentCapability(); capability > 0 {
 		t.Row("capability", capability)
 	}
-	if members := node.GetHostMembers(); len(members) > 0 {
+	if members := n.GetHostMembers(); len(members) > 0 {
 		t.Row("member on its host", word.List(members))
 	}
-	if groups := int(node.GetUserGroups()); usergroup.On(record.Users(node).GetGrouping()) {
-		t.Row("users", fmt.Sprintf("%d %% of store %s (%d of %d groups)", usergroup.Percent(groups), record.Users(node).GetStore(), groups, usergroup.Count))
+	if groups := int(n.GetUserGroups()); usergroup.On(node.Users(n).GetGrouping()) {
+		t.Row("users", fmt.Sprintf("%d %% of store %s (%d of %d groups)", usergroup.Percent(groups), node.Users(n).GetStore(), groups, usergroup.Count))
 	}
-	if s := record.Sender(node); s != nil {
+	if s := node.Sender(n); s != nil {
 		t.Row("would send", sending(s))
 	}
-	t.Row("registered", word.Time(node.GetRegisterTime()))
+	t.Row("registered", word.Time(n.GetRegisterTime()))
 	return t
 }
 
@@ -113,11 +114,11 @@ func setting(inForce, claimed string, isOverridden bool) string {
 }
 
 // nodeSentences returns the special conditions of a node as sentences.
-func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
+func nodeSentences(host *v1.Node, settings *v1.NodeSettings) (all []string) {
 	say := func(format string, a ...any) { all = append(all, fmt.Sprintf(format, a...)) }
 	if drain := settings.GetDrain(); drain != nil {
 		state, until := "draining", ""
-		if record.Drained(node) {
+		if node.Drained(host) {
 			state = "drained"
 		}
 		if drain.GetDeadlineTime() != nil {
@@ -132,32 +133,32 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 			say("cordoned: gets no new services")
 		}
 	}
-	if node.GetState() == v1.NodeState_NODE_STATE_SUSPECT || node.GetState() == v1.NodeState_NODE_STATE_DOWN {
+	if host.GetState() == v1.NodeState_NODE_STATE_SUSPECT || host.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		say("its agent does not report; REPORTS shows its last report")
 	}
-	if node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
-		say("observes: its agent only reports; to let Roster manage it, run `roster node activate %s`", node.GetId())
+	if host.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
+		say("observes: its agent only reports; to let Roster manage it, run `roster node activate %s`", host.GetId())
 	}
-	if node.GetHostFreeze() != "" {
-		say("frozen by its host: %s", node.GetHostFreeze())
+	if host.GetHostFreeze() != "" {
+		say("frozen by its host: %s", host.GetHostFreeze())
 	}
-	if ahead := node.GetAhead(); ahead != nil {
+	if ahead := host.GetAhead(); ahead != nil {
 		say("ahead: its agent holds epoch %d, generation %d, and follows nothing older; `roster node adopt %s` lets it follow",
-			ahead.GetEpoch(), ahead.GetGeneration(), node.GetId())
+			ahead.GetEpoch(), ahead.GetGeneration(), host.GetId())
 	}
-	if node.GetUnconfirmed() {
+	if host.GetUnconfirmed() {
 		say("unconfirmed: its agent has not reported since the restore, and gets no changes until it does")
 	}
-	for _, n := range record.Notices(node) {
+	for _, n := range node.Notices(host) {
 		say("%s", reasons.Text(n.Reason()))
 	}
-	faults := slice.Map(record.Sender(node).GetFaults(), func(f *v1.SenderFault) *v1.Reason { return reasons.OfSenderFault(f, node.GetId()) })
-	all = append(all, reasons.Texts(slices.Concat(record.CertificateProblems(node), faults, record.Queues(node, time.Now())))...)
-	if record.RunningQueueMove(node) != nil {
-		all = append(all, QueueMoveLines(node)...)
+	faults := slice.Map(node.Sender(host).GetFaults(), func(f *v1.SenderFault) *v1.Reason { return reasons.OfSenderFault(f, host.GetId()) })
+	all = append(all, reasons.Texts(slices.Concat(record.CertificateProblems(host), faults, record.Queues(host, time.Now())))...)
+	if node.RunningQueueMove(host) != nil {
+		all = append(all, QueueMoveLines(host)...)
 	}
-	if node.GetFlaps() > 1 {
-		say("came back %d times lately, last at %s", node.GetFlaps(), word.Time(node.GetReturnTime()))
+	if host.GetFlaps() > 1 {
+		say("came back %d times lately, last at %s", host.GetFlaps(), word.Time(host.GetReturnTime()))
 	}
 	return all
 }

@@ -7,8 +7,8 @@ import (
 
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,16 +27,16 @@ func Nodes(look Look, nodes []*v1.Node) string {
 func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
 
 // nodeNotes returns the special conditions of a node, one word or phrase each.
-func nodeNotes(node *v1.Node) (notes []string) {
-	settings := node.GetSettings()
-	notes = conditions(record.Drained(node), settings.GetDrain() != nil, settings.GetCordoned(), node.GetMode())
-	if node.GetHostFreeze() != "" {
+func nodeNotes(n *v1.Node) (notes []string) {
+	settings := n.GetSettings()
+	notes = conditions(node.Drained(n), settings.GetDrain() != nil, settings.GetCordoned(), n.GetMode())
+	if n.GetHostFreeze() != "" {
 		notes = append(notes, "frozen by its host")
 	}
-	if node.GetAhead() != nil {
+	if n.GetAhead() != nil {
 		notes = append(notes, "ahead")
 	}
-	if node.GetUnconfirmed() {
+	if n.GetUnconfirmed() {
 		notes = append(notes, "unconfirmed")
 	}
 	return notes
@@ -51,15 +51,15 @@ func assigned(node *v1.Node) string {
 }
 
 // serviceNotes returns the special conditions of a service. The reports of a node that is down are old.
-func serviceNotes(node *v1.Node, a *v1.Assignment) (notes []string) {
+func serviceNotes(n *v1.Node, a *v1.Assignment) (notes []string) {
 	if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
 		return []string{"draining"}
 	}
 	if a.GetStandIn() {
 		notes = append(notes, "stand-in")
 	}
-	switch is := health.Of(node, a.GetService()); {
-	case !record.Live(node), is.Outlook == health.Good:
+	switch is := health.Of(n, a.GetService()); {
+	case !node.Live(n), is.Outlook == health.Good:
 		return notes
 	case is.Sick && is.Grade != health.Gone:
 		return append(notes, "sick")

@@ -7,8 +7,8 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,12 +26,12 @@ func serviceNames(node *v1.Node) []string {
 
 // serviceReports writes the table of a node's services. On a terminal, the agent's explanations are
 // below it, and the services that are not in use share one line.
-func serviceReports(out *strings.Builder, look Look, node *v1.Node) {
+func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "DRIVER", "ENDPOINTS", "DETAIL")
 	var unused []string
 	var details namesByText
-	for _, name := range serviceNames(node) {
-		r, a := cmp.Or(record.Report(node, name), &v1.ServiceReport{}), record.Assignment(node, name)
+	for _, name := range serviceNames(n) {
+		r, a := cmp.Or(node.Report(n, name), &v1.ServiceReport{}), node.Assignment(n, name)
 		if text := detail(r); text != "" && !look.inPipe() {
 			details.add(text, name)
 		}
@@ -39,7 +39,7 @@ func serviceReports(out *strings.Builder, look Look, node *v1.Node) {
 			unused = append(unused, name)
 			continue
 		}
-		claim := record.Claim(node, name)
+		claim := node.Claim(n, name)
 		t.Row(name, wantedState(a), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), reported(r)),
 			optional(r.Sessions), optional(r.QueuedMessages), driverText(claim), word.List(slice.Map(claim.GetEndpoints(), Address)), detail(r))
 	}
@@ -59,11 +59,11 @@ func isStoppedAndEmpty(r *v1.ServiceReport) bool {
 }
 
 // drivers says how the agent runs the services of a node.
-func drivers(node *v1.Node) []string {
+func drivers(n *v1.Node) []string {
 	var services namesByText
-	names := serviceNames(node)
+	names := serviceNames(n)
 	for _, name := range names {
-		services.add(driverText(record.Claim(node, name)), name)
+		services.add(driverText(node.Claim(n, name)), name)
 	}
 	services.shorten(len(names), "all services")
 	return slice.Map(services.texts, func(text string) string { return text + ": " + word.List(services.names[text]) })

@@ -1,5 +1,6 @@
-// Package fence has the rules on lost hosts that Apply and the leader share, so a change needs a schema.
-// It is pure, and must not know how groups are spread. Begin reading at [Confirm].
+// Package fence has the rules on lost hosts that Apply and the leader share. The package is frozen: a
+// change of its results needs a schema. It is pure, and must not know how groups are spread. Begin reading
+// at [Confirm].
 package fence
 
 import (
@@ -9,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/freeze"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -23,11 +24,11 @@ func Confirm(tables []*v1.UserTable, nodes []*v1.Node, id string) (changed []*v1
 	refusal = refuse("unknown_host")
 	for _, stored := range tables {
 		t := proto.CloneOf(stored)
-		for _, h := range named(t, id, record.Users(n).GetTicket()) {
+		for _, h := range named(t, id, node.Users(n).GetTicket()) {
 			switch answers, _ := Answers(h, nodes); {
 			case h.GetOff():
 				refusal = nil
-			case Heard(n) && h.GetTicket() == record.Users(n).GetTicket():
+			case Heard(n) && h.GetTicket() == node.Users(n).GetTicket():
 				return nil, refuse("heard")
 			case answers:
 				return nil, refuse("answers")
@@ -62,7 +63,7 @@ func Heard(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP 
 
 // Answers reports whether the Dovecot of a silent host greets one of some nodes, and whether any has tested that.
 func Answers(h *v1.UserHost, nodes []*v1.Node) (answers, tested bool) {
-	for _, r := range slice.Map(slice.Filter(nodes, Heard), record.Users) {
+	for _, r := range slice.Map(slice.Filter(nodes, Heard), node.Users) {
 		if r.GetTicket() != "" && r.GetAddress() == h.GetAddress() {
 			return false, true // a new machine answers there
 		}
@@ -79,7 +80,7 @@ func Restraint(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Tim
 		return reasons.New(reasons.SafeModeHolds)
 	}
 	for _, f := range freezes {
-		if freeze.InForce(f, now) && slices.ContainsFunc(freeze.Services(f, n), func(s string) bool { return record.HasUsers(n, s) }) {
+		if freeze.InForce(f, now) && slices.ContainsFunc(freeze.Services(f, n), func(s string) bool { return node.HasUsers(n, s) }) {
 			return freeze.Reason(f)
 		}
 	}

@@ -1,5 +1,6 @@
-// Package poolsize has the rules for the size in force of a pool with `scale`, which Apply and
-// plans share. It must not know the load: package server/internal/scale decides from that.
+// Package poolsize has the rules on pools that Apply and plans share: which nodes a pool accepts, and
+// the size in force of one with `scale`. It must not know the load: package server/internal/scale decides
+// from that. The package is frozen: a change of its results needs a schema.
 package poolsize
 
 import (

@@ -1,5 +1,6 @@
 // Package schema owns the numbers of the schemas, for the state machine and for the packages
 // whose rules it applies. It must not know what a schema changes: each rule says that itself.
+// The package is frozen: a change of its results needs a schema.
 package schema
 
 // Number is a schema.

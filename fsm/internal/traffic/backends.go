@@ -6,8 +6,8 @@ import (
 
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
-	"roster/internal/unplaced"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +18,7 @@ func (r *Rule) Answer() *v1.Traffic {
 	nodes := make(map[health.Group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
-			if g := health.GroupOf(n, claim.GetName()); !record.Unplaced(n, g.Service) {
+			if g := health.GroupOf(n, claim.GetName()); !node.Unplaced(n, g.Service) {
 				nodes[g] = append(nodes[g], n)
 			}
 		}
@@ -36,25 +36,25 @@ func (r *Rule) Answer() *v1.Traffic {
 	}
 	if len(record.SenderDomains(r.Topology)) > 0 {
 		// Nodes that fail their checks are listed too, since they pass SPF only then.
-		addresses := slices.Concat(slice.Map(unplaced.Without(r.Nodes), record.SenderAddresses)...)
+		addresses := slices.Concat(slice.Map(node.WithoutUnplaced(r.Nodes), node.SenderAddresses)...)
 		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
 	}
 	return answer
 }
 
 func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
-	claim := record.Claim(n, service)
+	claim := node.Claim(n, service)
 	return &v1.BackendServer{
-		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(), Software: record.Daemon(n, claim.GetDaemon()).GetSoftware(),
+		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(), Software: node.Daemon(n, claim.GetDaemon()).GetSoftware(),
 		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(),
-		Assigned: record.Assignment(n, service) != nil, Verdict: record.Verdict(n, service),
+		Assigned: node.Assignment(n, service) != nil, Verdict: node.Verdict(n, service),
 		GetsClients: r.GetsClients(n, service), Weight: r.Weight(n, service, 0),
 	}
 }
 
 // regions returns the regions that have names in DNS, sorted.
 func (r *Rule) regions() []string {
-	all := slices.Concat(slice.Map(unplaced.Without(r.Nodes), (*v1.Node).GetRegion), slice.Map(r.Former, (*storev1.FormerPlace).GetRegion))
+	all := slices.Concat(slice.Map(node.WithoutUnplaced(r.Nodes), (*v1.Node).GetRegion), slice.Map(r.Former, (*storev1.FormerPlace).GetRegion))
 	all = slices.AppendSeq(all, maps.Keys(r.Topology.GetDns().GetBalancers()))
 	for _, pool := range r.Topology.GetPools() {
 		all = append(all, pool.GetWhere()["region"].GetValues()...)

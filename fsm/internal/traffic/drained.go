@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,7 +41,7 @@ func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
 			}
 			key := poolService{p.GetName(), service}
 			hasRoom := len(p.GetNodes()) > 0 || p.GetAll() || !served[key]
-			if hasRoom && usual.admit(key, record.Store(n, service)) {
+			if hasRoom && usual.admit(key, node.Store(n, service)) {
 				return p
 			}
 		}
@@ -52,7 +52,7 @@ func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
 // usualStores has the shared stores from which each pool serves a service, or has served it.
 type usualStores map[poolService][]string
 
-func isShared(store string) bool { return store != "" && store != record.Local }
+func isShared(store string) bool { return store != "" && store != node.Local }
 
 func usualStoresOf(c Cluster) usualStores {
 	usual := usualStores{}
@@ -63,7 +63,7 @@ func usualStoresOf(c Cluster) usualStores {
 	}
 	for _, n := range c.Nodes {
 		for _, a := range n.GetAssignments() {
-			add(poolService{a.GetPool(), a.GetService()}, record.Store(n, a.GetService()))
+			add(poolService{a.GetPool(), a.GetService()}, node.Store(n, a.GetService()))
 		}
 	}
 	for _, place := range c.Former {

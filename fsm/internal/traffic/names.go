@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,10 +37,10 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
 			service := claim.GetName()
-			if record.Unplaced(n, service) {
+			if node.Unplaced(n, service) {
 				continue
 			}
-			if a := record.Assignment(n, service); a != nil {
+			if a := node.Assignment(n, service); a != nil {
 				stores[service] = stores[service].with(a.GetPool(), health.GroupOf(n, service))
 			} else if pool := poolOfDrained(n, service); pool != nil {
 				stores[service] = stores[service].with(pool.GetName(), health.GroupOf(n, service))

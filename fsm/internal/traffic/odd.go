@@ -3,8 +3,8 @@ package traffic
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -33,5 +33,5 @@ func (r *Rule) Odd() (all []*v1.Reason) {
 }
 
 func takesHeader(n *v1.Node, service string) bool {
-	return slices.ContainsFunc(record.Claim(n, service).GetEndpoints(), func(e *v1.Endpoint) bool { return e.GetProxyProtocol() != 0 })
+	return slices.ContainsFunc(node.Claim(n, service).GetEndpoints(), func(e *v1.Endpoint) bool { return e.GetProxyProtocol() != 0 })
 }

@@ -9,8 +9,8 @@ import (
 
 	"roster/fsm/freeze"
 	"roster/fsm/internal/schema"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,18 +46,18 @@ func New(c Cluster) *Rule { return &Rule{c, health.Count(c.Nodes), sharesOf(c)} 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
-	if record.Unplaced(n, service) {
+	if node.Unplaced(n, service) {
 		return false
 	}
 	if r.Peers.Refuses(n, service) && !r.keepsClients(n, service) {
 		return false
 	}
-	switch record.Verdict(n, service) {
+	switch node.Verdict(n, service) {
 	case v1.Verdict_VERDICT_READY, v1.Verdict_VERDICT_SICK:
 		return true
 	case v1.Verdict_VERDICT_SILENT:
 		inDoubt := r.doubtsSilence(n) || !r.Peers.AnyListens(n, service)
-		return inDoubt && !health.Closed(n, service)
+		return inDoubt && !node.Closed(n, service)
 	}
 	return false
 }

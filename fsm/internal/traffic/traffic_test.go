@@ -12,8 +12,8 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/internal/schema"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -141,7 +141,7 @@ func TestPlannedWorkLeavesTheNodesThatKeepSickOnesClosed(t *testing.T) {
 		nodes := nodesOf(words)
 		peers, got := health.Cluster{Nodes: nodes, FloorsOf: floor.Parts{}.Keys}.Departure("imap"), 0
 		forSick := func(h health.Hold) bool { return h.Why.GetCode() == reasons.SickNodesNeedIt }
-		for ; record.Ready(nodes[got], "imap") && !slices.ContainsFunc(peers.Holds(nodes[got]), forSick); got++ {
+		for ; node.CountsForFloor(nodes[got], "imap") && !slices.ContainsFunc(peers.Holds(nodes[got]), forSick); got++ {
 			peers.Leave(nodes[got])
 		}
 		if got != want {

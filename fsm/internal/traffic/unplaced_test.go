@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAnUnplacedNodeAddsNothingToTheZone(t *testing.T) {
 	c := Cluster{Nodes: nodesOf("ready free unplaced")}
-	c.Topology = &v1.Topology{Services: []*v1.Service{{Name: record.Outbound, Domains: []string{"example.org"}}}}
+	c.Topology = &v1.Topology{Services: []*v1.Service{{Name: node.Outbound, Domains: []string{"example.org"}}}}
 	addresses, regions := []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}, []string{"a", "b", "c"}
 	for i, n := range c.Nodes {
 		n.Region = regions[i]

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -44,7 +44,7 @@ func sharesOf(c Cluster) map[health.Group]*shares {
 	}
 	for n, a := range health.Assigned(c.Nodes) {
 		switch s := all[health.GroupOf(n, a.GetService())]; {
-		case !record.Ready(n, a.GetService()):
+		case !health.Working(n, a.GetService()):
 		case c.Leaves(n.GetId(), a.GetService()):
 			s.leave += s.full(n)
 		default:
@@ -81,11 +81,11 @@ func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 	switch {
 	case s == nil:
 		return 100
-	case record.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.Peers.AnyReady(n, service) && r.GetsClients(n, service):
+	case node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.Peers.AnyReady(n, service) && r.GetsClients(n, service):
 		return 1
 	case s.leave == 0 || s.stay == 0:
 		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
-	case record.Ready(n, service) && r.Leaves(n.GetId(), service):
+	case health.Working(n, service) && r.Leaves(n.GetId(), service):
 		return uint32(s.lowered(s.full(n)))
 	}
 	return uint32(s.full(n))

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/internal/fence"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -36,7 +37,7 @@ func (t *table) endFence(f Fencing) {
 	}
 	// After a boot the host has another ticket, and the result says nothing about that.
 	h := slice.Find(t.hosts, (*host).GetTicket, order.GetTicket())
-	r := record.Users(slice.Find(t.nodes, (*v1.Node).GetId, order.GetRunner()))
+	r := node.Users(slice.Find(t.nodes, (*v1.Node).GetId, order.GetRunner()))
 	ended := r.GetEpoch() == t.GetEpoch() && r.GetFenceId() == order.GetId()
 	if !ended && f.Age < usergroup.FenceLimit(r)+resultWithin {
 		order.Cancelled = order.GetCancelled() || h == nil || !t.lost(h) || t.forbidsFence(h, f) != nil
@@ -89,7 +90,7 @@ func (t *table) fencers() []*host {
 
 // lost reports whether a host keeps groups from other hosts, and neither members nor peers reach it.
 func (t *table) lost(h *host) bool {
-	if record.Live(h.node) || h.open.Empty() || !t.on() && !h.owned.Empty() {
+	if node.Live(h.node) || h.open.Empty() || !t.on() && !h.owned.Empty() {
 		return false
 	}
 	answers, _ := t.answers(h)
@@ -107,7 +108,7 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 		return reasons.New(reasons.NoFence, "cause", "no_command")
 	case t.c.Topology.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
 		return reasons.New(reasons.NoFence, "cause", "policy")
-	case record.Observes(h.node):
+	case node.Observes(h.node):
 		return reasons.New(reasons.NodeObserves, "node", h.GetNode())
 	case h.node.GetHostFreeze() != "":
 		return reasons.New(reasons.NodeFrozenByHost, "node", h.GetNode())

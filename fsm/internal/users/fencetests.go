@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -19,8 +19,8 @@ const (
 	testFailed
 )
 
-func fenceTest(runner *v1.Node, node string) testResult {
-	switch passed, tested := record.Users(runner).GetFenceTests()[node]; {
+func fenceTest(runner *v1.Node, id string) testResult {
+	switch passed, tested := node.Users(runner).GetFenceTests()[id]; {
 	case passed:
 		return testPassed
 	case tested:

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/enum"
@@ -40,7 +41,7 @@ func (c Cluster) Findings() (f Findings) {
 		f.Notes = append(f.Notes, t.untestedFences()...)
 		switch why := t.progress(); {
 		case why == nil, len(outages) > 0:
-		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !record.Live(h.node) }):
+		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !node.Live(h.node) }):
 			f.Faults = append(f.Faults, why) // the groups that no agent claims may have no owner
 		default:
 			f.Moves = append(f.Moves, why)
@@ -55,7 +56,7 @@ func (c Cluster) Findings() (f Findings) {
 // hasGuard reports whether the Dovecot of a node needs its agent's files. With the guard in its config, it also
 // needs them while the groups are off.
 func hasGuard(n *v1.Node) bool {
-	r := record.Users(n)
+	r := node.Users(n)
 	return usergroup.On(r.GetGrouping()) || r.GetGuard().GetProven()
 }
 
@@ -83,7 +84,7 @@ func (t *table) faults(outages []outage) (all []*v1.Reason) {
 		switch {
 		case !h.GetSilent() && fault != nil:
 			all = append(all, t.withRisk(fault, h.node))
-		case h.GetSilent() && !record.Live(h.node) && !t.works(h).Empty():
+		case h.GetSilent() && !node.Live(h.node) && !t.works(h).Empty():
 			all = append(all, t.unheard(h))
 		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
 			all = append(all, t.brokenLinks(h)...)
@@ -122,14 +123,14 @@ func (t *table) brokenLinks(h *host) (all []*v1.Reason) {
 // outsiders names the nodes that have a Dovecot on the store, and cannot follow its table.
 func (t *table) outsiders() (all []*v1.Reason) {
 	for _, n := range t.c.Nodes {
-		r := record.Users(n)
-		if why := t.againstReport(n); why != nil && r.GetStore() == t.GetStore() && record.Live(n) {
+		r := node.Users(n)
+		if why := t.againstReport(n); why != nil && r.GetStore() == t.GetStore() && node.Live(n) {
 			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), why))
 			continue
 		}
 		follows := r.GetTicket() == "" || takesPart(r) && (len(t.hosts) < usergroup.Count || usergroup.Names(t.stored, r))
 		if n.GetRenamedTo() == "" && len(n.GetReports()) > 0 && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && record.HasUsers(n, c.GetName()))
+			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && node.HasUsers(n, c.GetName()))
 		}) {
 			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.QuoteAgent(r.GetError(), r.GetErrorDiagnosis())))
 		}

@@ -7,6 +7,7 @@ import (
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -25,7 +26,7 @@ func (t *table) completes(h *host) bool {
 
 // sound reports whether the Dovecot of a host runs with its guard, and members and peers reach it.
 func (t *table) sound(h *host) bool {
-	if h.GetSilent() || record.Observes(h.node) {
+	if h.GetSilent() || node.Observes(h.node) {
 		return false
 	}
 	return h.server().Guarded() && t.fault(h, t.GetGrouping()) == nil && t.reached(h)
@@ -70,7 +71,7 @@ func (t *table) givesUp(h *host, leaves bool) bool {
 	case leaves || !server.WasReady():
 		return true
 	}
-	overdue := server.Overdue(t.c.Now, t.c.Topology.GetPolicy().GetDownAfter().AsDuration(), record.StartDeadline)
+	overdue := server.Overdue(t.c.Now, t.c.Topology.GetPolicy().GetDownAfter().AsDuration(), node.StartDeadline)
 	return slices.ContainsFunc(overdue, func(service string) bool { return !t.clients().GetsClients(h.node, service) })
 }
 
@@ -144,7 +145,7 @@ func (t *table) reached(h *host) bool {
 // nodes of the others just pass sessions on. So does a stand-in whose Dovecot lacks a protocol of the pool.
 func (t *table) inPool(h *host, pools []*v1.Pool) bool {
 	lacks := func(service string) bool {
-		return !record.HasUsers(h.node, service) && slices.ContainsFunc(t.nodes, func(n *v1.Node) bool { return record.HasUsers(n, service) })
+		return !node.HasUsers(h.node, service) && slices.ContainsFunc(t.nodes, func(n *v1.Node) bool { return node.HasUsers(n, service) })
 	}
 	keeps := func(p *v1.Pool) bool { return usergroup.On(p.GetUsers()) }
 	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
@@ -16,8 +16,8 @@ import (
 func TestAHostStaysSickWhileItsUsersLeave(t *testing.T) {
 	for name, change := range map[string]func(*v1.Node){
 		"its failed service was stopped": func(n *v1.Node) { n.Assignments, n.Backoffs = nil, []*v1.Backoff{{Service: "imap", Failures: 1}} },
-		"it fails in a drain":            func(n *v1.Node) { n.Assignments[0].Wanted, record.Users(n).Fails = v1.Wanted_WANTED_DRAINING, true },
-		"it fails after a drain":         func(n *v1.Node) { n.Assignments, record.Users(n).Fails = nil, true },
+		"it fails in a drain":            func(n *v1.Node) { n.Assignments[0].Wanted, node.Users(n).Fails = v1.Wanted_WANTED_DRAINING, true },
+		"it fails after a drain":         func(n *v1.Node) { n.Assignments, node.Users(n).Fails = nil, true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(byName)
@@ -43,7 +43,7 @@ func TestARestartMovesUsersOnlyOnceItHasFailed(t *testing.T) {
 	for name, fail := range map[string]func(*site){
 		"it does not greet": func(s *site) { s.report(0).Fails = true },
 		"it ends again":     func(s *site) { s.Nodes[0].Reports[0].State = v1.ServiceState_SERVICE_STATE_FAILING },
-		"its time is over":  func(s *site) { s.Now = s.Now.Add(record.StartDeadline) },
+		"its time is over":  func(s *site) { s.Now = s.Now.Add(node.StartDeadline) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(byName)

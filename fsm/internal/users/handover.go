@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -143,7 +144,7 @@ func (t *table) pools() []*v1.Pool {
 			nodes = slice.Filter(t.c.Nodes, eligible.Selects(p))
 		}
 		return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
-			return record.Users(n).GetStore() == t.GetStore() && record.HasUsersIn(n, p)
+			return node.Users(n).GetStore() == t.GetStore() && record.HasUsersIn(n, p)
 		})
 	})
 }

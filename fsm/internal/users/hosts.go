@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/internal/fence"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -16,7 +16,7 @@ import (
 func (t *table) admit() {
 	outdated := t.GetEpoch() != t.c.Epoch
 	for _, n := range slice.Filter(t.nodes, fence.Heard) {
-		r, h := record.Users(n), t.hostOf(n)
+		r, h := node.Users(n), t.hostOf(n)
 		if h == nil && len(t.hosts) >= usergroup.Count {
 			continue
 		}
@@ -72,7 +72,7 @@ func (t *table) keepQuiet() {
 // hostOf returns the host of a node, or nil. A new ticket from the same data folder and address
 // means a boot. Any other one is from another machine, and the old one may still run.
 func (t *table) hostOf(n *v1.Node) (booted *host) {
-	r := record.Users(n)
+	r := node.Users(n)
 	for _, h := range t.hosts {
 		if h.GetTicket() == r.GetTicket() {
 			return h
@@ -92,10 +92,10 @@ func (t *table) forget() {
 			return false
 		}
 		n := slice.Find(t.c.Nodes, (*v1.Node).GetId, h.GetNode())
-		if r := record.Users(n); r != nil && r.GetTicket() == "" {
+		if r := node.Users(n); r != nil && r.GetTicket() == "" {
 			return false
 		}
-		renamed := len(t.nodes) == 0 && record.Users(n).GetTicket() == h.GetTicket() && n != nil
+		renamed := len(t.nodes) == 0 && node.Users(n).GetTicket() == h.GetTicket() && n != nil
 		return renamed || !t.GetRecovering() && (h.open.Empty() || !t.on() && !h.owned.Empty() && !h.GetGuarded())
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/internal/fence"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -76,7 +76,7 @@ func (t *table) awaitsOwners(h *host) bool {
 func (t *table) failure(h *host) (set, *v1.Reason) {
 	switch {
 	case !t.on() && !h.owned.Empty(): // it keeps no group from the others
-	case h.GetSilent() && record.Live(h.node) && !t.works(h).Empty(): // its agent may only restart, and the logins of a move wait
+	case h.GetSilent() && node.Live(h.node) && !t.works(h).Empty(): // its agent may only restart, and the logins of a move wait
 	case h.GetSilent():
 		return h.open, t.silence(h)
 	case h.fails():
@@ -92,7 +92,7 @@ func (t *table) works(h *host) set {
 	works := !h.fails() && !t.cutOff(h)
 	if h.GetSilent() {
 		answers, tested := t.answers(h)
-		works = !h.GetWasLost() && (answers || !tested && record.Live(h.node))
+		works = !h.GetWasLost() && (answers || !tested && node.Live(h.node))
 	}
 	if !works {
 		return set{}
@@ -130,7 +130,7 @@ func (t *table) givenUp(h *host) bool {
 	if h.node != nil || n == nil || h.GetOff() {
 		return false
 	}
-	r := record.Users(n)
+	r := node.Users(n)
 	return n.GetInstance() != h.GetInstance() || r != nil && (r.GetTicket() == "" || cmp.Or(h.GetAddress(), r.GetAddress()) != r.GetAddress())
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -48,7 +49,7 @@ func (t *table) obstacles(by v1.Grouping) (all []*v1.Reason) {
 		case h.open.Empty():
 		case h.GetSilent():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
-		case record.Observes(h.node):
+		case node.Observes(h.node):
 			all = append(all, reasons.New(reasons.NodeObserves, "nodes", h.GetNode()))
 		case fault != nil:
 			all = append(all, fault)
@@ -84,9 +85,9 @@ func (t *table) preview() (all []*v1.Reason) {
 func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason) {
 	failed := func(h *v1.UserHost) bool { return h.GetFenceFailures() > 0 && !h.GetOff() }
 	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(c.Topology, n) }) {
-		store, why := record.Users(n).GetStore(), halted
+		store, why := node.Users(n).GetStore(), halted
 		fences := func(o *v1.Node) bool {
-			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
+			return record.CanFence(o) && node.Users(o).GetStore() == store && node.Live(o) && !slices.Contains(lost, o)
 		}
 		runners := slice.Filter(c.Nodes, fences)
 		broken := failedTest(runners, n.GetId())
@@ -111,7 +112,7 @@ func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason)
 
 // MayOwn reports whether a node has groups, or gets some under a topology.
 func MayOwn(top *v1.Topology, n *v1.Node) bool {
-	return record.Users(n) != nil && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+	return node.Users(n) != nil && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
 		return n.GetUserGroups() > 0 || usergroup.On(slice.Find(top.GetPools(), (*v1.Pool).GetName, a.GetPool()).GetUsers())
 	})
 }

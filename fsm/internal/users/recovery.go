@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +28,7 @@ func (t *table) recover() {
 	t.addPeers()
 	t.Grouping = t.reportedGrouping()
 	claimed, done := t.union(t.claims), len(t.unreported()) == 0
-	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && record.Live(n) })
+	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && node.Live(n) })
 	lags := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
 	if lags || !slices.ContainsFunc(t.hosts, t.informsRecovery) || claimed != usergroup.All() && (unknown || t.on() && !done) {
 		return
@@ -93,7 +93,7 @@ func (t *table) addPeers() {
 		known[usergroup.Peer(h.UserHost)] = true
 	}
 	for _, n := range t.nodes {
-		for _, peer := range record.Users(n).GetPeers() {
+		for _, peer := range node.Users(n).GetPeers() {
 			if node, instance, _ := strings.Cut(peer, "/"); !known[peer] {
 				known[peer] = true
 				t.hosts = append(t.hosts, &host{UserHost: &v1.UserHost{Node: node, Instance: instance, Silent: true}, open: usergroup.All()})

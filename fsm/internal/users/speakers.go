@@ -4,9 +4,8 @@ import (
 	"slices"
 
 	"roster/fsm/internal/fence"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
-	"roster/internal/unplaced"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +21,7 @@ const mostVersionsAhead = 1 << 32
 
 // againstReport returns why the table ignores the report of a node, or nil.
 func (t *table) againstReport(n *v1.Node) *v1.Reason {
-	r := record.Users(n)
+	r := node.Users(n)
 	if !takesPart(r) {
 		return nil
 	}
@@ -49,11 +48,11 @@ func (t *table) hasNewName(h *v1.UserHost, n *v1.Node) bool {
 	}
 	peerIP, _, _ := hostport.Split(h.GetAddress()) // it is empty after an error
 	callsFromThere := n.GetAddress() == former.GetAddress() || n.GetAddress() == peerIP
-	return callsFromThere && record.Users(n).GetAddress() == h.GetAddress()
+	return callsFromThere && node.Users(n).GetAddress() == h.GetAddress()
 }
 
 // speaksForStore reports whether a node may say who owns groups, how users are grouped, and that another
 // host is cut off. An unplaced node may only if the store has no other. Its open groups always count.
 func (t *table) speaksForStore(n *v1.Node) bool {
-	return !unplaced.Node(n) || len(unplaced.Without(t.nodes)) == 0
+	return !node.WhollyUnplaced(n) || len(node.WithoutUnplaced(t.nodes)) == 0
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -33,7 +34,7 @@ func (s *site) addUnplaced(id string) *v1.UserReport {
 	n := s.addCopy(id)
 	n.Mode, n.NeedsPool, n.Assignments[0].Pool = v1.AgentMode_AGENT_MODE_OBSERVE, true, ""
 	n.Daemons[0].Users = &v1.UserReport{Store: "nfs", Ticket: id, Address: id, Guard: &v1.UserGuard{Proven: true}}
-	return record.Users(n)
+	return node.Users(n)
 }
 
 func TestANodeCannotReportForAnotherHost(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"roster/fsm/internal/fence"
 	"roster/fsm/internal/traffic"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -63,7 +63,7 @@ func (c Cluster) Next(f Fencing) *v1.UserTable {
 func (c Cluster) stores() []string {
 	all := slice.Map(c.Tables, (*v1.UserTable).GetStore)
 	for _, n := range c.Nodes {
-		if r := record.Users(n); takesPart(r) && fence.Heard(n) && !slices.Contains(all, r.GetStore()) {
+		if r := node.Users(n); takesPart(r) && fence.Heard(n) && !slices.Contains(all, r.GetStore()) {
 			all = append(all, r.GetStore())
 		}
 	}
@@ -104,7 +104,7 @@ func (c Cluster) table(store string) *table {
 	t := &table{UserTable: cmp.Or(proto.CloneOf(stored), &v1.UserTable{Store: store}), stored: stored, c: c, next: stored.GetVersion() + 1}
 	byTicket := map[string]*v1.Node{}
 	for _, n := range c.Nodes {
-		r := record.Users(n)
+		r := node.Users(n)
 		if r.GetStore() != store || !takesPart(r) || t.againstReport(n) != nil {
 			continue
 		}
@@ -117,7 +117,7 @@ func (c Cluster) table(store string) *table {
 		n := byTicket[h.GetTicket()]
 		h.Silent = !fence.Heard(n)
 		t.hosts = append(t.hosts, &host{
-			UserHost: h, node: n, report: record.Users(n),
+			UserHost: h, node: n, report: node.Users(n),
 			incoming: usergroup.From(h.GetIncoming()), routed: usergroup.From(h.GetRouted()), owned: usergroup.From(h.GetOwned()), open: usergroup.From(h.GetOpen()),
 		})
 	}

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/internal/fence"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -53,7 +53,7 @@ func newSite(by v1.Grouping) *site {
 	return s
 }
 
-func (s *site) report(i int) *v1.UserReport { return record.Users(s.Nodes[i]) }
+func (s *site) report(i int) *v1.UserReport { return node.Users(s.Nodes[i]) }
 
 func (s *site) step() bool {
 	t := s.Next(Fencing{Age: time.Minute, NeededForQuorum: func(*v1.Node) *v1.Reason { return s.quorum }})
@@ -61,7 +61,7 @@ func (s *site) step() bool {
 		return false
 	}
 	s.Tables = []*v1.UserTable{t}
-	for _, r := range slice.Map(slice.Filter(s.Nodes, fence.Heard), record.Users) {
+	for _, r := range slice.Map(slice.Filter(s.Nodes, fence.Heard), node.Users) {
 		r.Epoch, r.Version, r.Answers = t.GetEpoch(), t.GetVersion(), map[string]bool{}
 		for _, h := range t.GetHosts() {
 			if h.GetSilent() {
@@ -300,7 +300,7 @@ func TestALossWithoutAFenceStrandsUsers(t *testing.T) {
 func TestThePlaceOfAUser(t *testing.T) {
 	s := newSite(byName)
 	p := s.Places("ann@example.org")[0]
-	owner := slices.IndexFunc(s.Nodes, func(n *v1.Node) bool { return usergroup.From(record.Users(n).GetOwned()).Has(0x8b) })
+	owner := slices.IndexFunc(s.Nodes, func(n *v1.Node) bool { return usergroup.From(node.Users(n).GetOwned()).Has(0x8b) })
 	if p.GetGroup() != "8b" || p.GetNode() != s.Nodes[owner].GetId() || p.GetOffline() != nil {
 		t.Errorf("got %v, want node %d", p, owner)
 	}

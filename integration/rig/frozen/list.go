@@ -100,7 +100,7 @@ func typeOf(f protoreflect.FieldDescriptor) string {
 // applyPackages are the packages whose rules Apply uses.
 var applyPackages = []string{
 	"fsm", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/internal/poolsize", "fsm/location", "fsm/record", "fsm/topology",
-	"internal/maintenance", "proto/naming",
+	"internal/maintenance", "internal/node", "proto/naming",
 }
 
 // Constants returns the numbers and durations that the packages of Apply declare. Many are

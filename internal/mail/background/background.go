@@ -1,6 +1,6 @@
 // Package background names the services that are a mail server's background work. It must not know
 // a daemon or a node. An operator's own service may have such a name; see ServiceClaim.task.
-// The package is pure.
+// The package is pure. The package is frozen: a change of its results needs a schema.
 package background
 
 import (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -19,7 +19,7 @@ var ErrWhichStore = errors.New("the store of the account is not known")
 
 // storeOf returns the name by which accounts refer to the store of a backend.
 func storeOf(b *v1.Backend) string {
-	if b.GetStore() == lookup.Local {
+	if b.GetStore() == node.Local {
 		return b.GetServers()[0].GetNode()
 	}
 	return b.GetStore()

@@ -8,7 +8,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
-	"roster/fsm/record"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"
 )
@@ -107,7 +107,7 @@ func (s *Server) awaitReports(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, longestNotify)
 	defer cancel()
 	for state := range s.machine.States(ctx) {
-		if slices.ContainsFunc(state.Nodes(), func(n *v1.Node) bool { return n.GetUnconfirmed() && record.Live(n) }) {
+		if slices.ContainsFunc(state.Nodes(), func(n *v1.Node) bool { return n.GetUnconfirmed() && node.Live(n) }) {
 			continue
 		}
 		for p := s.current.Load(); p.olderThan(state) && ctx.Err() == nil; p = s.current.Load() {

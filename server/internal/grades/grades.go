@@ -7,9 +7,9 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -38,7 +38,7 @@ func NotGood(n *v1.Node) (all []*v1.ServiceHealth) {
 // about thousands of nodes small.
 func brief(n *v1.Node, service string) *v1.ServiceHealth {
 	h := health.Of(n, service)
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: record.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
 	if h.Grade != health.Good {
 		out.Signals = []*v1.Signal{health.Worst(n, service)}
 	}

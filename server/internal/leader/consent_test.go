@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -101,7 +101,7 @@ func TestAServiceThatIsAlwaysOnHasAFloor(t *testing.T) {
 
 func TestADrainOfTheOnlyNodeWithSomeMailboxesNeedsConsent(t *testing.T) {
 	log := fixture.New(t)
-	for id, storage := range map[string]string{"n-1": record.Local, "n-2": record.Local, "n-3": "nfs-1"} {
+	for id, storage := range map[string]string{"n-1": node.Local, "n-2": node.Local, "n-3": "nfs-1"} {
 		claims := fixture.Claims("imap")
 		claims.GetServices()[0].Storage = storage
 		log.RegisterAs(id, fixture.Instance(id), claims)

@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/integration/rig/await"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
-
 	"roster/server/internal/fixture"
 )
 
@@ -105,7 +104,7 @@ func TestTheLoopReachesTheTargetAndNeverGoesBelowTheFloor(t *testing.T) {
 			h.obey()
 		})
 		for _, id := range []string{"node-3", "node-4"} {
-			if !record.Ready(h.Machine.State().Node(id), "imap") {
+			if !node.CountsForFloor(h.Machine.State().Node(id), "imap") {
 				t.Errorf("%s does not serve imap: %v", id, h.Machine.State().Node(id))
 			}
 		}
@@ -120,7 +119,7 @@ func TestNoWaveIsAppendedWithoutAQuorum(t *testing.T) {
 		h := beforeTheMove(t)
 		for _, h.quorum = range []error{context.DeadlineExceeded, nil} {
 			h.run(2*time.Minute, h.obey)
-			if stays := record.Ready(h.Machine.State().Node("node-1"), "imap"); stays != (h.quorum != nil) {
+			if stays := node.CountsForFloor(h.Machine.State().Node("node-1"), "imap"); stays != (h.quorum != nil) {
 				t.Errorf("the members answer %v, and imap stays on node-1: %t", h.quorum, stays)
 			}
 		}

@@ -7,7 +7,9 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/diagnosis"
+	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/stop"
@@ -43,7 +45,7 @@ func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 
 // unready returns what is not ready on a node, or nil. failed means that waiting does not help.
 func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
-	if !record.Live(n) {
+	if !node.Live(n) {
 		return unreachable(n), true
 	}
 	if why, failed = v.unreadyService(n); failed {
@@ -53,7 +55,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 		return failure, true
 	}
 	why = cmp.Or(why, v.unhealthy(n), v.workOn(n).NewFault())
-	for _, notice := range record.Notices(n) {
+	for _, notice := range node.Notices(n) {
 		if notice.GetCode() == keptDaemonDown {
 			why = cmp.Or(why, notice.Reason())
 		}
@@ -67,7 +69,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	}
 	wanted := target.Wanted(v.cluster.Topology)[n.GetId()]
 	for _, c := range n.GetClaims().GetServices() {
-		if wanted[c.GetName()] != "" && !record.Ready(n, c.GetName()) {
+		if wanted[c.GetName()] != "" && !health.Working(n, c.GetName()) {
 			return notReady(n, c.GetName()), false
 		}
 	}
@@ -77,9 +79,9 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 // unreadyService is like unready, for the services that a live node has, or has lost since its undrain.
 func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed bool) {
 	for _, a := range n.GetAssignments() {
-		if r := record.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
+		if r := node.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
 			return reasons.With(notReady(n, a.GetService()), diagnosis.QuoteDetail(r)), true
-		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Serves(r) {
+		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.Serves(r) {
 			why = cmp.Or(why, notReady(n, a.GetService()))
 		}
 	}
@@ -109,7 +111,7 @@ func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
 
 // doneNodes returns the nodes that are done and may get services.
 func (v *maintenanceView) doneNodes() []*v1.Node {
-	return slices.DeleteFunc(v.nodes(maintenance.In(v.m, maintenance.Done)), func(n *v1.Node) bool { return !record.Live(n) || takenOut(n) })
+	return slices.DeleteFunc(v.nodes(maintenance.In(v.m, maintenance.Done)), func(n *v1.Node) bool { return !node.Live(n) || takenOut(n) })
 }
 
 func doneButNotReady(n *v1.Node, service string, failed bool) *v1.Reason {

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -68,7 +68,7 @@ func TestNewEvidenceAfterTheBakeHoldsOnlyWorkingNodes(t *testing.T) {
 func (s *site) verify() {
 	round := &v1.VerifyRound{StartTime: timestamppb.Now()}
 	for _, n := range s.Machine.State().Nodes() {
-		if record.Ready(n, "imap") {
+		if node.CountsForFloor(n, "imap") {
 			round.Results = append(round.Results, &v1.VerifyResult{Node: n.GetId(), Service: "imap", Outcome: v1.VerifyOutcome_VERIFY_OUTCOME_PASSED})
 		}
 	}

@@ -5,9 +5,9 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -38,7 +38,7 @@ func StartOfMaintenance(state *fsm.State, plan *v1.PlanMaintenanceResponse, reas
 // possibleServices returns the services that a node has, or that a pool may give it, sorted.
 func possibleServices(n *v1.Node, t *v1.Topology) []string {
 	all := slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)
-	claims := func(service string) bool { return record.Claim(n, service) != nil }
+	claims := func(service string) bool { return node.Claim(n, service) != nil }
 	for _, p := range t.GetPools() {
 		if eligible.Selects(p)(n) {
 			all = append(all, slice.Filter(p.GetServices(), claims)...)
@@ -56,8 +56,8 @@ func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
 	}
 	e := maintenance.Find(v.m, n.GetId())
 	for _, service := range possibleServices(n, v.cluster.Topology) {
-		shouldServe := record.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING
-		if shouldServe && !record.Ready(n, service) {
+		shouldServe := node.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING
+		if shouldServe && !health.Working(n, service) {
 			continue // unreadyService judges it
 		}
 		sick := health.MustPassAgain(n, service, e)

@@ -17,6 +17,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/internal/mail/taskreload"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -129,7 +130,7 @@ func (v *maintenanceView) withUndrained(undrains func(*v1.Node) bool) *maintenan
 	view.cluster, view.site.Cluster, cluster.Nodes = &cluster, &cluster, slices.Clone(cluster.Nodes)
 	for i, n := range cluster.Nodes {
 		if undrains(n) {
-			cluster.Nodes[i] = record.Copy(n)
+			cluster.Nodes[i] = node.Copy(n)
 			cluster.Nodes[i].Settings = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}
 		}
 	}
@@ -183,7 +184,7 @@ func unreachable(n *v1.Node) *v1.Reason {
 // harmfulRestart returns the warning of an agent that Dovecot must not read its config again, or nil.
 // Each drain stops Dovecot, whatever the work is.
 func harmfulRestart(n *v1.Node) *v1.Reason {
-	for _, notice := range record.Notices(n) {
+	for _, notice := range node.Notices(n) {
 		if usergroup.WarnsOfReload(notice.Notice) {
 			return notice.Reason()
 		}
@@ -240,7 +241,7 @@ const readyWithin = 5 * time.Minute
 // usersOvertime returns how long a drain may pass the operator's deadline for Dovecot's users. The last
 // ones only begin to move at that time.
 func (v *maintenanceView) usersOvertime(n *v1.Node) time.Duration {
-	hasUsers := n.GetUserGroups() > 0 || usergroup.On(record.Users(n).GetGrouping())
+	hasUsers := n.GetUserGroups() > 0 || usergroup.On(node.Users(n).GetGrouping())
 	if !hasUsers || v.m.GetSettings().GetDrainTimeout() == nil {
 		return 0
 	}
@@ -262,7 +263,7 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 	}
 	sessions := users
 	for _, s := range v.cluster.Topology.GetServices() {
-		if record.Claim(n, s.GetName()) != nil {
+		if node.Claim(n, s.GetName()) != nil {
 			sessions = max(sessions, s.GetDrainTimeout().AsDuration())
 		}
 	}
@@ -270,5 +271,5 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 		sessions += effect.MaxDNSWait
 	}
 	// The replacements start first.
-	return 2*record.StartDeadline + v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration() + sessions + rollout.StopGrace
+	return 2*node.StartDeadline + v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration() + sessions + rollout.StopGrace
 }

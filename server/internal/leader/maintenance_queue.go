@@ -7,7 +7,9 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
@@ -20,7 +22,7 @@ const moveEvery = 20 * time.Second
 
 // queueNotice says what the maintenance will do about the mail that a node has now. It may return nil.
 func (v *maintenanceView) queueNotice(n *v1.Node) *v1.Reason {
-	used := record.InUse(n)
+	used := node.InUse(n)
 	messages := reasons.NumberOrEmpty(used.Queued)
 	if used.Uncounted {
 		messages = reasons.Uncounted
@@ -52,7 +54,7 @@ func (v *maintenanceView) queueNotice(n *v1.Node) *v1.Reason {
 func filledQueues(n *v1.Node) (daemons []string) {
 	for _, r := range n.GetReports() {
 		if r.GetQueuedMessages() > 0 {
-			daemons = append(daemons, record.Claim(n, r.GetService()).GetDaemon())
+			daemons = append(daemons, node.Claim(n, r.GetService()).GetDaemon())
 		}
 	}
 	slices.Sort(daemons)
@@ -69,7 +71,7 @@ func (v *maintenanceView) queueTargets(from *v1.Node, daemon string) []string {
 	drawbacks := map[*v1.Node]int{}
 	for _, to := range targets {
 		for _, a := range from.GetAssignments() {
-			if !record.Ready(to, a.GetService()) {
+			if !health.Working(to, a.GetService()) {
 				drawbacks[to] = 2
 			}
 		}
@@ -92,7 +94,7 @@ func lastMove(e *v1.MaintenanceNode, n *v1.Node) *v1.QueueMove {
 // nextMove returns the move that a draining node must begin now, or nil. What one target has left
 // is offered to the next one, until the deadline or until an operator cancels a move.
 func (v *maintenanceView) nextMove(e *v1.MaintenanceNode, n *v1.Node) *storev1.MoveQueue {
-	if v.m.GetSettings().GetQueue() != maintenance.MoveQueue || record.RunningQueueMove(n) != nil {
+	if v.m.GetSettings().GetQueue() != maintenance.MoveQueue || node.RunningQueueMove(n) != nil {
 		return nil
 	}
 	last := lastMove(e, n)
@@ -120,7 +122,7 @@ func (v *maintenanceView) possibleMoves(n *v1.Node) (moves []*storev1.MoveQueue)
 			continue
 		}
 		targets := v.queueTargets(n, daemon)
-		for _, unconfirmed := range record.Daemon(n, daemon).GetQueue().GetUnconfirmed() {
+		for _, unconfirmed := range node.Daemon(n, daemon).GetQueue().GetUnconfirmed() {
 			if slices.Contains(targets, unconfirmed.GetDetail()) {
 				targets = []string{unconfirmed.GetDetail()} // only that node has the receipts
 			}
@@ -142,7 +144,7 @@ func whyMailStays(e *v1.MaintenanceNode, n *v1.Node) []*v1.Reason {
 		return record.QueueStays(n, stays)
 	}
 	if last != nil {
-		return append(record.QueueFixes(n), record.QueueMoveFailure(n))
+		return append(record.QueueFixes(n), node.QueueMoveFailure(n))
 	}
 	return record.QueueFixes(n)
 }

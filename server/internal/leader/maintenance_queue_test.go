@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +18,7 @@ func (s *site) withQueue(choice v1.MaintenanceQueue, messages uint32) (*maintena
 	state := s.Machine.State()
 	v := newMaintenanceView(s.t.Context(), state, state.Effective(), s, s.now())
 	v.m = &v1.Maintenance{Settings: &v1.MaintenanceSettings{Queue: choice, DrainTimeout: durationpb.New(time.Minute)}}
-	n := record.Copy(state.Node("n2"))
+	n := node.Copy(state.Node("n2"))
 	n.Settings, n.Assignments, n.UserGroups = &v1.NodeSettings{Drain: &v1.NodeDrain{}}, nil, 10
 	n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, QueuedMessages: &messages}}
 	return v, n

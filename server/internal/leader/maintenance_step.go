@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -209,7 +209,7 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		serves := func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
-		late = reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))
+		late = reasons.With(late, unreachable(n), node.Ending(n).Reason(n.GetId()))
 		waits := verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, whyMailStays(e, n)...), move: v.nextMove(e, n)}
 		if !fsm.MailHoldsWork(n) || maintenance.KeepsQueue(n) {
 			waits.overtime = v.usersOvertime(n)
@@ -217,8 +217,8 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		return waits
 	}
 	// The agent reports the end of a move some seconds after its last message.
-	moves := v.m.GetSettings().GetQueue() == maintenance.MoveQueue && record.RunningQueueMove(n) != nil
-	stops := moves || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
+	moves := v.m.GetSettings().GetQueue() == maintenance.MoveQueue && node.RunningQueueMove(n) != nil
+	stops := moves || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return node.StillRuns(n, r.GetService()) })
 	switch why := v.against(e, n); {
 	case why != nil:
 		return verdict{ready: true, waiting: why}
@@ -247,7 +247,7 @@ func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		return verdict{waiting: e.GetWaiting()}
 	}
 	claimed := slice.Map(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)
-	running := slices.DeleteFunc(claimed, func(service string) bool { return record.Report(n, service).GetDaemonStopped() })
+	running := slices.DeleteFunc(claimed, func(service string) bool { return node.Report(n, service).GetDaemonStopped() })
 	why := v.lags(n)
 	if why == nil && len(running) > 0 {
 		why = reasons.New(reasons.DaemonsStillRun, "services", reasons.List(running))

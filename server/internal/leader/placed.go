@@ -10,8 +10,8 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -79,7 +79,7 @@ func (p *placed) noteUnready(n *v1.Node) {
 // atRest reports whether all assignments of a node serve.
 func atRest(n *v1.Node) bool {
 	return !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
-		return a.GetWanted() != v1.Wanted_WANTED_SERVING || !record.Serving(n, a.GetService())
+		return a.GetWanted() != v1.Wanted_WANTED_SERVING || !node.Serving(n, a.GetService())
 	})
 }
 
@@ -119,7 +119,7 @@ func equal[M proto.Message](a, b M) bool { return proto.Equal(a, b) }
 // sameHost reports whether two records of a node differ at most in assignments and reports.
 func sameHost(a, b *v1.Node) bool {
 	rest := func(n *v1.Node) *v1.Node {
-		c := record.Copy(n)
+		c := node.Copy(n)
 		c.Assignments, c.Generation, c.Reports, c.ReportedGeneration, c.Index, c.AssignmentIndex = nil, 0, nil, 0, 0, 0
 		if a.GetClaims() == b.GetClaims() {
 			c.Claims = nil // this saves most of the time
@@ -154,7 +154,7 @@ func ofGrades(before, after *v1.Node) impact {
 func (p *placed) movedCloser(before, after *v1.Node) bool {
 	wanted := p.wanted[after.GetId()]
 	for _, a := range after.GetAssignments() {
-		was, pool := record.Assignment(before, a.GetService()), wanted[a.GetService()]
+		was, pool := node.Assignment(before, a.GetService()), wanted[a.GetService()]
 		switch serves := a.GetWanted() == v1.Wanted_WANTED_SERVING; {
 		case was != nil && was.GetWanted() == a.GetWanted() && was.GetPool() == a.GetPool():
 		case serves && pool != "" && pool == a.GetPool():
@@ -164,7 +164,7 @@ func (p *placed) movedCloser(before, after *v1.Node) bool {
 		}
 	}
 	return !slices.ContainsFunc(before.GetAssignments(), func(was *v1.Assignment) bool {
-		return wanted[was.GetService()] != "" && record.Assignment(after, was.GetService()) == nil
+		return wanted[was.GetService()] != "" && node.Assignment(after, was.GetService()) == nil
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -91,7 +92,7 @@ func stable(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 // servedLongEnough reports whether a service has served for return_after.
 func servedLongEnough(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	_, recently := record.ReadyRecently(n, service, policy, now)
-	return record.Serving(n, service) && !recently
+	return node.Serving(n, service) && !recently
 }
 
 // timeKey returns a cache key for the placement. It encodes the time-dependent facts
@@ -107,7 +108,7 @@ func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
 		add(record.StableAfterReturn(n, policy, now))
 		for _, a := range n.GetAssignments() {
 			add(record.Lost(n, a.GetService(), policy, now))
-			add(record.SlotGone(n, []string{a.GetService()}, policy, now))
+			add(node.SlotGone(n, []string{a.GetService()}, policy, now))
 			add(servedLongEnough(n, a.GetService(), policy, now))
 		}
 		for _, t := range n.GetBackoffs() {

@@ -10,6 +10,8 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -74,10 +76,10 @@ func moving(view rollout.View) bool {
 				if now.Before(effect.DrainEnds(n, a).Add(rollout.StopGrace)) {
 					return true
 				}
-			case record.Ready(n, a.GetService()):
+			case health.Working(n, a.GetService()):
 			case !record.Lost(n, a.GetService(), policy, now):
 				return true
-			case wanted[n.GetId()][a.GetService()] == "" && standIns[n.GetId()][a.GetService()] == "" && record.MayStillStart(n, a, record.Report(n, a.GetService()), policy, now):
+			case wanted[n.GetId()][a.GetService()] == "" && standIns[n.GetId()][a.GetService()] == "" && node.MayStillStart(n, a, node.Report(n, a.GetService()), policy, now):
 				return true
 			}
 		}

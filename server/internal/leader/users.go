@@ -7,8 +7,8 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/planner"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/node"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +22,7 @@ func (l *Loop) MoveUsers(ctx context.Context, members Members) error {
 		state, began := l.cfg.Machine.State(), time.Now()
 		changed, _ := state.ChangedNodes(seen)
 		rest = l.cfg.Tick
-		if len(state.UserTables()) == 0 && !slices.ContainsFunc(changed, func(n *v1.Node) bool { return record.Users(n) != nil }) {
+		if len(state.UserTables()) == 0 && !slices.ContainsFunc(changed, func(n *v1.Node) bool { return node.Users(n) != nil }) {
 			seen = state.Index()
 			continue
 		}

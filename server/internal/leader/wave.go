@@ -6,8 +6,8 @@ import (
 	"roster/fsm"
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -56,7 +56,7 @@ func counted(state *fsm.State, moves []*storev1.NodeMoves, ofWave map[string]*st
 		return nil
 	}
 	for _, n := range state.Nodes() {
-		ready := func(a *v1.Assignment) bool { return lowered[a.GetService()] && record.Ready(n, a.GetService()) }
+		ready := func(a *v1.Assignment) bool { return lowered[a.GetService()] && node.CountsForFloor(n, a.GetService()) }
 		if ofWave[n.GetId()] == nil && slices.ContainsFunc(n.GetAssignments(), ready) {
 			all = append(all, basis(n))
 		}

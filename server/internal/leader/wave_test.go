@@ -7,11 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/fsm/rollout"
+	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm/record"
-	"roster/fsm/rollout"
 	"roster/server/internal/fixture"
 )
 
@@ -64,7 +63,7 @@ func TestAWaveNamesEveryNodeThatItsStopsCountOn(t *testing.T) {
 
 func (h *harness) readyNodes(service string) (ids []string) {
 	for _, n := range h.Machine.State().Nodes() {
-		if record.Ready(n, service) {
+		if node.CountsForFloor(n, service) {
 			ids = append(ids, n.GetId())
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"math"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/load/metric"
+	"roster/internal/node"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -88,8 +89,8 @@ func peersOf(nodes []*v1.Node, scales map[string]bool, sessions func(node, servi
 	groups := make(map[group]map[string][]peer)
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			g := group{a.GetService(), record.Store(n, a.GetService())}
-			if g.store == record.Local || !record.Ready(n, a.GetService()) {
+			g := group{a.GetService(), node.Store(n, a.GetService())}
+			if g.store == node.Local || !health.Working(n, a.GetService()) {
 				continue
 			}
 			p, pool := peer{nodeService: nodeService{n.GetId(), a.GetService()}, capacity: float64(max(1, n.GetCapacity())), factor: 1}, ""

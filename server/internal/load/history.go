@@ -6,7 +6,7 @@ import (
 	"time"
 	"unique"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -91,7 +91,7 @@ func (h *history) putNode(n *v1.Node, figures []*v1.Figure, now time.Time) {
 	all := h.nodes[n.GetId()]
 	before := len(all)
 	for _, f := range figures {
-		if !record.Ready(n, f.GetService()) {
+		if !health.Working(n, f.GetService()) {
 			continue
 		}
 		at := indexOf(all, f)

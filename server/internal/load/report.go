@@ -8,8 +8,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/load/metric"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -94,7 +95,7 @@ func seriesIn(all *[]*v1.Series, name string) *v1.Series {
 func (b *Board) Nodes(nodes []*v1.Node, r *v1.ListLoadRequest, now time.Time) iter.Seq[*v1.NodeLoad] {
 	return func(yield func(*v1.NodeLoad) bool) {
 		for _, n := range nodes {
-			serves := slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return record.Ready(n, a.GetService()) })
+			serves := slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Working(n, a.GetService()) })
 			if serves && !yield(b.node(n, r, now)) {
 				return
 			}
@@ -109,11 +110,11 @@ func (b *Board) node(n *v1.Node, r *v1.ListLoadRequest, now time.Time) *v1.NodeL
 	defer b.sampling.RUnlock()
 	past := b.history.nodes[n.GetId()]
 	for _, f := range figures {
-		if !record.Ready(n, f.GetService()) {
+		if !health.Working(n, f.GetService()) {
 			continue
 		}
 		s := &v1.Series{
-			Metric: f.GetMetric(), Value: new(f.GetValue()), Service: f.GetService(), Pool: record.Assignment(n, f.GetService()).GetPool(), Store: f.GetStore(),
+			Metric: f.GetMetric(), Value: new(f.GetValue()), Service: f.GetService(), Pool: node.Assignment(n, f.GetService()).GetPool(), Store: f.GetStore(),
 		}
 		if at := indexOf(past, f); at >= 0 && length > 0 {
 			s.History = past[at].spans(nodeTier, window{now.Add(-length), r.GetStepDuration().AsDuration()}, false)

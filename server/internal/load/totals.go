@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/load/metric"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -91,7 +91,7 @@ func totals(c Cluster, figures map[string][]*v1.Figure) *v1.Load {
 			if a.GetWanted() != v1.Wanted_WANTED_SERVING {
 				continue
 			}
-			if t := services.of(a.GetService()); record.Ready(n, a.GetService()) {
+			if t := services.of(a.GetService()); health.Working(n, a.GetService()) {
 				t.add(n, own, a.GetService())
 				serves = true
 			}
@@ -144,7 +144,7 @@ func addToPool(p *v1.PoolLoad, t *tally, n *v1.Node, figures []*v1.Figure, ready
 // readyIn appends the services that are ready on a node for a pool.
 func readyIn(services []string, n *v1.Node, pool string) []string {
 	for _, a := range n.GetAssignments() {
-		if a.GetPool() == pool && record.Ready(n, a.GetService()) {
+		if a.GetPool() == pool && health.Working(n, a.GetService()) {
 			services = append(services, a.GetService())
 		}
 	}

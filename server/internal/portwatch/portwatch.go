@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"roster/fsm"
-	"roster/fsm/record"
+	"roster/internal/node"
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
@@ -55,11 +55,11 @@ type Watcher struct {
 	closed       chan *peerv1.ClosedPorts
 
 	mu    sync.Mutex
-	nodes map[string]*node
+	nodes map[string]*nodePorts
 }
 
-// node is what a member knows of a node's ports in one period.
-type node struct {
+// nodePorts is what a member knows of a node's ports in one period.
+type nodePorts struct {
 	since time.Time
 	// index is the index of the node's record when all its ready services had been tried.
 	index uint64
@@ -78,7 +78,7 @@ type port struct {
 // unless it is nil.
 func New(state func() *fsm.State, dial func(context.Context, string) (net.Conn, error)) *Watcher {
 	w := &Watcher{
-		state: state, knock: knock, nodes: map[string]*node{}, closed: make(chan *peerv1.ClosedPorts, backlog),
+		state: state, knock: knock, nodes: map[string]*nodePorts{}, closed: make(chan *peerv1.ClosedPorts, backlog),
 		tries: make(chan func(context.Context), backlog), tests: make(chan func(context.Context), backlog),
 	}
 	if dial != nil {
@@ -100,7 +100,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	}
 	for pause.For(ctx, period) {
 		w.mu.Lock()
-		maps.DeleteFunc(w.nodes, func(_ string, n *node) bool { return time.Since(n.since) > 2*period })
+		maps.DeleteFunc(w.nodes, func(_ string, n *nodePorts) bool { return time.Since(n.since) > 2*period })
 		w.mu.Unlock()
 	}
 	return nil
@@ -118,14 +118,14 @@ func (w *Watcher) Heard(session context.Context, id string) {
 	defer w.mu.Unlock()
 	n := w.nodes[id]
 	if n == nil || time.Since(n.since) > period {
-		n = &node{since: time.Now(), ports: map[string]*port{}}
+		n = &nodePorts{since: time.Now(), ports: map[string]*port{}}
 		w.nodes[id] = n
 	}
 	if n.index == now.GetIndex() {
 		return
 	}
 	for _, claim := range now.GetClaims().GetServices() {
-		if n.ports[claim.GetName()] != nil || len(n.ports) >= mostPorts || len(claim.GetEndpoints()) == 0 || !record.Ready(now, claim.GetName()) {
+		if n.ports[claim.GetName()] != nil || len(n.ports) >= mostPorts || len(claim.GetEndpoints()) == 0 || !node.CountsForFloor(now, claim.GetName()) {
 			continue
 		}
 		p := &port{claim: claim}
@@ -178,7 +178,7 @@ func (w *Watcher) test(ctx context.Context, before *v1.Node) {
 	}
 	found := &peerv1.ClosedPorts{Node: now.GetId(), Instance: before.GetInstance(), Process: before.GetProcess()}
 	for _, claim := range now.GetClaims().GetServices() {
-		if record.Ready(now, claim.GetName()) && w.refusesNow(ctx, now.GetId(), claim) {
+		if node.CountsForFloor(now, claim.GetName()) && w.refusesNow(ctx, now.GetId(), claim) {
 			found.Services = append(found.Services, claim.GetName())
 		}
 	}

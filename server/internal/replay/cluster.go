@@ -14,6 +14,8 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -99,7 +101,7 @@ func (c *cluster) move(moves []*v1.Move) (changed bool) {
 func (c *cluster) report() (changed bool) {
 	for i, before := range c.Nodes {
 		for _, a := range before.GetAssignments() {
-			state, takes, report := v1.ServiceState_SERVICE_STATE_SERVING, startTime, record.Report(before, a.GetService())
+			state, takes, report := v1.ServiceState_SERVICE_STATE_SERVING, startTime, node.Report(before, a.GetService())
 			since := a.GetChangeTime().AsTime()
 			if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
 				state, takes = v1.ServiceState_SERVICE_STATE_DRAINED, c.Topology.GetPolicy().GetDrainDelay().AsDuration()
@@ -109,7 +111,7 @@ func (c *cluster) report() (changed bool) {
 			if report.GetState() == state || c.Now.Before(since.Add(takes)) {
 				continue
 			}
-			after := record.Copy(c.Nodes[i])
+			after := node.Copy(c.Nodes[i])
 			after.ReportedGeneration = after.GetGeneration()
 			after.Reports = record.Assume(after, a.GetService(), state, timestamppb.New(c.Now))
 			effect.Follow(c.Nodes[i], after, c.Now)
@@ -125,7 +127,7 @@ func (c *cluster) describe() {
 		weight := float64(max(1, n.GetCapacity())) / 100
 		var pools []string
 		for _, a := range n.GetAssignments() {
-			if !record.Ready(n, a.GetService()) {
+			if !health.Working(n, a.GetService()) {
 				c.moving[a.GetPool()] = true
 				continue
 			}

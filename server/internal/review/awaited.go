@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/internal/evidence"
-	"roster/internal/lookup"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -15,7 +15,7 @@ import (
 )
 
 // innerServices carry a verifier's messages, but get none from it directly.
-var innerServices = []string{"lmtp", lookup.Outbound}
+var innerServices = []string{"lmtp", node.Outbound}
 
 // Awaited returns why the work waits until a verifier's message has passed through a changed node, or nil.
 func (w Work) Awaited(now time.Time) *v1.Reason {
@@ -58,8 +58,8 @@ func (w Work) firstUnproven(v *v1.Verifier) (*v1.Node, *v1.VerifyPath) {
 
 // hasCarried reports whether a verifier's work has passed through a live node, or may have.
 func hasCarried(v *v1.Verifier, n *v1.Node) bool {
-	return lookup.Live(n) && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-		return evidence.HasPassed(evidence.PathOf(v, n.GetId(), c.GetName())) || mayCarry(v, lookup.Assignment(n, c.GetName()))
+	return node.Live(n) && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
+		return evidence.HasPassed(evidence.PathOf(v, n.GetId(), c.GetName())) || mayCarry(v, node.Assignment(n, c.GetName()))
 	})
 }
 

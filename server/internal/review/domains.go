@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"roster/internal/lookup"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,7 +15,7 @@ const mostDomains = 32
 // with the same role are compared: a node that passes its mail to a relay delivers to any dead domain.
 func roleOf(n *v1.Node, d *v1.DaemonReport) string {
 	for _, service := range []string{"smtp-outbound", "submission", "smtp-inbound"} {
-		if lookup.Assignment(n, service) != nil && lookup.Claim(n, service).GetDaemon() == d.GetName() {
+		if node.Assignment(n, service) != nil && node.Claim(n, service).GetDaemon() == d.GetName() {
 			return service
 		}
 	}
@@ -70,7 +70,7 @@ func FailingDomains(nodes []*v1.Node) Domains {
 func eachFlow(nodes []*v1.Node, visit func(s sender, f *v1.MailFlow)) {
 	for _, n := range nodes {
 		for _, d := range n.GetDaemons() {
-			if d.GetFlow() == nil || !lookup.Live(n) {
+			if d.GetFlow() == nil || !node.Live(n) {
 				continue
 			}
 			if s := senderOf(n, d); s.role != "" {

@@ -7,7 +7,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func node(id, service string, flow *v1.MailFlow) *v1.Node {
+func withFlow(id, service string, flow *v1.MailFlow) *v1.Node {
 	return &v1.Node{
 		Id: id, State: v1.NodeState_NODE_STATE_UP, Settings: &v1.NodeSettings{},
 		Claims:      &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: service, Daemon: "postfix"}}},
@@ -23,7 +23,7 @@ func TestOnlyNewEvidenceAgainstAChangedNodeHolds(t *testing.T) {
 		"cordoned":  func(n *v1.Node, _ *v1.Canary) { n.Settings.Cordoned = true },
 		"down":      func(n *v1.Node, _ *v1.Canary) { n.State = v1.NodeState_NODE_STATE_DOWN },
 	} {
-		nodes := []*v1.Node{node("n-1", "submission", &v1.MailFlow{Stall: &v1.MailStall{}})}
+		nodes := []*v1.Node{withFlow("n-1", "submission", &v1.MailFlow{Stall: &v1.MailStall{}})}
 		c := &v1.Canary{Nodes: []string{"n-1"}}
 		if (Reports{evidence.Reports{Nodes: nodes}}).Canary(c, nil).NewFault() == nil {
 			t.Fatal("new evidence holds nothing")
@@ -36,9 +36,9 @@ func TestOnlyNewEvidenceAgainstAChangedNodeHolds(t *testing.T) {
 }
 
 func TestANodeInFrontOfARelayIsNotItsPeer(t *testing.T) {
-	relay := node("n-1", "smtp-outbound", &v1.MailFlow{FailingDomains: []string{"far.test"}})
+	relay := withFlow("n-1", "smtp-outbound", &v1.MailFlow{FailingDomains: []string{"far.test"}})
 	for service, want := range map[string]string{"smtp-outbound": "n-2", "submission": ""} {
-		other := node("n-2", service, &v1.MailFlow{DeliveredDomains: []string{"far.test"}})
+		other := withFlow("n-2", service, &v1.MailFlow{DeliveredDomains: []string{"far.test"}})
 		got := FailingDomains([]*v1.Node{relay, other}).For(relay)
 		if len(got) != 1 || got[0].GetDeliveredBy() != want {
 			t.Errorf("%s: %v", service, got)

@@ -51,7 +51,7 @@ func play(history string) *watched {
 }
 
 func ready(id, service string) *v1.Node {
-	n := node(id, service, nil)
+	n := withFlow(id, service, nil)
 	n.Assignments[0].Wanted = v1.Wanted_WANTED_SERVING
 	n.Reports = []*v1.ServiceReport{{Service: service, State: v1.ServiceState_SERVICE_STATE_SERVING}}
 	return n

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/load/metric"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -88,7 +88,7 @@ func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 func takesClients(nodes []*v1.Node) func(*v1.Node, string) bool {
 	var peers *health.Peers // a healthy pool never needs them
 	return func(n *v1.Node, service string) bool {
-		if !record.Ready(n, service) {
+		if !health.Working(n, service) {
 			return false
 		}
 		if !health.Of(n, service).MayLoseClients {
@@ -103,7 +103,7 @@ func takesClients(nodes []*v1.Node) func(*v1.Node, string) bool {
 
 // mayWork reports whether a service was ready, and still listens.
 func mayWork(n *v1.Node, service string) bool {
-	return health.WasReady(n, service) && health.Of(n, service).Grade < health.Gone
+	return node.WasReady(n, service) && health.Of(n, service).Grade < health.Gone
 }
 
 func (got collected) sum(target float64) Demand {
@@ -245,7 +245,7 @@ func loadOf(n *v1.Node, figures []*v1.Figure, name string, services []string) no
 		at := slices.IndexFunc(figures, func(f *v1.Figure) bool { return f.GetService() == service && f.GetMetric() == name })
 		if at >= 0 {
 			load.store = cmp.Or(load.store, figures[at].GetStore())
-		} else if (name == metric.Sessions || name == metric.Connections) && service != "smtp-outbound" && len(record.Claim(n, service).GetEndpoints()) > 0 {
+		} else if (name == metric.Sessions || name == metric.Connections) && service != "smtp-outbound" && len(node.Claim(n, service).GetEndpoints()) > 0 {
 			load.whole = false
 		}
 	}
@@ -262,7 +262,7 @@ func Emptiest(pool string, nodes []*v1.Node, figures Figures) []string {
 	}
 	var all []ranked
 	for _, n := range nodes {
-		if ready, _ := servicesIn(n, pool, record.Ready); len(ready) > 0 {
+		if ready, _ := servicesIn(n, pool, health.Working); len(ready) > 0 {
 			sessions := loadOf(n, figures(n.GetId()), metric.Sessions, ready)
 			if all = append(all, ranked{id: n.GetId(), sessions: sessions.value}); !sessions.whole {
 				all[len(all)-1].unknown = 1

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -60,9 +60,9 @@ func TestSickNodesShowTheirOverloadAndGrowNoPool(t *testing.T) {
 	set := func(sick bool, load float64) {
 		for _, id := range nodes {
 			n := slice.Find(w.Nodes, (*v1.Node).GetId, id)
-			record.Report(n, "imap").CheckFailed, record.Assignment(n, "imap").UnreadyTime = sick, nil
+			node.Report(n, "imap").CheckFailed, node.Assignment(n, "imap").UnreadyTime = sick, nil
 			if sick {
-				record.Assignment(n, "imap").UnreadyTime = timestamppb.New(w.Now)
+				node.Assignment(n, "imap").UnreadyTime = timestamppb.New(w.Now)
 			}
 			w.wrong[id] = sessions("imap", load)
 		}

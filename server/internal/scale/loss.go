@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/location"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -30,7 +30,7 @@ func loadedPools(top *v1.Topology, nodes []*v1.Node, figures Figures) (all []loa
 
 func readyIn(nodes []*v1.Node, pool string) []*v1.Node {
 	return slice.Filter(nodes, func(n *v1.Node) bool {
-		services, _ := servicesIn(n, pool, record.Ready)
+		services, _ := servicesIn(n, pool, health.Working)
 		return len(services) > 0
 	})
 }

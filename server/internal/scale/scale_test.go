@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -216,7 +216,7 @@ func TestAFigureThatNoOtherNodeConfirmsGetsOnlyFreeNodesBelowTheMax(t *testing.T
 func TestLocalMailboxesStayWhereTheyAre(t *testing.T) {
 	nodes := topology.SampleNodes(6)
 	for _, n := range nodes {
-		record.Claim(n, "imap").Storage = record.Local
+		node.Claim(n, "imap").Storage = node.Local
 	}
 	w := newWorld(t, "pools:\n"+mailbox, nodes)
 	w.load["imap"] = 9100
@@ -235,7 +235,7 @@ func TestSharedStoresAndDaemonsCountOnce(t *testing.T) {
 	}{"queue": {"db", 30}, "cpu": {"", 60}, "sessions": {"", 120}} {
 		w := newWorld(t, "pools: [{name: mx, services: [smtp], scale: {metric: "+metric+", target: 50, min: 2, max: 5}}]", topology.SampleNodes(5))
 		for _, n := range w.Nodes {
-			record.Claim(n, "smtp-inbound").Daemon, record.Claim(n, "smtp-outbound").Daemon = "postfix", "postfix"
+			node.Claim(n, "smtp-inbound").Daemon, node.Claim(n, "smtp-outbound").Daemon = "postfix", "postfix"
 		}
 		d := DemandOf(w.Topology.GetPools()[0], w.Nodes, func(string) []*v1.Figure {
 			return []*v1.Figure{{Service: "smtp-inbound", Metric: metric, Value: 30, Store: c.store}, {Service: "smtp-outbound", Metric: metric, Value: 30, Store: c.store}}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,7 +59,7 @@ func (w *world) figures() Figures {
 	weights, all := map[string]float64{}, map[string][]*v1.Figure{}
 	for _, n := range w.Nodes {
 		for _, a := range n.GetAssignments() {
-			if record.Ready(n, a.GetService()) {
+			if node.CountsForFloor(n, a.GetService()) {
 				weights[a.GetService()] += weightOf(n)
 			}
 		}
@@ -141,7 +141,7 @@ func (w *world) size(pool string) *v1.PoolSize {
 // with returns the nodes on which a service is ready.
 func (w *world) with(service string) (ids []string) {
 	for _, n := range w.Nodes {
-		if record.Ready(n, service) {
+		if node.CountsForFloor(n, service) {
 			ids = append(ids, n.GetId())
 		}
 	}
@@ -151,7 +151,7 @@ func (w *world) with(service string) (ids []string) {
 func (w *world) edit(id string, edit func(*v1.Node)) {
 	w.Nodes = slices.Clone(w.Nodes)
 	at := slices.IndexFunc(w.Nodes, func(n *v1.Node) bool { return n.GetId() == id })
-	w.Nodes[at] = record.Copy(w.Nodes[at])
+	w.Nodes[at] = node.Copy(w.Nodes[at])
 	edit(w.Nodes[at])
 	w.version++
 }

@@ -5,11 +5,10 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/maintenance"
-	"roster/internal/onlynode"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -25,7 +24,7 @@ type awaited []health.Group
 func findAwaited(c *whatif.Cluster, ids []string) (all awaited) {
 	unserved := Unserved(c, func(n *v1.Node) bool {
 		mayReturn := !isDrained(n) || maintenance.OwnsDrain(n)
-		return slices.Contains(ids, n.GetId()) && record.Live(n) && mayReturn
+		return slices.Contains(ids, n.GetId()) && node.Live(n) && mayReturn
 	})
 	for _, n := range c.Nodes {
 		for _, service := range unserved[n.GetId()] {
@@ -47,11 +46,11 @@ func (w awaited) checkStop(nodes []*v1.Node, floors map[string]*storev1.FloorInF
 	var offline awaited
 	var givenUp []string
 	for _, g := range w {
-		serves := func(n *v1.Node) bool { return record.Ready(n, g.Service) && health.GroupOf(n, g.Service) == g }
+		serves := func(n *v1.Node) bool { return health.Working(n, g.Service) && health.GroupOf(n, g.Service) == g }
 		if slices.ContainsFunc(nodes, serves) {
 			continue
 		}
-		if !allowed && onlynode.MayLeave(g, floors[g.Service], nodes, stops) {
+		if !allowed && health.OnlyNodeMayLeave(g, floors[g.Service], nodes, stops) {
 			givenUp = append(givenUp, g.Service)
 		} else {
 			offline = append(offline, g)

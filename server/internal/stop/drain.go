@@ -7,10 +7,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -44,7 +44,7 @@ func withReplacements(c *whatif.Cluster, ids []string) ([]*v1.Node, map[string]*
 	others := slice.Filter(nodes, func(n *v1.Node) bool { return !asked(n) && !isDrained(n) })
 	for _, n := range slice.Filter(c.Nodes, asked) {
 		if !isDrained(n) {
-			n = record.Copy(n)
+			n = node.Copy(n)
 			n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{CreateTime: timestamppb.New(c.Now)}}
 		}
 		others = append(others, n)
@@ -58,7 +58,7 @@ func gradeSpares(all []*v1.Reason, nodes []*v1.Node) {
 	for _, why := range Only(all, reasons.OthersUnproven) {
 		service, ids := why.GetArgs()["service"], strings.Split(why.GetArgs()["others"], ",")
 		others := slice.Map(ids, func(id string) *v1.Node { return slice.Find(nodes, (*v1.Node).GetId, id) })
-		if !slices.ContainsFunc(others, func(n *v1.Node) bool { return record.Assignment(n, service) != nil }) {
+		if !slices.ContainsFunc(others, func(n *v1.Node) bool { return node.Assignment(n, service) != nil }) {
 			why.Args["grade"] = enum.Word(health.Of(others[0], service).Grade)
 		}
 	}
@@ -67,19 +67,19 @@ func gradeSpares(all []*v1.Reason, nodes []*v1.Node) {
 // Unserved returns, for the chosen nodes, the services whose users have no ready node, and that the
 // node would get if it were not drained. It leaves out a service that fails there.
 func Unserved(c *whatif.Cluster, chosen func(*v1.Node) bool) map[string][]string {
-	served := map[record.Mailboxes]bool{}
+	served := map[health.Group]bool{}
 	for _, n := range c.Nodes {
 		for _, a := range n.GetAssignments() {
-			if record.Ready(n, a.GetService()) {
-				served[record.MailboxesOf(n, a.GetService())] = true
+			if health.Working(n, a.GetService()) {
+				served[health.GroupOf(n, a.GetService())] = true
 			}
 		}
 	}
 	unserved := map[string][]string{}
 	for _, n := range slice.Filter(c.Nodes, chosen) {
 		for _, claim := range n.GetClaims().GetServices() {
-			m := record.MailboxesOf(n, claim.GetName())
-			if m.Store != "" && !served[m] && !served[record.Mailboxes{Service: m.Service}] && c.Floors[m.Service] != nil && !health.Of(n, m.Service).Sick {
+			m := health.GroupOf(n, claim.GetName())
+			if m.Store != "" && !served[m] && !served[health.Group{Service: m.Service}] && c.Floors[m.Service] != nil && !health.Of(n, m.Service).Sick {
 				unserved[n.GetId()] = append(unserved[n.GetId()], m.Service)
 			}
 		}
@@ -102,7 +102,7 @@ func Unserved(c *whatif.Cluster, chosen func(*v1.Node) bool) map[string][]string
 func Undrained(view placement.View, chosen func(*v1.Node) bool) placement.View {
 	view.Nodes = slice.Map(view.Nodes, func(n *v1.Node) *v1.Node {
 		if isDrained(n) && chosen(n) {
-			n = record.Copy(n)
+			n = node.Copy(n)
 			n.Settings, n.State, n.Backoffs = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}, v1.NodeState_NODE_STATE_UP, nil
 		}
 		return n

@@ -5,7 +5,8 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
-	"roster/internal/lookup"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -26,13 +27,13 @@ func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
 // Unfit returns the fault for which a node gets no services after a drain, or nil. A node that receivers
 // refuse may never have sent, so that counts only while a pool lacks it.
 func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {
-	if fault := lookup.GuardFault(n, record.Users(n).GetGrouping()).Quote(); fault != nil {
+	if fault := health.GuardFault(n, node.Users(n).GetGrouping()).Quote(); fault != nil {
 		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), fault)
 	}
 	refused := func(service string) bool { return eligible.SendingBlocks(n, service, record.SenderDomains(t)) != nil }
 	for _, p := range t.GetPools() {
 		if slice.Find(shortages, (*v1.Shortage).GetPool, p.GetName()) != nil && eligible.Selects(p)(n) && slices.ContainsFunc(p.GetServices(), refused) {
-			return reasons.OfSenderFault(record.SenderRefused(n, record.SenderDomains(t)), n.GetId())
+			return reasons.OfSenderFault(health.SenderRefused(n, record.SenderDomains(t)), n.GetId())
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/maintenance"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -109,8 +110,8 @@ func (s Site) Check(q Question) (Answer, error) {
 // checkNode adds what concerns one node alone.
 func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	// Sessions that do not drain yet are only cut.
-	if used := record.InUse(n); !used.None() {
-		awaited := record.Ending(n)
+	if used := node.InUse(n); !used.None() {
+		awaited := node.Ending(n)
 		awaited.Queued, awaited.Uncounted = used.Queued, used.Uncounted
 		if q.KeepQueue {
 			awaited.Queued, awaited.Uncounted = 0, false
@@ -134,7 +135,7 @@ func (s Site) checkUsers(a *Answer, n *v1.Node, q Question) {
 	if n.GetUserGroups() == 0 || !s.answers(n) {
 		return
 	}
-	share := []string{"node", n.GetId(), "store", record.Users(n).GetStore(), "percent", reasons.Number(usergroup.Percent(int(n.GetUserGroups())))}
+	share := []string{"node", n.GetId(), "store", node.Users(n).GetStore(), "percent", reasons.Number(usergroup.Percent(int(n.GetUserGroups())))}
 	if q.Drain {
 		a.Warnings = append(a.Warnings, reasons.New(reasons.UsersMove, share...))
 	} else {
@@ -144,7 +145,7 @@ func (s Site) checkUsers(a *Answer, n *v1.Node, q Question) {
 
 // answers reports whether the members hear a node, or its Dovecot answers another node.
 func (s Site) answers(n *v1.Node) bool {
-	return record.Live(n) || slices.ContainsFunc(s.Cluster.Nodes, func(o *v1.Node) bool { return record.Users(o).GetAnswers()[record.Users(n).GetTicket()] })
+	return node.Live(n) || slices.ContainsFunc(s.Cluster.Nodes, func(o *v1.Node) bool { return node.Users(o).GetAnswers()[node.Users(n).GetTicket()] })
 }
 
 func (a *Answer) add(ok bool, why ...*v1.Reason) {

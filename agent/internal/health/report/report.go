@@ -16,6 +16,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/health/checkpart"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -80,7 +81,7 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 		r.CheckFailedLong = now.Sub(f.CheckFailedSince) >= longFailure
 	}
 	r.Certificate = f.Certificate
-	r.Unchecked = checked.Began.IsZero() && health.Serves(r) && !health.OfReport(r).MayLoseClients
+	r.Unchecked = checked.Began.IsZero() && node.Serves(r) && !health.OfReport(r).MayLoseClients
 	r.RefusesClients = f.RefusesClients && r.GetState() != starting
 	r.Signals = f.signals(r, last, now)
 	finishTexts(r)

@@ -1,9 +1,8 @@
-package record_test
+package node
 
 import (
 	"testing"
 
-	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -11,11 +10,11 @@ func TestMailIsStrandedOnlyOnANodeThatIsDown(t *testing.T) {
 	n := &v1.Node{Id: "mx-1", State: v1.NodeState_NODE_STATE_UP, Reports: []*v1.ServiceReport{
 		{Service: "smtp-inbound", State: v1.ServiceState_SERVICE_STATE_STOPPED, QueuedMessages: new(uint32(3))},
 	}}
-	if why := record.Stranded(n); why != nil {
+	if why := Stranded(n); why != nil {
 		t.Errorf("up: %v", why)
 	}
 	n.State = v1.NodeState_NODE_STATE_DOWN
-	if why := record.Stranded(n); why.GetArgs()["messages"] != "3" {
+	if why := Stranded(n); why.GetArgs()["messages"] != "3" {
 		t.Errorf("down: %v", why)
 	}
 }

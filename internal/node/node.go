@@ -1,13 +1,17 @@
-// Package lookup finds the parts of a node's record that concern one service. It is pure, and must not
-// judge health. Apply uses it, so a change needs a schema. Package record exports the released names.
-package lookup
+// Package node has the rules about a node's record that Apply uses: its parts, whether a service counts
+// for a floor, when a slot is gone, and what is left after a drain. The package is frozen: a change of its
+// results needs a schema.
+//
+// Rules that may change build on it. Package health has signals, grades and peers. Package fsm/record
+// has the other questions that the planner and status ask. A rule belongs here only if Apply needs it.
+//
+// The package is pure, and must not know grades, floors or who asks. It changes no message. Begin
+// reading at [CountsForFloor].
+package node
 
 import (
-	"cmp"
 	"slices"
 
-	"roster/internal/diagnosis"
-	"roster/internal/users/usergroup"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -78,12 +82,6 @@ func Daemon(n *v1.Node, name string) *v1.DaemonReport {
 	return nil
 }
 
-// Unplaced reports whether a service is in no pool, on a node that joined a cluster with a topology
-// and only observes. It gets no clients, and counts for no floor.
-func Unplaced(n *v1.Node, service string) bool {
-	return n.GetNeedsPool() && Observes(n) && Assignment(n, service).GetPool() == ""
-}
-
 // OutOfDNS reports whether the zone has a name for a service, and no address for it on a node: no
 // balancer is in front, and each endpoint needs a PROXY header or lacks an IP address. Such a node
 // cannot replace one that is published.
@@ -113,21 +111,6 @@ func Sender(n *v1.Node) *v1.Sender {
 	return nil
 }
 
-// Sends reports whether a service makes a node send the mail of users. Most daemons send what is
-// submitted to them. One that cannot turn a shared queue off sends whenever it runs.
-func Sends(n *v1.Node, name string) bool {
-	out := Claim(n, Outbound)
-	switch {
-	case name == Outbound:
-		return true
-	case out.GetDaemon() == "" || out.GetDaemon() != Claim(n, name).GetDaemon():
-		return false
-	case name == "submission":
-		return out.GetLocalQueue() || out.GetAlwaysOn()
-	}
-	return out.GetAlwaysOn() && !out.GetTask() && !out.GetLocalQueue()
-}
-
 // Users returns the report on the users of a node, or nil.
 func Users(n *v1.Node) *v1.UserReport {
 	for _, d := range n.GetDaemons() {
@@ -143,14 +126,9 @@ func HasUsers(n *v1.Node, service string) bool {
 	return Daemon(n, Claim(n, service).GetDaemon()).GetUsers() != nil
 }
 
-// GuardFault returns why a node must get no users under a grouping, or nothing.
-func GuardFault(n *v1.Node, by v1.Grouping) diagnosis.Text {
-	if !usergroup.On(by) {
-		return diagnosis.Text{}
-	}
-	return cmp.Or(usergroup.Fault(Users(n).GetGuard(), by), diagnosis.Read(Users(n).GetError(), Users(n).GetErrorDiagnosis()))
-}
-
 func hasName(d *v1.Dns, service string) bool {
 	return d != nil && (len(d.GetServices()) == 0 || slices.Contains(d.GetServices(), service))
 }
+
+// BuiltinLabels are the labels that rules read even if the topology does not name them.
+var BuiltinLabels = []string{"region", "zone"}

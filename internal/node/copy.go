@@ -1,11 +1,6 @@
-package record
+package node
 
-import (
-	"google.golang.org/protobuf/types/known/timestamppb"
-
-	"roster/internal/health"
-	v1 "roster/proto/roster/v1"
-)
+import v1 "roster/proto/roster/v1"
 
 // Copy returns a shallow copy of a node. Its fields may be set, but the values that they
 // point to are shared and must not be changed.
@@ -34,22 +29,4 @@ func CopyAssignment(a *v1.Assignment) *v1.Assignment {
 		UnreadyTime: a.GetUnreadyTime(), RestartTime: a.GetRestartTime(), RetryTime: a.GetRetryTime(), DrainIdle: a.GetDrainIdle(),
 		DnsWait: a.GetDnsWait(), AwaitedZone: a.GetAwaitedZone(),
 	}
-}
-
-// Assume returns the reports of a node as a forecast expects them after a start or a drain. Neither
-// changes the certificate or the checks of the service.
-func Assume(n *v1.Node, service string, state v1.ServiceState, since *timestamppb.Timestamp) []*v1.ServiceReport {
-	return With(n.GetReports(), health.Forecast(Report(n, service), service, state, since))
-}
-
-// With returns the reports with r in place of the old report for its service. It does
-// not change the slice passed in.
-func With(reports []*v1.ServiceReport, r *v1.ServiceReport) []*v1.ServiceReport {
-	out := make([]*v1.ServiceReport, 0, len(reports)+1)
-	for _, old := range reports {
-		if old.GetService() != r.GetService() {
-			out = append(out, old)
-		}
-	}
-	return append(out, r)
 }

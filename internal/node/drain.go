@@ -1,4 +1,4 @@
-package record
+package node
 
 import (
 	"maps"
@@ -88,23 +88,26 @@ func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 // Stranded says how many messages are queued only on a node that is down. It returns nil if
 // there are none. A queue of unknown length may have some.
 func Stranded(n *v1.Node) *v1.Reason {
-	if n.GetState() != v1.NodeState_NODE_STATE_DOWN || n.GetRenamedTo() != "" || InUse(n).messages() == "" {
+	if n.GetState() != v1.NodeState_NODE_STATE_DOWN || n.GetRenamedTo() != "" || QueuedArg(InUse(n)) == "" {
 		return nil
 	}
-	return reasons.New(reasons.MailStranded, "node", n.GetId(), "messages", InUse(n).messages())
+	return reasons.New(reasons.MailStranded, "node", n.GetId(), "messages", QueuedArg(InUse(n)))
 }
 
-// messages returns the queued messages as an argument of a reason. It is empty if there are none.
-func (l Remaining) messages() string {
+// QueuedArg returns the queued messages as an argument of a reason. It is empty if there are none.
+func QueuedArg(l Remaining) string {
 	if l.Uncounted {
 		return reasons.Uncounted
 	}
 	return reasons.NumberOrEmpty(l.Queued)
 }
 
+// HasDrain reports whether an operator or a maintenance drains a node, or has drained it.
+func HasDrain(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
+
 // Drained reports whether an operator has drained a node and nothing is left on it.
 func Drained(n *v1.Node) bool {
-	return n.GetSettings().GetDrain() != nil && len(n.GetAssignments()) == 0 && Ending(n).None()
+	return HasDrain(n) && len(n.GetAssignments()) == 0 && Ending(n).None()
 }
 
 // Reason returns what is left on a node as a reason; nil if nothing is left.
@@ -121,6 +124,6 @@ func (l Remaining) Reason(node string) *v1.Reason {
 	}
 	isTask := func(service string) bool { return Claim(l.node, service).GetTask() }
 	tasks := slice.Filter(append(slices.Sorted(maps.Keys(l.Sessions)), l.UncountedSessions...), isTask)
-	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "tasks", reasons.List(tasks), "messages", l.messages(),
+	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "tasks", reasons.List(tasks), "messages", QueuedArg(l),
 		"percent", reasons.NumberOrEmpty(usergroup.Percent(int(l.UserGroups))))
 }

@@ -1,0 +1,30 @@
+package health
+
+import (
+	"roster/internal/node"
+	v1 "roster/proto/roster/v1"
+)
+
+// Working reports whether clients can use a service on a node: it should serve there, it answers, and no
+// failed check counts against it. It may still be impaired, as by its certificate; [Of] has the grade.
+//
+// Each service that counts for a floor is working. Unlike that rule, this one may change without a schema.
+func Working(n *v1.Node, service string) bool { return node.CountsForFloor(n, service) }
+
+// Runs reports whether a service has ended its start and answers, whatever its health.
+func Runs(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING }
+
+// Flags has the released fields of a report that say whether a service is ready or lost. Caches compare it.
+type Flags struct {
+	state                                     v1.ServiceState
+	checkFailed, failedLong, gone, portClosed bool
+	refusesClients                            bool
+}
+
+// FlagsOf returns the flags of a report.
+func FlagsOf(r *v1.ServiceReport) Flags {
+	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed(), r.GetRefusesClients()}
+}
+
+// EndedWithAgent reports whether a member has found the port of a service closed after its agent had gone.
+func EndedWithAgent(r *v1.ServiceReport) bool { return r.GetPortClosed() }
