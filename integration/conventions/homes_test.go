@@ -75,3 +75,19 @@ func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
 		}
 	}
 }
+
+// One series can then be changed or deleted without reading the other.
+func TestOnlyStalwartsDriverKnowsBothSeries(t *testing.T) {
+	const home = homesFolder + "stalwart"
+	for _, s := range sources(t) {
+		if !strings.HasPrefix(s.dir, home+"/") {
+			continue
+		}
+		for _, imp := range s.file.Imports {
+			path, _ := strconv.Unquote(imp.Path.Value)
+			if path == "roster/"+home+"/v015" || path == "roster/"+home+"/v016" {
+				t.Errorf("%s/%s imports %s: call it from %s", s.dir, s.name, path, home)
+			}
+		}
+	}
+}

@@ -10,6 +10,9 @@ import (
 	"context"
 
 	home "roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -22,23 +25,23 @@ const (
 	// CheckInterval is the usual pause between two calls of Check.
 	CheckInterval = home.CheckInterval
 	// InheritedFile is the file in a daemon's folder that has the variables of the process that was adopted last.
-	InheritedFile = home.InheritedFile
+	InheritedFile = local.InheritedFile
 )
 
 // Codes of the warnings in an observation.
 const (
 	// WarnNodeID means that another process may have the node id of this one.
-	WarnNodeID = home.WarnNodeID
+	WarnNodeID = local.WarnNodeID
 	// WarnProxyHeader means that `proxy_protocol` of the endpoints differs from Stalwart's settings.
-	WarnProxyHeader = home.WarnProxyHeader
+	WarnProxyHeader = v016.WarnProxyHeader
 	// WarnRecoveryAdmin means that Roster's login also works from the network.
-	WarnRecoveryAdmin = home.WarnRecoveryAdmin
+	WarnRecoveryAdmin = v016.WarnRecoveryAdmin
 	// WarnStopCut means that a process was ended before its deliveries or background tasks were done.
 	WarnStopCut = home.WarnStopCut
 	// WarnTasksFixed means that a process runs tasks that its node does not have.
-	WarnTasksFixed = home.WarnTasksFixed
+	WarnTasksFixed = v016.WarnTasksFixed
 	// WarnTasksWait means that a background task is long overdue.
-	WarnTasksWait = home.WarnTasksWait
+	WarnTasksWait = v016.WarnTasksWait
 )
 
 // Errors of Check with a known cause.
@@ -46,23 +49,29 @@ var (
 	// ErrBlocked means that Stalwart no longer accepts mail.
 	ErrBlocked = home.ErrBlocked
 	// ErrRefused means that Stalwart refuses the login.
-	ErrRefused = home.ErrRefused
+	ErrRefused = admin.ErrRefused
 	// ErrStore means that Stalwart answers but cannot read its store.
-	ErrStore = home.ErrStore
+	ErrStore = admin.ErrStore
 )
 
-// Facts are the properties of Stalwart's config that decide how it can run. AlwaysSends is true if
-// Stalwart may send mail whenever it runs. SharedStore is true if several processes can use the store.
-type Facts home.Facts
+// Facts are the properties of Stalwart's config that decide how it can run.
+type Facts struct {
+	// AlwaysSends is true if Stalwart may send mail whenever it runs.
+	AlwaysSends bool
+	// SharedStore is true if several processes can use the store at the same time.
+	SharedStore bool
+
+	all local.Facts
+}
 
 // ReadFacts reads the operator's config. A config in JSON format means Stalwart 0.16.
 func ReadFacts(path string) (Facts, error) {
-	facts, err := home.ReadFacts(path)
-	return Facts(facts), err
+	all, err := home.ReadFacts(path)
+	return Facts{all.AlwaysSends, all.SharedStore, all}, err
 }
 
 // Series returns the series of Stalwart that can read the config.
-func (f Facts) Series() string { return home.Facts(f).Series() }
+func (f Facts) Series() string { return f.all.Series() }
 
 // Bans lists the addresses of this host that Stalwart has banned, and those that are exposed to a ban.
 // Fix has shell commands that exempt them.

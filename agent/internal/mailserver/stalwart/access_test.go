@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
@@ -41,7 +41,7 @@ func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
 	n.set(d, daemon.Set{})
 	n.set(d, both)
 	n.works(d)
-	if !warns(n.observe(d), stalwart.WarnProxyHeader) {
+	if !warns(n.observe(d), v016.WarnProxyHeader) {
 		t.Error("Stalwart trusts a proxy, no endpoint says so, and nothing warns")
 	}
 	if _, err := (program.Settings{Base: n.manage().Base, Password: "wrong"}).List("x:Domain"); err == nil || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
@@ -91,7 +91,7 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 		n.set(d, imapOpen)
 		n.works(d)
 	}
-	if status(web, "admin") != http.StatusOK || !warns(n.observe(d), stalwart.WarnRecoveryAdmin) {
+	if status(web, "admin") != http.StatusOK || !warns(n.observe(d), v016.WarnRecoveryAdmin) {
 		t.Fatalf("the operator is locked out, or not warned: %+v", n.observe(d))
 	}
 	n.manage().account(domain, "admin", "Admin", "the operator's own 7 words")
@@ -99,7 +99,7 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.works(d)
-	if n.variable(d, "STALWART_RECOVERY_ADMIN") != "" || status(web, "admin") == http.StatusOK || warns(n.observe(d), stalwart.WarnRecoveryAdmin) {
+	if n.variable(d, "STALWART_RECOVERY_ADMIN") != "" || status(web, "admin") == http.StatusOK || warns(n.observe(d), v016.WarnRecoveryAdmin) {
 		t.Fatalf("the recovery administrator is still there: %+v", n.observe(d))
 	}
 }

@@ -2,22 +2,14 @@ package stalwart
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"roster/internal/host/samehost"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
-
-// request is one call of the management API.
-type request struct {
-	method, path string
-	body         any
-}
 
 // Bans says whether Stalwart has banned, or can ban, this host's own addresses,
 // from which the agent's probes come. A ban applies to all nodes and ports and
@@ -34,14 +26,13 @@ type Bans struct {
 
 // Bans returns the ban status of this host's addresses. It changes nothing.
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
-	a := d.api(d.currentProcess(ctx))
-	v, err := d.versionAt(ctx, a)
+	v, a, err := d.reach(ctx, d.local.Current(ctx))
 	var allowed, blocked []netip.Prefix
 	if err == nil {
-		allowed, blocked, err = v.allowed(ctx, a)
+		allowed, blocked, err = v.Allowed(ctx, a)
 	}
 	if err != nil {
-		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)
+		return Bans{}, fmt.Errorf("daemon %s: %w", d.local.Spec.Name, err)
 	}
 	var found Bans
 	for _, ip := range samehost.Own() {
@@ -54,7 +45,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		}
 	}
 	if len(found.Exposed) > 0 {
-		found.Fix = slice.Map(v.exempt(found.Exposed), a.command)
+		found.Fix = slice.Map(v.Exempt(found.Exposed), a.Command)
 	}
 	return found, nil
 }
@@ -67,31 +58,11 @@ func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
 	}
 	c.Banned, c.Bannable = slice.Map(bans.Banned, netip.Addr.String), slice.Map(bans.Exposed, netip.Addr.String)
 	c.Exempt = bans.Fix
-	if advice := d.balancerLimit(ctx); advice != nil {
+	a, err := d.need016(ctx, d.local.Current(ctx))
+	if err != nil {
+		return
+	}
+	if advice := d.v016.BalancerLimit(ctx, a); advice != nil {
 		c.Notices = append(c.Notices, advice)
 	}
-}
-
-// command returns a request as a shell command. curl asks for the password.
-func (a api) command(r request) string {
-	line := []string{"curl", "-u", a.user, a.base + r.path}
-	if strings.HasPrefix(a.base, "https:") {
-		line = append(line, "--insecure") // the certificate is not for the address of this host
-	}
-	if r.body != nil {
-		text, _ := json.Marshal(r.body)
-		line = append(line, "--json", "'"+string(text)+"'")
-	}
-	return strings.Join(line, " ")
-}
-
-// network parses an address or a network. It returns nothing for other text.
-func network(text string) []netip.Prefix {
-	if p, err := netip.ParsePrefix(text); err == nil {
-		return []netip.Prefix{p}
-	}
-	if ip, err := netip.ParseAddr(text); err == nil {
-		return []netip.Prefix{netip.PrefixFrom(ip, ip.BitLen())}
-	}
-	return nil
 }

@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
@@ -42,7 +42,7 @@ func TestTheCheckSeesEachLostStore(t *testing.T) {
 				n.works(d)
 				end, began := n.lose(fault), time.Now()
 				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-				if err := d.Check(ctx); !errors.Is(err, stalwart.ErrStore) {
+				if err := d.Check(ctx); !errors.Is(err, admin.ErrStore) {
 					t.Errorf("%s: %v", fault, err)
 				}
 				cancel()

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,8 +12,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
-	"roster/internal/mail/background"
 	"roster/proto/english"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -35,17 +33,17 @@ const (
 // deliveries returns the number of deliveries to other servers that a process has in
 // progress. It counts the connections to port 25 and to the ports of relay hosts, and also
 // uses the metrics if there are any.
-func (d *Driver) deliveries(ctx context.Context, p serverProcess, metrics map[string]float64) (*uint32, error) {
-	a := d.api(p)
-	v, err := d.versionAt(ctx, a)
+func (d *Driver) deliveries(ctx context.Context, p local.Process, metrics map[string]float64) (*uint32, error) {
+	relays := &d.processes.Of(p).relays
+	v, a, err := d.reach(ctx, p)
 	if err == nil {
 		var ports []uint16
-		if ports, err = v.relayPorts(ctx, a); err == nil {
-			a.relays.Store(&ports)
+		if ports, err = v.RelayPorts(ctx, a); err == nil {
+			relays.Store(&ports)
 		}
 	}
 	n := 0
-	if ports := a.relays.Load(); ports != nil { // the last list is good enough while the database is lost
+	if ports := relays.Load(); ports != nil { // the last list is good enough while the database is lost
 		if n, err = sockets.Outgoing(p.PID, append([]uint16{25}, *ports...)); err != nil {
 			err = fmt.Errorf("the agent cannot see the connections of Stalwart's process: %w", err)
 		}
@@ -55,26 +53,6 @@ func (d *Driver) deliveries(ctx context.Context, p serverProcess, metrics map[st
 		return nil, diagnosis.Errorf("%w; fix: correct that, or enable Stalwart's Prometheus metrics without a password", err)
 	}
 	return count(max(float64(n), gauge)), nil
-}
-
-func (v v016) relayPorts(ctx context.Context, a api) (ports []uint16, err error) {
-	routes, err := a.list(ctx, "x:MtaRoute")
-	for _, r := range routes {
-		if port, has := r["port"].(float64); has {
-			ports = append(ports, uint16(port))
-		}
-	}
-	return ports, err
-}
-
-func (v v015) relayPorts(ctx context.Context, a api) (ports []uint16, err error) {
-	routes, err := a.settings(ctx, url.Values{"prefixes": {"queue.route"}})
-	for key, value := range routes {
-		if port, err := strconv.ParseUint(value, 10, 16); err == nil && strings.HasSuffix(key, ".port") {
-			ports = append(ports, uint16(port))
-		}
-	}
-	return ports, err
 }
 
 // WarnStopCut means that a process was ended before its deliveries or background tasks were done.
@@ -117,13 +95,8 @@ func (l leftOver) risk() string {
 // settle takes the tasks from a process. It then waits, for a limited time, until the process has no
 // SMTP or HTTP connection, delivery or background task. When Stalwart shuts down, it refuses the
 // messages that it is still receiving.
-func (d *Driver) settle(ctx context.Context, p serverProcess) error {
-	if d.switchesTasks(p) {
-		within, cancel := context.WithTimeout(ctx, answerWithin)
-		idle := tasksOff(daemon.Set{daemon.Idle: daemon.Closed}, d.spec.IsPlaced)
-		_ = d.api(p).setTasks(within, p, idle) // else it must wait for a pause in its work
-		cancel()
-	}
+func (d *Driver) settle(ctx context.Context, p local.Process) error {
+	d.v016.DropTasks(ctx, p)
 	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
 		left := d.leftOver(ctx, p)
 		if time.Since(began) >= min(left.limit(), cmp.Or(d.longestStop, deliverWithin)) {
@@ -140,30 +113,23 @@ func (d *Driver) settle(ctx context.Context, p serverProcess) error {
 	return ctx.Err()
 }
 
-func (d *Driver) leftOver(ctx context.Context, p serverProcess) (l leftOver) {
-	ctx, cancel := context.WithTimeout(ctx, observeWithin)
+func (d *Driver) leftOver(ctx context.Context, p local.Process) (l leftOver) {
+	ctx, cancel := context.WithTimeout(ctx, local.ObserveWithin)
 	defer cancel()
 	var endpoints []*v1.Endpoint
-	for _, s := range d.spec.Services {
-		if p := protocols[s.GetName()]; p == "smtp" || p == "lmtp" || p == "http" {
+	for _, s := range d.local.Spec.Services {
+		if p := local.Protocols[s.GetName()]; p == "smtp" || p == "lmtp" || p == "http" {
 			endpoints = append(endpoints, s.GetEndpoints()...)
 		}
 	}
-	a := d.api(p)
+	a := d.local.API(p)
 	open, err := sockets.At(sockets.Established, endpoints)
-	n, unknown := d.deliveries(ctx, p, a.gauges(ctx))
+	n, unknown := d.deliveries(ctx, p, a.Gauges(ctx))
 	if l.busy = len(open) > 0 && sockets.Held(p.PID, open) || errors.Join(err, unknown) != nil; n != nil {
 		l.deliveries = *n
 	}
-	a.tasks.Lock()
-	lost := a.tasks.lost
-	a.tasks.Unlock()
-	for name, into := range map[string]*uint32{background.Indexing: &l.indexing, background.Housekeeping: &l.housekeeping} {
-		if since, isOff := lost[name]; isOff {
-			*into, err = a.countTasks(ctx, tasks[name].queued, since)
-			l.busy = l.busy || err != nil
-		}
-	}
+	l.indexing, l.housekeeping, err = d.v016.RunningTasks(ctx, p)
+	l.busy = l.busy || err != nil
 	return l
 }
 

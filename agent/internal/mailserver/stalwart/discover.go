@@ -16,6 +16,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
+	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -23,7 +24,7 @@ import (
 
 // Home is the entry for the table of mail servers.
 var Home = mailserver.Home{
-	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{InheritedFile},
+	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{local.InheritedFile},
 	Describes: func(d *filev1.DaemonConfig) bool { return d.GetStalwart() != nil },
 	New:       func(d mailserver.Daemon) any { return server{d.Driver} },
 }

@@ -1,5 +1,5 @@
-// Package stalwart is the home of Stalwart, versions 0.15 and 0.16; see package mailserver. It also has
-// Stalwart's own driver. One process serves all services. Begin reading at Driver.Set.
+// Package stalwart is the home of Stalwart; see package mailserver. It also has Stalwart's own driver, since
+// one process serves all services. Begin reading at Driver.Set.
 //
 // Each process has the listeners of all its services, and one on loopback for
 // management. With package gate around this driver, a change of the services restarts
@@ -7,24 +7,11 @@
 // one on the same ports. If only one process can use the store (RocksDB or SQLite),
 // Stalwart must restart instead.
 //
-// Version 0.15 reads listeners from a file. The driver never changes the operator's
-// file. It writes its own file with the operator's settings and Roster's additions, and
-// starts Stalwart with this file. Changes made in Stalwart's web interface stay in that
-// file until the operator's file changes. Version 0.16 has listeners and roles in its
-// database. The driver creates the missing ones there before a process starts, and
-// changes only those that it created.
-//
-// Outbound SMTP is a queue runner without a port. In 0.15 the driver turns it on or off
-// for each node. In 0.16 it is a task of the process's own role, as are indexing and
-// housekeeping. A process starts with all tasks, and loses some by a reload.
-//
-// Push follows no reload, so that service has processes of its own, without listeners.
-//
 // Around gives the check and the counts to a Stalwart that another driver runs.
 //
-// The package owns Stalwart's processes, through package process. It must not
-// know members, assignments or probes. It never sends SIGHUP, which kills
-// Stalwart.
+// The package owns the order of the driver's steps. The packages v015 and v016 have the steps that differ
+// between the two series. It must not know members, assignments or probes. It never sends SIGHUP, which
+// kills Stalwart.
 package stalwart
 
 import (
@@ -37,7 +24,6 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,8 +31,12 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
-	"roster/agent/daemon/procfs"
+	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/v015"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	"roster/internal/health/checkpart"
+	"roster/internal/host/freeport"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -61,52 +51,41 @@ const runner = "stalwart"
 
 // Driver runs one Stalwart.
 type Driver struct {
-	config *filev1.StalwartConfig
-	// overlap is true if a new process can take over from the old one without an interruption.
-	overlap bool
-	spec    daemon.Spec
-	// process and version are nil in a Foreign. foreign is then the process that was found last.
-	process  *process.Driver
-	version  version
-	foreign  atomic.Pointer[serverProcess]
-	facts    Facts
-	uid, gid int
-	// onePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
-	// and closes them with rules for their URL paths.
-	onePort bool
-	parts   []checkpart.Part
+	local *local.Stalwart
+	v015  *v015.Series
+	v016  *v016.Series
+	// series is the one of those that can read the config. It is nil in a Foreign, which asks each process.
+	series series
+	parts  []checkpart.Part
 
-	// sends is true if the process should deliver mail to other servers.
-	sends atomic.Bool
-	// started is true if the last Set started a new process. That process
-	// already has the wanted settings.
-	started atomic.Bool
+	processes local.PerProcess[processState]
 	// attempt has the circumstances in which a part of the check was last tried, or is nil.
 	attempt atomic.Pointer[checkpart.Attempt]
-	reload  reloadTest
-	hearing hearingPart
-
-	mu   sync.Mutex
-	want daemon.Set
-	apis apis
-	// tested is the process that was last tested for whether it still accepts
-	// mail. blocked is the result.
-	tested   procfs.ID
-	testedAt time.Time
-	blocked  bool
-	// taken is another node's claim to this node's id, or nil.
-	taken *nodeTakenError
-	push  pushSenders
 	// longestStop replaces deliverWithin in tests.
 	longestStop time.Duration
 	// cut is the notice about the last stop that cut work, or nil.
 	cut atomic.Pointer[v1.Notice]
 }
 
+// processState has the last answers of one process. Each may be nil.
+type processState struct {
+	series       atomic.Pointer[series]
+	relays       atomic.Pointer[[]uint16]
+	refusedPaths atomic.Pointer[[]string]
+}
+
 var (
 	_ daemon.Driver  = (*Driver)(nil)
 	_ daemon.Watcher = (*Driver)(nil)
 )
+
+// newDriver returns a driver that has no process of its own.
+func newDriver(st *local.Stalwart) *Driver {
+	d := &Driver{local: st, v015: v015.New(st)}
+	d.v016 = v016.New(st, d.configFault)
+	d.parts = d.checkParts()
+	return d
+}
 
 // New returns a driver that continues to manage the process of an earlier
 // driver with the same folder. If restart is true, the old process ends before a new
@@ -115,22 +94,21 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
-	d.sends.Store(true)
-	d.parts = d.checkParts()
 	facts, err := ReadFacts(c.GetConfig())
-	d.facts, d.version = facts, v015{d}
-	d.overlap = facts.SharedStore && !restart
-	d.onePort = onePort(spec.Services) && !facts.ownPaths
-	if facts.is016 {
-		d.version = v016{d}
+	d := newDriver(&local.Stalwart{
+		Config: c, Spec: spec, Facts: facts, UID: os.Getuid(), GID: os.Getgid(),
+		Overlap: facts.SharedStore && !restart, OnePort: local.ShareOnePort(spec.Services) && !facts.OwnPaths,
+	})
+	d.series = d.v015
+	if facts.Is016 {
+		d.series = d.v016
 	}
 	err = errors.Join(err, d.findUser())
 	if err == nil {
 		err = checkConfig(spec, c, facts)
 	}
 	if err == nil {
-		err = d.openSenders()
+		err = d.v016.OpenSenders()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -139,41 +117,42 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	// The placeholder service (see runner) keeps the process running if only tasks are wanted.
 	all := spec
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
-	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { _, isTask := tasks[s.GetName()]; return isTask })
-	d.process, err = process.New(all, process.Command{
-		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments,
-		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, serverProcess{i.ID}) },
+	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return local.IsTask(s.GetName()) })
+	d.local.Processes, err = process.New(all, process.Command{
+		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.local.Overlap, Arguments: d.arguments,
+		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, local.Process{ID: i.ID}) },
 	})
 	return d, err
 }
 
 // checkConfig returns an error for a password file that cannot be read, and for services that
 // Stalwart does not have.
-func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts Facts) error {
+func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts local.Facts) error {
 	for _, s := range spec.Services {
-		if _, isTask := tasks[s.GetName()]; isTask && s.GetName() != outbound && (!facts.hasTasks() || len(s.GetEndpoints()) > 0) {
+		isBackground := local.IsTask(s.GetName()) && s.GetName() != local.Outbound
+		if isBackground && (!facts.HasTasks() || len(s.GetEndpoints()) > 0) {
 			return fmt.Errorf("%s needs `driver: stalwart`, Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
 		}
 	}
-	_, err := readPassword(c.GetPasswordFile())
+	_, err := admin.ReadPassword(c.GetPasswordFile())
 	if err == nil {
-		_, err = missingListeners(nil, spec.Services, false)
+		_, err = local.MissingListeners(nil, spec.Services, false)
 	}
 	return err
 }
 
 // findUser finds the user and the group of the Stalwart process.
 func (d *Driver) findUser() error {
-	if d.config.GetUser() == "" {
+	if d.local.Config.GetUser() == "" {
 		return nil
 	}
-	u, err := user.Lookup(d.config.GetUser())
+	u, err := user.Lookup(d.local.Config.GetUser())
 	if err != nil {
 		return fmt.Errorf("%w: correct `stalwart.user` in this agent's config", err)
 	}
 	group := u.Gid
-	if d.config.GetGroup() != "" {
-		g, err := user.LookupGroup(d.config.GetGroup())
+	if d.local.Config.GetGroup() != "" {
+		g, err := user.LookupGroup(d.local.Config.GetGroup())
 		if err != nil {
 			return fmt.Errorf("%w: correct `stalwart.group` in this agent's config", err)
 		}
@@ -181,110 +160,75 @@ func (d *Driver) findUser() error {
 	}
 	uid, err := strconv.Atoi(u.Uid)
 	gid, err2 := strconv.Atoi(group)
-	d.uid, d.gid = uid, gid
+	d.local.UID, d.local.GID = uid, gid
 	return errors.Join(err, err2)
 }
 
 // Set changes the services of Stalwart.
 func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	if want[daemon.Idle] == daemon.Open {
-		return d.process.Set(ctx, want)
+		return d.local.Processes.Set(ctx, want)
 	}
-	d.reload.interrupt()
-	manages := serves(d.spec.Services, outbound)
-	d.sends.Store(!manages || d.facts.AlwaysSends || want[outbound] == daemon.Open)
-	d.mu.Lock()
-	d.want = maps.Clone(want)
-	d.mu.Unlock()
+	d.v016.InterruptReloadTest()
+	d.local.SetWanted(want)
 
 	all := maps.Clone(want)
-	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool {
-		_, isTask := tasks[name]
-		return isTask && serves(d.spec.Services, name)
-	})
+	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool { return local.IsTask(name) && d.local.Serves(name) })
 	if want.Runs() {
 		all[runner] = daemon.Open
 	}
-	d.openSharedPort(all)
-	d.started.Store(false)
-	if err := errors.Join(d.takeOver(ctx), d.stopSenders(ctx, want)); err != nil {
+	d.local.OpenSharedPort(all)
+	d.local.Started.Store(false)
+	if err := errors.Join(d.takeOver(ctx), d.v016.StopSenders(ctx, want)); err != nil {
 		return err
 	}
-	if err := d.process.Set(ctx, all); err != nil || !want.Runs() {
+	if err := d.local.Processes.Set(ctx, all); err != nil || !want.Runs() {
 		return err
 	}
-	if slices.Contains(slices.Collect(maps.Values(want)), daemon.Open) && d.isBlocked(ctx) {
-		if !d.overlap {
-			return fmt.Errorf("daemon %s: %w", d.spec.Name, ErrBlocked)
+	if slices.Contains(slices.Collect(maps.Values(want)), daemon.Open) && d.v016.IsBlocked(ctx) {
+		if !d.local.Overlap {
+			return fmt.Errorf("daemon %s: %w", d.local.Spec.Name, ErrBlocked)
 		}
 		return d.Replace(ctx)
 	}
-	if p := d.currentProcess(ctx); d.repairIsDue(p) {
-		return d.replaceDeaf(ctx, p, want)
+	if p := d.local.Current(ctx); d.v016.RepairIsDue(p) {
+		d.v016.ReplaceDeaf(ctx, p, want)
 	}
 	return d.adjust(ctx)
-}
-
-// adjust changes the settings that a running process can change.
-func (d *Driver) adjust(ctx context.Context) error {
-	err := d.claimNode(ctx)
-	if taken := (*nodeTakenError)(nil); errors.As(err, &taken) {
-		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
-	}
-	d.mu.Lock()
-	want := d.want
-	d.mu.Unlock()
-	return errors.Join(err, d.switchTasks(ctx, want), d.switchOutbound(ctx), d.switchPaths(ctx), d.startSenders(ctx, want))
-}
-
-// switchPaths applies the wanted modes of JMAP and WebDAV if they share a port.
-func (d *Driver) switchPaths(ctx context.Context) error {
-	if !d.onePort || d.started.Load() || !d.awaitAPI(ctx) {
-		return nil
-	}
-	if err := d.version.switchPaths(ctx, d.api(d.currentProcess(ctx))); err != nil {
-		return fmt.Errorf("daemon %s: keep JMAP and WebDAV apart: %w", d.spec.Name, err)
-	}
-	return nil
-}
-
-// switchOutbound starts or stops outbound SMTP according to the wanted set, in 0.15.
-func (d *Driver) switchOutbound(ctx context.Context) error {
-	on := d.sends.Load()
-	if !serves(d.spec.Services, outbound) || d.facts.AlwaysSends {
-		return nil
-	}
-	// A new process reads the setting from its file. But until the cluster has its first
-	// spam rules, Stalwart may reset the setting at each start, and briefly send mail. So
-	// if outbound SMTP should be off, check even a new process.
-	if d.started.Load() && on || !d.awaitAPI(ctx) {
-		return nil
-	}
-	if err := (v015{d}).switchOutbound(ctx, d.api(d.currentProcess(ctx)), on); err != nil {
-		return fmt.Errorf("daemon %s: switch outbound SMTP: %w", d.spec.Name, err)
-	}
-	return nil
 }
 
 // Replace starts a new process that replaces the running one. Use it to load a new
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
-	d.reload.interrupt()
-	d.started.Store(false)
+	d.v016.InterruptReloadTest()
+	d.local.Started.Store(false)
 	if err := d.takeOver(ctx); err != nil {
 		return err
 	}
-	if err := d.process.Replace(ctx); err != nil || !d.started.Load() {
+	if err := d.local.Processes.Replace(ctx); err != nil || !d.local.Started.Load() {
 		return err
 	}
 	return d.adjust(ctx)
 }
 
+// arguments returns the arguments and the environment for a new process.
+func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env []string, err error) {
+	// Check that the port is free. If another program had it, Stalwart would
+	// only log that, and the driver would send the password to that program.
+	port := strconv.Itoa(d.local.Port(i.Name))
+	if _, err := freeport.Check("127.0.0.1:" + port); err != nil {
+		return nil, nil, fmt.Errorf("port %s is for Stalwart's management: %w; set `stalwart.management_port` in this agent's config to a free port whose next one is free too", port, err)
+	}
+	argv, env, err = d.series.Arguments(ctx, i)
+	d.local.Started.Store(err == nil)
+	return argv, slices.Concat(d.local.Environment(), env, []string{local.PortVariable + "=" + port}), err
+}
+
+// ClosesAlone implements daemon.Selector.
+func (d *Driver) ClosesAlone(service string) bool { return d.local.ClosesAlone(service) }
+
 // Ended returns a channel that is closed when the current process ends.
-func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }
+func (d *Driver) Ended() <-chan struct{} { return d.local.Processes.Ended() }
 
 // Close releases the driver's resources. Stalwart keeps running.
-func (d *Driver) Close() error {
-	d.reload.interrupt()
-	return errors.Join(d.push.close(), d.process.Close())
-}
+func (d *Driver) Close() error { return errors.Join(d.v016.Close(), d.local.Processes.Close()) }

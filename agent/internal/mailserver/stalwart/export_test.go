@@ -10,7 +10,7 @@ import (
 
 // Prepare prepares a start, and calls start with the variables of the process.
 func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
-	_, env, err := d.version.arguments(ctx, process.Instance{Name: "a"})
+	_, env, err := d.series.Arguments(ctx, process.Instance{Name: "a"})
 	if err == nil {
 		start(env)
 	}
@@ -21,4 +21,6 @@ func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
 func ShortenStop(d *Driver) { d.longestStop = time.Second }
 
 // ShortenHearing lets the part hearing go on without a wait.
-func ShortenHearing(d *Driver) { d.hearing.Times = hearing.Times{MarkerStays: 200 * time.Millisecond} }
+func ShortenHearing(d *Driver) {
+	d.v016.Hearing.Times = hearing.Times{MarkerStays: 200 * time.Millisecond}
+}

@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
-	"slices"
 
 	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/daemon/procfs"
-	"roster/agent/daemon/sockets"
+	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -38,11 +35,10 @@ var (
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
 // nodes can deliver the mail in its queue.
 func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sharedStore bool) (*Foreign, error) {
-	if err := checkConfig(spec, c, Facts{}); err != nil {
+	if err := checkConfig(spec, c, local.Facts{}); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	d := &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}
-	d.parts = d.checkParts()
+	d := newDriver(&local.Stalwart{Config: c, Spec: spec, Facts: local.Facts{AlwaysSends: true, SharedStore: sharedStore}})
 	return &Foreign{inner, d}, nil
 }
 
@@ -51,12 +47,12 @@ func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
 	all := maps.Clone(want)
 	if !want.Runs() {
 		if o, err := f.inner.Observe(ctx); err == nil && o.Running {
-			if err := f.d.settle(ctx, f.find(o.PID)); err != nil {
+			if err := f.d.settle(ctx, f.d.local.FindForeign(o.PID)); err != nil {
 				return err
 			}
 		}
-	} else if serves(f.d.spec.Services, outbound) {
-		all[outbound] = daemon.Open // a change of it must not restart the process
+	} else if f.d.local.Serves(local.Outbound) {
+		all[local.Outbound] = daemon.Open // a change of it must not restart the process
 	}
 	return f.inner.Set(ctx, all)
 }
@@ -71,36 +67,15 @@ func (f *Foreign) AllowQueuedMail(allowed bool) {
 // Observe returns the inner driver's observation with Stalwart's counts.
 func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
 	o, err := f.inner.Observe(ctx)
-	if o.Queued == nil && f.d.facts.SharedStore {
+	if o.Queued == nil && f.d.local.Facts.SharedStore {
 		o.Queued = new(uint32)
 	}
 	if f.d.addCut(&o); err == nil && (o.Running || o.Adoptable) {
-		p := f.find(o.PID)
+		p := f.d.local.FindForeign(o.PID)
 		o.PID = cmp.Or(o.PID, int64(p.PID))
 		f.d.observeProcess(ctx, p, &o)
 	}
 	return o, err
-}
-
-// find finds Stalwart's process, and remembers it. The main process of a unit may be a
-// script or the client of a container engine. The result is zero if the process is not
-// visible, or if several could be meant.
-func (f *Foreign) find(main int64) serverProcess {
-	if p := f.d.currentProcess(context.Background()); p.PID != 0 {
-		return p
-	}
-	name := filepath.Base(cmp.Or(f.d.config.GetProgram(), "stalwart"))
-	found := slices.DeleteFunc(procfs.All(), func(id procfs.ID) bool { return filepath.Base(id.Program()) != name })
-	listening, _ := sockets.At(sockets.Listening, f.d.spec.Endpoints(nil)) // without the list, the other tests decide
-	if at := slices.IndexFunc(found, func(id procfs.ID) bool { return int64(id.PID) == main || sockets.Held(id.PID, listening) }); at >= 0 {
-		found = found[at : at+1]
-	}
-	var p serverProcess
-	if len(found) == 1 {
-		p.ID = found[0]
-	}
-	f.d.foreign.Store(&p)
-	return p
 }
 
 // Check is like Driver.Check. It also returns ErrBlocked, because Foreign cannot replace

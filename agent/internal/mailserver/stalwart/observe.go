@@ -3,55 +3,52 @@ package stalwart
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
 // Observe returns the state of Stalwart and its services.
 func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
-	o, err := d.process.Observe(ctx)
+	o, err := d.local.Processes.Observe(ctx)
 	if err != nil {
 		return o, err
 	}
 	delete(o.Services, runner)
-	for name := range tasks {
-		if serves(d.spec.Services, name) {
+	for _, name := range d.local.Spec.Names() {
+		if local.IsTask(name) {
 			o.Services[name] = daemon.Service{}
 		}
 	}
 	d.addCut(&o)
-	if o.Queued = nil; d.facts.SharedStore {
+	if o.Queued = nil; d.local.Facts.SharedStore {
 		o.Queued = new(uint32) // all messages are in the shared store, and other nodes can deliver them
 	}
-	within, cancel := context.WithTimeout(ctx, observeWithin)
+	within, cancel := context.WithTimeout(ctx, local.ObserveWithin)
 	defer cancel()
-	p := findProcess(o.PID)
+	p := local.FindProcess(o.PID)
 	if o.PID != 0 {
-		o.Unfinished = o.Unfinished || o.Running && d.needsTakeOver(p)
-		d.observeRepair(p, &o)
+		o.Unfinished = o.Unfinished || o.Running && d.local.NeedsTakeOver(p)
+		d.v016.ObserveRepair(p, &o)
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))
-	d.observeReload(within, p, &o)
-	d.observeSenders(ctx, &o)
+	if last := d.attempt.Load(); last != nil && !last.Observes {
+		d.v016.ObserveReload(within, p, &o)
+	}
+	d.v016.ObserveSenders(ctx, &o)
 	return o, nil
 }
 
-// observeWithin limits the API calls of one observation. They hang while the database is silent.
-const observeWithin = 4 * time.Second
-
 // observeProcess adds what a running process says about itself.
-func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.Observation) {
-	within, cancel := context.WithTimeout(ctx, observeWithin)
+func (d *Driver) observeProcess(ctx context.Context, p local.Process, o *daemon.Observation) {
+	within, cancel := context.WithTimeout(ctx, local.ObserveWithin)
 	defer cancel()
-	a := d.api(p)
-	metrics := a.gauges(within)
+	metrics := d.local.API(p).Gauges(within)
 	for name, gauge := range gauges {
 		s, served := o.Services[name]
 		if n, counted := metrics[gauge]; served && counted {
@@ -59,18 +56,18 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 			o.Services[name] = s
 		}
 	}
-	err := errors.Join(d.observeOutbound(within, p, o, metrics), d.observePaths(within, a, *o))
-	if d.facts.hasTasks() {
-		d.observeTasks(within, p, o)
+	err := errors.Join(d.observeOutbound(within, p, o, metrics), d.observePaths(within, p, *o))
+	if d.local.Facts.HasTasks() {
+		d.v016.ObserveTasks(within, p, o)
 	}
-	v, unknown := d.versionAt(within, a)
+	v, a, unknown := d.reach(within, p)
 	if unknown == nil {
-		observeRisks(within, v, p, a, o)
+		v.AddRisks(within, p, a, o)
 	}
 	if o.Queued == nil {
 		var n uint32
 		if unknown == nil {
-			n, unknown = v.queued(within, a)
+			n, unknown = v.Queued(within, a)
 		}
 		if unknown == nil {
 			o.Queued = &n
@@ -87,35 +84,21 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	}
 }
 
-// observeRisks adds the warnings of a process, and its shards of push.
-func observeRisks(ctx context.Context, v version, p serverProcess, a api, o *daemon.Observation) {
-	if v, is016 := v.(v016); is016 {
-		o.Push = v.observeShards(ctx, p, a)
-	}
-	warnings := v.warnings(ctx, p, a)
-	for _, code := range slices.Sorted(maps.Keys(warnings)) {
-		if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {
-			o.AddAdvice(code, warnings[code])
-		} else {
-			o.AddWarning(code, warnings[code])
-		}
-	}
-}
-
 // observePaths finds out whether the process refuses JMAP or WebDAV on their shared port.
-func (d *Driver) observePaths(ctx context.Context, a api, o daemon.Observation) error {
-	if !d.onePort {
+func (d *Driver) observePaths(ctx context.Context, p local.Process, o daemon.Observation) error {
+	if !d.local.OnePort {
 		return nil
 	}
-	refused, err := d.version.refused(ctx, a)
+	known := &d.processes.Of(p).refusedPaths
+	refused, err := d.series.Refused(ctx, d.local.API(p))
 	if err == nil {
-		a.refusedPaths.Store(&refused)
-	} else if last := a.refusedPaths.Load(); last != nil {
+		known.Store(&refused)
+	} else if last := known.Load(); last != nil {
 		refused = *last
 	}
 	for _, name := range refused {
 		if o.Services[name].Mode == daemon.Open {
-			mode := d.mode(name, false)
+			mode := d.local.Mode(name, false)
 			o.Services[name] = daemon.Service{Mode: mode, Sessions: new(uint32)} // HTTP requests are short
 		}
 	}
@@ -124,29 +107,27 @@ func (d *Driver) observePaths(ctx context.Context, a api, o daemon.Observation) 
 
 // observeOutbound finds out whether the process sends mail to other servers, and counts its
 // deliveries. An unknown number stays nil, so that a drain takes its full time.
-func (d *Driver) observeOutbound(ctx context.Context, p serverProcess, o *daemon.Observation, metrics map[string]float64) (err error) {
-	if !serves(d.spec.Services, outbound) {
+func (d *Driver) observeOutbound(ctx context.Context, p local.Process, o *daemon.Observation, metrics map[string]float64) (err error) {
+	if !d.local.Serves(local.Outbound) {
 		return nil
 	}
 	on := true
-	if !d.facts.AlwaysSends {
-		var q queue // only 0.15 can stop it
-		q, err = d.api(p).queue(ctx)
-		if on = q.sends(); err != nil {
-			on = d.sends.Load() // an unreachable store must not start or stop anything
+	if !d.local.Facts.AlwaysSends { // only 0.15 can stop it
+		if on, err = d.v015.IsSending(ctx, d.local.API(p)); err != nil {
+			on = d.local.Sends() // an unreachable store must not start or stop anything
 		}
 	}
-	mode := d.mode(outbound, on)
+	mode := d.local.Mode(local.Outbound, on)
 	n, unknown := d.deliveries(ctx, p, metrics)
-	o.Services[outbound] = daemon.Service{Mode: mode, Sessions: n}
-	o.AddUnknown(v1.Observed_OBSERVED_DELIVERIES, outbound, unknown)
+	o.Services[local.Outbound] = daemon.Service{Mode: mode, Sessions: n}
+	o.AddUnknown(v1.Observed_OBSERVED_DELIVERIES, local.Outbound, unknown)
 	return err
 }
 
 // observeBlocked finds out whether the process no longer accepts mail.
-func (d *Driver) observeBlocked(ctx context.Context, v version, a api, o *daemon.Observation) error {
-	blocked, detail, err := v.blocked(ctx, a)
-	if blocked && d.process != nil { // the check of a Foreign reports it
+func (d *Driver) observeBlocked(ctx context.Context, v series, a admin.Client, o *daemon.Observation) error {
+	blocked, detail, err := v.Blocked(ctx, a)
+	if blocked && d.local.Processes != nil { // the check of a Foreign reports it
 		// IMAP still answers, but does not get notifications from other nodes.
 		for name, s := range o.Services {
 			s.Mode = min(s.Mode, daemon.Closed)
@@ -155,21 +136,6 @@ func (d *Driver) observeBlocked(ctx context.Context, v version, a api, o *daemon
 	}
 	o.Detail = strings.Trim(o.Detail+"; "+detail, "; ")
 	return err
-}
-
-// mode returns the mode of a service that the running process can turn on and off. A
-// service that is off is Absent if the wanted set says so, and otherwise Closed.
-func (d *Driver) mode(service string, on bool) daemon.Mode {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	want := d.want[service]
-	switch {
-	case on:
-		return daemon.Open
-	case want == daemon.Open:
-		return daemon.Closed
-	}
-	return want
 }
 
 func count(n float64) *uint32 { return new(uint32(max(n, 0))) }
@@ -183,15 +149,19 @@ var gauges = map[string]string{
 
 // SharesQueue reports whether the queue is in a store that other nodes reach too. Observations
 // then count no messages, since none depends on this host.
-func (d *Driver) SharesQueue() bool { return d.facts.SharedStore }
+func (d *Driver) SharesQueue() bool { return d.local.Facts.SharedStore }
 
 // CountQueue returns the number of messages in Stalwart's queue. With a shared store, they are
 // those of all nodes.
 func (d *Driver) CountQueue(ctx context.Context) (uint32, error) {
-	a := d.api(d.currentProcess(ctx))
-	v, err := d.versionAt(ctx, a)
+	v, a, err := d.reach(ctx, d.local.Current(ctx))
 	if err != nil {
 		return 0, err
 	}
-	return v.queued(ctx, a)
+	return v.Queued(ctx, a)
+}
+
+// CountTasks returns the number of tasks that wait for `indexing` or `housekeeping`, on all nodes.
+func (d *Driver) CountTasks(ctx context.Context, service string) (uint32, error) {
+	return d.v016.CountTasks(ctx, service)
 }

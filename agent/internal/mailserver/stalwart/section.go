@@ -6,6 +6,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/agent/internal/host/formerunit"
+	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -47,7 +49,7 @@ func AlwaysOn(d *filev1.DaemonConfig) []string {
 			return nil // the driver reports mistakes in the file
 		}
 	}
-	return []string{outbound}
+	return []string{local.Outbound}
 }
 
 // Tasks returns the services that the Stalwart of a daemon can give up and regain as tasks of its role.
@@ -55,8 +57,8 @@ func Tasks(d *filev1.DaemonConfig) []string {
 	if d.GetDriver() != driverName {
 		return nil
 	}
-	if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.hasTasks() {
+	if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.HasTasks() {
 		return nil
 	}
-	return taskNames()
+	return v016.TaskNames()
 }

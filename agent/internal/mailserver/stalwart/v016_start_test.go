@@ -10,6 +10,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 )
@@ -105,7 +106,7 @@ func TestAStartTakesNoLeaseOfAnotherHost(t *testing.T) {
 		n.ageLeases()
 		n.set(d, imapOpen)
 		n.works(d)
-		if o := n.observe(d); warns(o, stalwart.WarnNodeID) {
+		if o := n.observe(d); warns(o, local.WarnNodeID) {
 			t.Fatalf("observed %+v", o)
 		}
 		n.set(d, daemon.Set{})
@@ -116,7 +117,7 @@ func TestAStartTakesNoLeaseOfAnotherHost(t *testing.T) {
 	n.spec = specOf(t, claim("jmap", web))
 	d = n.open()
 	n.works(d)
-	if o := n.observe(d); !warns(o, stalwart.WarnNodeID) {
+	if o := n.observe(d); !warns(o, local.WarnNodeID) {
 		t.Fatalf("a process with the id of another name: %+v", o)
 	}
 }

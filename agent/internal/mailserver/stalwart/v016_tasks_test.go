@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
@@ -147,11 +148,11 @@ func TestADrainCountsTheTasksThatMayRunAndAnOldOneIsAWarning(t *testing.T) {
 	}()
 	n.manage().addTask(14 * time.Minute)
 	n.manage().addTask(-time.Hour)
-	if o := n.observe(d); *o.Services["housekeeping"].Sessions != 1 || notice(o, stalwart.WarnTasksWait) != nil {
+	if o := n.observe(d); *o.Services["housekeeping"].Sessions != 1 || notice(o, v016.WarnTasksWait) != nil {
 		t.Errorf("observed %+v", o)
 	}
 	n.manage().addTask(16 * time.Minute)
-	if o := n.observe(n.open()); notice(o, stalwart.WarnTasksWait) == nil {
+	if o := n.observe(n.open()); notice(o, v016.WarnTasksWait) == nil {
 		t.Errorf("observed %+v", o)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
@@ -196,7 +197,7 @@ func TestATaskThatCannotBeTakenAwayIsAWarningAndNoFailure(t *testing.T) {
 	n, _ := taskNode(t, &placed, func(s settings) { s.update("x:SpamPyzor", program.Object{"enable": true, "host": "pyzor.invalid"}) })
 	d := n.driver()
 	n.set(d, daemon.Set{"submission": daemon.Open})
-	if o := n.modes(d, daemon.Set{"smtp-outbound": daemon.Open}); o.Unfinished || !notice(o, stalwart.WarnTasksFixed).GetAdvice() {
+	if o := n.modes(d, daemon.Set{"smtp-outbound": daemon.Open}); o.Unfinished || !notice(o, v016.WarnTasksFixed).GetAdvice() {
 		t.Errorf("observed %+v", o)
 	}
 }
@@ -214,7 +215,7 @@ func TestAnEditedRoleIsCorrectedAndADeletedOneIsAWarning(t *testing.T) {
 	}
 	n.set(d, want)
 	n.lacks()
-	if err := n.manage().Destroy("x:ClusterRole", id); err != nil || notice(n.observe(d), stalwart.WarnTasksFixed) == nil {
+	if err := n.manage().Destroy("x:ClusterRole", id); err != nil || notice(n.observe(d), v016.WarnTasksFixed) == nil {
 		t.Errorf("no warning: %v", err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/setup"
 	"roster/internal/host/samehost"
 	filev1 "roster/proto/roster/file/v1"
@@ -122,7 +123,7 @@ func (f file) reachable(d *filev1.DaemonConfig) *filev1.StalwartConfig {
 
 func (f file) connect(ctx context.Context, d *filev1.DaemonConfig) (stalwart.Running, error) {
 	server, err := stalwart.Connect(ctx, f.reachable(d), f.claims(d))
-	if errors.Is(err, stalwart.ErrRefused) {
+	if errors.Is(err, admin.ErrRefused) {
 		return server, fmt.Errorf("the login of %s is refused by Stalwart\n  fix: name an administrator with its domain, such as admin@example.org, and give its password",
 			d.GetStalwart().GetAdmin())
 	}

@@ -1,0 +1,164 @@
+// Package admin is the client of Stalwart's management API. It owns what both series have in common: the
+// login, the connection, the metrics, and the tests of the stores. It must not know which process it calls.
+package admin
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+)
+
+const (
+	// AnswerWithin is the timeout of one call of the management API.
+	AnswerWithin = 10 * time.Second
+	// longestAnswer limits the size of an answer.
+	longestAnswer = 8 << 20
+)
+
+// Errors of a call with a known cause.
+var (
+	// ErrRefused means that Stalwart refuses the login.
+	ErrRefused = errors.New("Stalwart refuses the login of `stalwart.admin`: correct it or `stalwart.password_file` in this agent's config")
+	// ErrStore means that Stalwart answers but cannot read its store.
+	ErrStore = errors.New("Stalwart cannot read its store")
+)
+
+// Client calls the management API of one Stalwart process. Its copies share what it has learned.
+type Client struct {
+	base string // such as http://127.0.0.1:18080
+	*login
+}
+
+// New returns a client that needs an address; see Client.At.
+func New(user, passwordFile string) Client {
+	return Client{login: &login{user: user, passwordFile: passwordFile}}
+}
+
+// At returns a copy of the client for a URL. local is true if its requests can come from loopback.
+func (c Client) At(base string, local bool) Client {
+	c.local.Store(local)
+	return Client{base, c.login}
+}
+
+// WithSecret returns a client whose password is in no file.
+func WithSecret(base, user, secret string) Client {
+	return Client{base, &login{user: user, secret: secret}}
+}
+
+// Base returns the URL of the API.
+func (c Client) Base() string { return c.base }
+
+// Call sends a request, with a JSON body unless it is nil, and reads the JSON answer.
+func (c Client) Call(ctx context.Context, method, path string, body, answer any) error {
+	text, err := c.Raw(ctx, method, path, body)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, answer); err != nil {
+		return fmt.Errorf("Stalwart's answer to %s %s: %w", method, path, err)
+	}
+	return nil
+}
+
+// Raw is like Call, and returns the answer as it is.
+func (c Client) Raw(ctx context.Context, method, path string, body any) ([]byte, error) {
+	var sent []byte
+	password, err := c.password()
+	if err == nil && body != nil {
+		sent, err = json.Marshal(body)
+	}
+	if err != nil {
+		return nil, err
+	}
+	status, text, err := c.Do(ctx, method, path, sent, func(r *http.Request) {
+		r.SetBasicAuth(c.user, password)
+		r.Header.Set("Content-Type", "application/json")
+	})
+	path, _, _ = strings.Cut(path, "?")
+	switch {
+	case err != nil:
+		return nil, err
+	case status == http.StatusUnauthorized:
+		c.refuse(password)
+		return nil, ErrRefused
+	}
+	return text, ErrorOfStatus(method, path, status)
+}
+
+// ErrorOfStatus returns an error unless a request has succeeded.
+func ErrorOfStatus(method, path string, status int) error {
+	switch {
+	case status >= http.StatusInternalServerError:
+		return fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, StatusError(status))
+	case status != http.StatusOK:
+		return fmt.Errorf("Stalwart answers %s %s with %w", method, path, StatusError(status))
+	}
+	return nil
+}
+
+// PostForm sends a form without a login.
+func (c Client) PostForm(ctx context.Context, path string, form url.Values) (status int, err error) {
+	status, _, err = c.Do(ctx, http.MethodPost, path, []byte(form.Encode()), func(r *http.Request) {
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	})
+	return status, err
+}
+
+// Do sends a request with the headers that prepare adds, and reads the answer.
+func (c Client) Do(ctx context.Context, method, path string, body []byte, prepare func(*http.Request)) (status int, text []byte, err error) {
+	got, err := c.send(func() (*http.Request, error) {
+		r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
+		if err == nil && prepare != nil {
+			prepare(r)
+		}
+		return r, err
+	})
+	if err == nil {
+		defer func() { _ = got.Body.Close() }()
+		status = got.StatusCode
+		text, err = io.ReadAll(io.LimitReader(got.Body, longestAnswer))
+	}
+	if err != nil {
+		return 0, nil, fmt.Errorf("Stalwart's management API: %w", err)
+	}
+	return status, text, nil
+}
+
+// StatusError is an HTTP status other than 200.
+type StatusError int
+
+func (s StatusError) Error() string { return fmt.Sprintf("%d %s", int(s), http.StatusText(int(s))) }
+
+// Gauges reads the metrics of one process. It returns nil if they are off, have a password, or
+// cannot be read. It sends no login: the metrics have their own, and refuse the administrator.
+func (c Client) Gauges(ctx context.Context) map[string]float64 {
+	if locked := c.metricsLocked.Load(); locked != nil && time.Since(*locked) < askAgainAfter {
+		return nil // Stalwart logs each refusal
+	}
+	status, text, _ := c.Do(ctx, http.MethodGet, "/metrics/prometheus", nil, nil)
+	if status == http.StatusUnauthorized {
+		c.metricsLocked.Store(new(time.Now()))
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
+	if status != http.StatusOK || err != nil {
+		return nil
+	}
+	values := make(map[string]float64)
+	for name, family := range families {
+		for _, m := range family.GetMetric() {
+			values[name] += m.GetGauge().GetValue()
+		}
+	}
+	return values
+}

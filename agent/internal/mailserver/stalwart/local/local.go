@@ -1,0 +1,87 @@
+// Package local describes the Stalwart on this host as both series have it: its config, its wanted services,
+// its processes, and the way to their API. The driver and the packages v015 and v016 share this state.
+// The package must not know the settings of a series. Begin reading at Stalwart.
+package local
+
+import (
+	"cmp"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/process"
+	"roster/agent/internal/mailserver/stalwart/admin"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// ObserveWithin limits the API calls of one observation. They hang while the database is silent.
+const ObserveWithin = 4 * time.Second
+
+// WarnNodeID means that another process may have the node id of this one.
+const WarnNodeID = "STALWART_NODE_ID"
+
+// Stalwart is the Stalwart of one daemon. Its driver sets the plain fields once.
+type Stalwart struct {
+	Config *filev1.StalwartConfig
+	Spec   daemon.Spec
+	Facts  Facts
+	// Overlap is true if a new process can take over from the old one without an interruption.
+	Overlap bool
+	// OnePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
+	// and closes them with rules for their URL paths.
+	OnePort  bool
+	UID, GID int
+	// Processes starts and ends its processes. It is nil if another driver does that.
+	Processes *process.Driver
+	// Started is true if the last Set started a new process. That process already has the wanted settings.
+	Started atomic.Bool
+
+	// foreign is the process of another driver that was found last.
+	foreign atomic.Pointer[Process]
+	// holdsMail is true if the process should deliver no mail to other servers.
+	holdsMail atomic.Bool
+
+	mu      sync.Mutex
+	want    daemon.Set
+	clients PerProcess[admin.Client]
+}
+
+// NodeName names this node in what it stores in Stalwart.
+func (st *Stalwart) NodeName() string { return cmp.Or(st.Spec.Node, "agent") }
+
+// Serves reports whether the daemon's config lists a service.
+func (st *Stalwart) Serves(name string) bool { return Serves(st.Spec.Services, name) }
+
+// SetWanted notes the set that the driver now works towards.
+func (st *Stalwart) SetWanted(want daemon.Set) {
+	sends := !st.Serves(Outbound) || st.Facts.AlwaysSends || want[Outbound] == daemon.Open
+	st.holdsMail.Store(!sends)
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	st.want = maps.Clone(want)
+}
+
+// Wanted returns that set, which must not be changed. It is nil before the first one.
+func (st *Stalwart) Wanted() daemon.Set {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	return st.want
+}
+
+// Sends reports whether the process should deliver mail to other servers.
+func (st *Stalwart) Sends() bool { return !st.holdsMail.Load() }
+
+// Mode returns the mode of a service that the running process can turn on and off. A
+// service that is off is Absent if the wanted set says so, and otherwise Closed.
+func (st *Stalwart) Mode(service string, on bool) daemon.Mode {
+	want := st.Wanted()[service]
+	switch {
+	case on:
+		return daemon.Open
+	case want == daemon.Open:
+		return daemon.Closed
+	}
+	return want
+}

@@ -1,0 +1,91 @@
+package stalwart
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/procfs"
+	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/setup"
+	"roster/agent/internal/mailserver/stalwart/v016"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Running is a Stalwart that accepts Roster's login. A command asks it, without a driver.
+type Running struct {
+	process local.Process
+	client  admin.Client
+	is016   bool
+}
+
+// unopened returns a Stalwart that can only find its process and call it.
+func unopened(c *filev1.StalwartConfig, services []*v1.ServiceClaim) *local.Stalwart {
+	return &local.Stalwart{Config: c, Spec: daemon.Spec{Services: services}}
+}
+
+// Connect finds the Stalwart that serves these services, and tests the login. It changes nothing.
+func Connect(ctx context.Context, c *filev1.StalwartConfig, services []*v1.ServiceClaim) (Running, error) {
+	d := newDriver(unopened(c, services))
+	p := d.local.FindForeign(0)
+	v, a, err := d.reach(ctx, p)
+	if err != nil {
+		return Running{}, err
+	}
+	return Running{p, a, v == d.v016}, v.Check(ctx, a)
+}
+
+// Process is zero if the process is not visible.
+func (s Running) Process() procfs.ID { return s.process.ID }
+
+// WhyNoPush returns why Roster must leave push as it is, or "".
+func (s Running) WhyNoPush(ctx context.Context) (string, error) {
+	return v016.WhyNoPush(ctx, s.process, s.client)
+}
+
+// PlanTrust returns the steps that trust the balancers as proxies, and exempt them and the node.
+func (s Running) PlanTrust(ctx context.Context, balancers, node []netip.Addr) ([]setup.Step, error) {
+	if !s.is016 {
+		return nil, errors.New("--trust needs Stalwart 0.16\n  fix: leave it out, and follow docs/mail-servers/stalwart-0.15.md")
+	}
+	return v016.PlanTrust(ctx, s.client, balancers, node)
+}
+
+// PredatesTrust reports whether the process started before those steps gave Stalwart its first proxy.
+func (s Running) PredatesTrust(ctx context.Context) (bool, error) {
+	if !s.is016 || s.process.PID == 0 {
+		return false, nil
+	}
+	return v016.PredatesTrust(ctx, s.process, s.client)
+}
+
+// MarkProxied sets `proxy_protocol` in c at the endpoints where a running Stalwart 0.16 trusts a proxy.
+func MarkProxied(ctx context.Context, c *filev1.DaemonConfig, services []*v1.ServiceClaim) error {
+	st := unopened(c.GetStalwart(), services)
+	return v016.MarkProxied(ctx, st.API(st.FindForeign(0)), c.GetServices())
+}
+
+// Leave undoes the settings that would limit a Stalwart under its own unit, and ends the processes that
+// Roster started. stopped is true if one of them served. No agent may use the daemon's folder meanwhile.
+// The settings come first, so that their failure ends no session.
+func Leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (stopped bool, err error) {
+	d, err := New(spec, c, false)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	p := d.local.Current(ctx)
+	if d.local.Facts.Is016 {
+		if err := d.v016.LiftLimits(ctx, p); err != nil {
+			return false, fmt.Errorf("undo Roster's settings in Stalwart: %w", err)
+		}
+	}
+	if !p.Ours() {
+		return false, d.v016.EndSenders(ctx)
+	}
+	return true, d.Set(ctx, daemon.Set{})
+}
