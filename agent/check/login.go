@@ -3,17 +3,16 @@ package check
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/probe"
+	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -72,75 +71,52 @@ func loginAt(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, passwor
 	if _, err := s.StartTLS(); err != nil {
 		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
-	return mailLogins[e.GetService()](s, user, password)
+	// A server that lists no features has not refused a login. The login uses this answer again.
+	if _, err := s.Offers("AUTH"); err != nil {
+		return fmt.Errorf("%w: %w", errUnreachable, err)
+	}
+	if err := s.Login(user, password); err != nil {
+		return ofLogin(err)
+	}
+	if command, has := readsInbox[e.GetService()]; has {
+		_, err = s.Ask(command)
+	}
+	return ofCommand(err)
 }
 
-var mailLogins = map[string]func(s *probe.Session, user, password string) error{"imap": imap, "pop3": pop3, "submission": submission}
+// readsInbox has the command that opens the user's inbox, by service.
+var readsInbox = map[string]string{"imap": "STATUS INBOX (MESSAGES)", "pop3": "STAT"}
 
-func imap(s *probe.Session, user, password string) error {
-	if disabled, err := s.Offers("LOGINDISABLED"); err != nil || disabled {
-		return fmt.Errorf("%w: %w", errUnreachable, cmp.Or(err, errors.New("the server allows no login there")))
+// ofLogin returns the result of a check whose login has failed.
+func ofLogin(err error) error {
+	_, unsupported := errors.AsType[mailclient.UnsupportedError](err)
+	if unsupported || errors.Is(err, mailclient.ErrNoLogin) {
+		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
-	if _, err := s.Ask("LOGIN " + quoted(user) + " " + quoted(password)); err != nil {
-		return classify(err, ErrLogin)
+	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
+		return withSubject(refusal.About, err)
 	}
-	_, err := s.Ask("STATUS INBOX (MESSAGES)")
-	return classify(err, nil)
+	return ofCommand(err)
 }
 
-func pop3(s *probe.Session, user, password string) error {
-	if _, err := s.Ask("USER " + user); err != nil {
-		return classify(err, ErrLogin)
-	}
-	if _, err := s.Ask("PASS " + password); err != nil {
-		return classify(err, ErrLogin)
-	}
-	_, err := s.Ask("STAT")
-	return classify(err, nil)
-}
-
-func submission(s *probe.Session, user, password string) error {
-	if offered, err := s.Offers("AUTH "); err != nil || !offered {
-		return fmt.Errorf("%w: %w", errUnreachable, cmp.Or(err, errors.New("the server offers no login there")))
-	}
-	_, err := s.Ask("AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+password)))
-	return classify(err, ErrLogin)
-}
-
-// quoted returns s as an IMAP string.
-func quoted(s string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
-}
-
-// failureCodes are the response codes of IMAP (RFC 5530) and POP3 (RFC 3206) for a
-// failure of the server.
-var failureCodes = []string{"[UNAVAILABLE]", "[CONTACTADMIN]", "[SERVERBUG]", "[SYS/TEMP]", "[SYS/PERM]"}
-
-// temporaryCodes are the response codes for temporary conditions. They prove nothing
-// about the login or the server.
-var temporaryCodes = []string{"[INUSE]", "[LIMIT]", "[IN-USE]", "[LOGIN-DELAY]"}
-
-// classify wraps the error of a failed command in ErrUnhealthy if the server is at
-// fault. It wraps a refusal without a known response code in refused, if not nil.
-func classify(err, refused error) error {
+// ofCommand returns the result of a check whose last command has returned err.
+func ofCommand(err error) error {
 	if errors.Is(err, probe.ErrTimeout) {
-		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
+		return withSubject(mailclient.Server, err)
 	}
-	answer := new(probe.AnswerError)
-	if !errors.As(err, &answer) {
-		return err
+	if refusal, is := errors.AsType[*probe.AnswerError](err); is {
+		return withSubject(mailclient.AboutResponse(refusal.Command, refusal.Answer), err)
 	}
-	reply := strings.ToUpper(answer.Answer)
-	has := func(code string) bool { return strings.Contains(reply, code) }
-	switch {
-	case slices.ContainsFunc(failureCodes, has):
+	return err
+}
+
+// withSubject wraps the error of a refusal. One that is about the caller proves nothing about the server.
+func withSubject(about mailclient.Subject, err error) error {
+	switch about {
+	case mailclient.Server:
 		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
-	case slices.ContainsFunc(temporaryCodes, has):
-		return err
-	case strings.HasPrefix(reply, "4"): // temporary failure in SMTP
-		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
-	case refused != nil:
-		return fmt.Errorf("%w: %w", refused, err)
+	case mailclient.Password:
+		return fmt.Errorf("%w: %w", ErrLogin, err)
 	}
 	return err
 }

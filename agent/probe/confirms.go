@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/mail/mailclient"
 	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,7 +32,7 @@ func (p *Prober) ConfirmsMessages(ctx context.Context, e *v1.Endpoint) (bool, er
 	}
 	defer s.disconnect()
 	first, err := s.peek(ctx, 2*greetingWait)
-	if isTimeout(err) && ctx.Err() == nil {
+	if mailclient.IsTimeout(err) && ctx.Err() == nil {
 		return false, nil // the client speaks first
 	} else if err != nil {
 		return false, classify(err)
@@ -40,9 +41,9 @@ func (p *Prober) ConfirmsMessages(ctx context.Context, e *v1.Endpoint) (bool, er
 	if !strings.ContainsRune("245+-", rune(first)) {
 		return false, nil
 	}
-	_ = s.raw.SetDeadline(time.Now().Add(goodbye))
-	if _, err := s.line(); err == nil && s.writeLine("QUIT") == nil {
-		_, _ = s.line() // servers count a connection that ends without a goodbye as an attack
+	_ = s.conn.SetDeadline(time.Now().Add(goodbye))
+	if _, err := s.conn.ReadLine(); err == nil && s.conn.WriteLine("QUIT") == nil {
+		_, _ = s.conn.ReadLine() // servers count a connection that ends without a goodbye as an attack
 	}
 	return true, nil
 }

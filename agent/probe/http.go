@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -114,7 +115,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 		open = p.dialTLS
 	}
 	if err := p.expectsHeader(ctx, e, func(s *Session) error {
-		if _, err := s.peek(ctx, closeWait); !isTimeout(err) {
+		if _, err := s.peek(ctx, closeWait); !mailclient.IsTimeout(err) {
 			return err
 		}
 		_, err := s.exchange(ctx, req)
@@ -159,7 +160,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 // greeting, and count an HTTP request as an attack.
 func (s *Session) expectSilence(ctx context.Context) error {
 	_, err := s.peek(ctx, closeWait)
-	if isTimeout(err) && ctx.Err() == nil {
+	if mailclient.IsTimeout(err) && ctx.Err() == nil {
 		return nil
 	}
 	if err == nil {
@@ -187,7 +188,7 @@ func (s *Session) exchange(ctx context.Context, req *http.Request) (*Answer, err
 	// If the write fails, the server may still have sent a response before it
 	// closed the connection.
 	written := req.Write(s.conn)
-	first, err := s.in.Peek(1)
+	first, err := s.conn.Reader().Peek(1)
 	switch {
 	case err != nil && written != nil:
 		return nil, written
@@ -196,9 +197,9 @@ func (s *Session) exchange(ctx context.Context, req *http.Request) (*Answer, err
 	case first[0] == alert:
 		return nil, errAlert
 	}
-	res, err := http.ReadResponse(s.in, req)
+	res, err := http.ReadResponse(s.conn.Reader(), req)
 	if err != nil {
-		if isTimeout(err) {
+		if mailclient.IsTimeout(err) {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: %w", ErrAnswer, err)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/internal/diagnosis"
-	"roster/internal/mail/smtpreply"
+	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -92,23 +92,22 @@ func refusesOnlyThisAddress(err error) bool {
 }
 
 func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, error) {
-	if _, known := protocols[e.GetService()]; !known {
+	if !mailclient.Speaks(e.GetService()) {
 		return p.dial(ctx, e)
 	}
 	s, err := p.connect(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	if start, _ := s.in.Peek(min(s.in.Buffered(), len(teaser))); string(start) == teaser {
+	in := s.conn.Reader()
+	if start, _ := in.Peek(min(in.Buffered(), len(teaser))); string(start) == teaser {
 		s.stop()
 		s.endWith(patient)
 		p.memory().told.Store(address(e), true)
 		defer p.memory().told.Delete(address(e))
 	}
 	if err := s.greet(); err != nil {
-		if refusal, is := errors.AsType[*AnswerError](err); is {
-			err = s.aimedAtCaller(smtpreply.Hello, refusal.Answer, err)
-		}
+		err = fromOpening(err)
 		if errors.Is(err, ErrUnknown) {
 			s.Close() // the server works, so say goodbye
 		} else {
@@ -152,27 +151,23 @@ func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 		return s, nil
 	}
 	defer s.disconnect()
-	if err != nil && (!isTimeout(err) || ctx.Err() != nil) {
+	if err != nil && (!mailclient.IsTimeout(err) || ctx.Err() != nil) {
 		return nil, err
 	}
-	word := s.protocol.goodbye
-	if s.protocol.tags {
-		word = "p0 " + word
-	}
-	if err = s.writeLine(word); err == nil {
+	if err = s.conn.SendGoodbye(); err == nil {
 		first, err = s.peek(ctx, time.Until(s.deadline))
 	}
 	switch {
 	case err == nil && first != alert && implicit:
 		return nil, wrongTLS(e.GetTls(), v1.Tls_TLS_NONE)
 	case err == nil && first != alert:
-		if err := s.readGreeting(); err != nil {
-			return nil, err
+		if err := s.conn.ReadGreeting(); err != nil {
+			return nil, fromOpening(err)
 		}
 		return nil, errLate
 	case err == nil, isClosed(err):
 		return p.openTLSAfterRefusal(ctx, e)
-	case isTimeout(err):
+	case mailclient.IsTimeout(err):
 		return nil, p.silence(e)
 	}
 	return nil, err
@@ -199,7 +194,7 @@ func (p *Prober) expectsHeader(ctx context.Context, e *v1.Endpoint, answers func
 		return err
 	}
 	s.deadline = time.Now().Add(min(greetingWait, time.Until(s.deadline)/4))
-	_ = s.raw.SetDeadline(s.deadline)
+	_ = s.conn.SetDeadline(s.deadline)
 	if answers(s) != nil {
 		s.disconnect()
 		return nil
@@ -246,7 +241,7 @@ func (p *Prober) openTLSAfterRefusal(ctx context.Context, e *v1.Endpoint) (*Sess
 	}
 	if _, err = s.peek(ctx, closeWait); err == nil {
 		err = fmt.Errorf("%w: it answers now one way, now another", ErrUnknown)
-	} else if isTimeout(err) && ctx.Err() == nil {
+	} else if mailclient.IsTimeout(err) && ctx.Err() == nil {
 		if err = s.handshake(); err == nil {
 			return s, nil
 		}

@@ -9,7 +9,7 @@
 //   - If the `tls` setting is wrong, it reports the correct one and rarely
 //     connects again.
 //
-// The package owns the greetings of the protocols. It must not know drivers,
+// Package mailclient speaks the mail protocols. This one must not know drivers,
 // assignments or members. Begin reading at Prober.Check. A Prober is safe for
 // concurrent use.
 package probe

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -85,7 +86,7 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 		switch {
 		case !p.closesAtOnce(ctx, e):
 			err = fmt.Errorf("%w; it may not expect the PROXY protocol", err)
-		case protocols[e.GetService()].features == smtp.features:
+		case mailclient.IsSMTP(e.GetService()):
 			err = fmt.Errorf("%w; it is broken, or does not trust a PROXY header from this host", err)
 		default:
 			err = ErrDistrusted

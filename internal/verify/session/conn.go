@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/textproto"
-	"strings"
 	"time"
 
-	"github.com/pires/go-proxyproto"
-
+	"roster/internal/mail/mailclient"
 	"roster/internal/mail/service"
 	"roster/internal/verify/plan"
 	v1 "roster/proto/roster/v1"
@@ -25,36 +22,25 @@ const (
 	mostBytes = 64 << 20
 )
 
-// conn is a connection to the endpoint.
+// conn is a connection to the endpoint. Closing it ends any step.
 type conn struct {
-	net.Conn
-	client *Client
-	// raw is the connection below TLS. Closing it ends any step.
-	raw       net.Conn
-	in        io.Reader
-	text      *textproto.Conn
-	encrypted bool
-	release   func() bool
+	*mailclient.Conn
+	client  *Client
+	release func() bool
 }
-
-func (c *conn) Read(p []byte) (int, error) { return c.in.Read(p) }
 
 func (c *conn) Close() error {
 	c.release()
-	return c.raw.Close()
+	return c.Conn.Close()
 }
 
-// use continues on another layer, and drops what was read ahead on the old one.
-func (c *conn) use(layer net.Conn) {
-	c.Conn, c.in = layer, io.LimitReader(layer, mostBytes)
-	c.text = textproto.NewConn(c)
+// readsFrom is a connection whose bytes come from another reader.
+type readsFrom struct {
+	net.Conn
+	in io.Reader
 }
 
-// greetingAgain returns the connection for a library that expects to read the greeting itself.
-func (c *conn) greetingAgain(line string) net.Conn {
-	c.in = io.MultiReader(strings.NewReader(line+"\r\n"), c.in)
-	return c
-}
+func (r readsFrom) Read(p []byte) (int, error) { return r.in.Read(p) }
 
 // step does one step in the time that a step has.
 func (c *conn) step(step v1.VerifyStep, do func() error) error {
@@ -63,7 +49,7 @@ func (c *conn) step(step v1.VerifyStep, do func() error) error {
 
 // within closes the connection if do takes too long. The libraries would replace a deadline.
 func (c *conn) within(limit time.Duration, do func() error) error {
-	timer := time.AfterFunc(limit, func() { _ = c.raw.Close() })
+	timer := time.AfterFunc(limit, func() { _ = c.Conn.Close() })
 	err := do()
 	if !timer.Stop() {
 		return silentFor(limit)
@@ -76,34 +62,45 @@ func silentFor(limit time.Duration) error {
 }
 
 // login does the step that sends the password.
-func (c *conn) login(do func() error) error {
-	return c.client.Attempt(func() error { return c.step(stepLogin, do) })
+func (c *conn) login() error {
+	return c.client.Attempt(func() error {
+		return c.step(stepLogin, func() error { return c.Login(c.client.Login, c.client.Password) })
+	})
 }
 
-// leave says goodbye, because some servers ban clients that only disconnect.
+// leave says goodbye, and closes the connection.
 func (c *conn) leave() {
-	if goodbye := openings[c.client.Service].goodbye; goodbye != "" {
-		_ = c.within(shortWait, func() error {
-			_, err := c.ask(goodbye)
-			return err
-		})
-	}
+	_ = c.within(shortWait, func() error {
+		c.SayGoodbye()
+		return nil
+	})
 	_ = c.Close()
 }
 
-func (c *Client) dial(ctx context.Context) (*conn, error) {
-	raw, err := (&net.Dialer{Timeout: connectWait}).DialContext(ctx, "tcp", c.Address())
+func (c *Client) dial(ctx context.Context, withHeader bool) (*conn, error) {
+	cfg := mailclient.Config{Service: c.Service, Address: c.Address(), Dial: dialLimited, Hello: c.helloName()}
+	if withHeader {
+		cfg.Header.Version = c.Endpoint.GetProxyProtocol()
+	}
+	opened, err := mailclient.Dial(ctx, cfg)
 	if err != nil {
 		return nil, &Error{Step: stepConnect, Obstacle: unreachable, Answer: err.Error()}
 	}
-	opened := &conn{client: c, raw: raw, release: context.AfterFunc(ctx, func() { _ = raw.Close() })}
-	opened.use(raw)
-	return opened, nil
+	return &conn{Conn: opened, client: c, release: context.AfterFunc(ctx, func() { _ = opened.Close() })}, nil
+}
+
+// dialLimited returns a connection that ends after mostBytes.
+func dialLimited(ctx context.Context, network, address string) (net.Conn, error) {
+	raw, err := (&net.Dialer{Timeout: connectWait}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return readsFrom{Conn: raw, in: io.LimitReader(raw, mostBytes)}, nil
 }
 
 // connect returns a connection that may get the password. All protocols begin here.
 func (c *Client) connect(ctx context.Context) (*conn, error) {
-	conn, err := c.dial(ctx)
+	conn, err := c.dial(ctx, c.SendsHeader)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +117,7 @@ func (c *Client) connect(ctx context.Context) (*conn, error) {
 		}
 		return nil, err
 	}
-	if c.mustVerify() && !conn.encrypted {
+	if c.mustVerify() && !conn.Encrypted() {
 		conn.leave()
 		return nil, &Error{Step: stepTLS, Obstacle: untrusted, Answer: "the server offers no TLS; fix: give it a certificate, or add --allow-unverified"}
 	}
@@ -132,26 +129,28 @@ func (c *Client) mustVerify() bool { return c.Service != plan.MX && !c.Trust.Unv
 
 // open does all that comes before a login. It uses STARTTLS wherever the server offers it.
 func (c *conn) open() error {
-	e := c.client.Endpoint
-	if c.client.SendsHeader {
-		header := proxyproto.HeaderProxyFromAddrs(byte(e.GetProxyProtocol()), c.LocalAddr(), c.RemoteAddr())
-		if _, err := header.WriteTo(c); err != nil {
-			return at(stepConnect, err)
-		}
-	}
-	if e.GetTls() == v1.Tls_TLS_IMPLICIT {
+	if c.client.Endpoint.GetTls() == v1.Tls_TLS_IMPLICIT {
 		if err := c.step(stepTLS, c.handshake); err != nil {
 			return err
 		}
 	}
-	opening, greets := openings[c.client.Service]
-	if !greets {
+	if !c.Speaks() {
 		return nil
 	}
-	if err := c.step(stepGreeting, func() error { return opening.greeting(c) }); err != nil || c.encrypted {
+	if err := c.step(stepGreeting, c.ReadGreeting); err != nil || c.Encrypted() {
 		return err
 	}
-	return c.step(stepTLS, func() error { return opening.startTLS(c) })
+	return c.step(stepTLS, c.startTLS)
+}
+
+func (c *conn) startTLS() error {
+	if offered, err := c.OffersTLS(); err != nil || !offered {
+		return at(stepGreeting, err)
+	}
+	if err := c.RequestTLS(); err != nil {
+		return err
+	}
+	return c.handshake()
 }
 
 // NeedsHeader reports whether the endpoint expects a PROXY header from this host. Some servers expect it
@@ -165,7 +164,7 @@ func (c *Client) NeedsHeader(ctx context.Context) bool {
 
 // waitsForHeader reports whether a connection without a header gets no answer in some time.
 func (c *Client) waitsForHeader(ctx context.Context, limit time.Duration) bool {
-	conn, err := c.dial(ctx)
+	conn, err := c.dial(ctx, false)
 	if err != nil {
 		return true
 	}
@@ -173,18 +172,17 @@ func (c *Client) waitsForHeader(ctx context.Context, limit time.Duration) bool {
 	reachedGreeting := false
 	err = conn.within(limit, func() error {
 		if c.Endpoint.GetTls() == v1.Tls_TLS_IMPLICIT {
-			layer := tls.Client(conn.raw, &tls.Config{ServerName: c.ServerName, InsecureSkipVerify: true})
-			conn.use(layer)
-			if err := layer.Handshake(); err != nil {
+			if _, err := conn.Handshake(&tls.Config{ServerName: c.ServerName, InsecureSkipVerify: true}); err != nil {
 				return err
 			}
 		}
 		if service.Of(c.Service).Web {
-			_, err := conn.ask("OPTIONS / HTTP/1.0\r\n")
-			return err
+			if _, err := io.WriteString(conn, "OPTIONS / HTTP/1.0\r\n\r\n"); err != nil {
+				return err
+			}
 		}
 		reachedGreeting = true
-		_, err := conn.text.ReadLine()
+		_, err := conn.ReadLine()
 		return err
 	})
 	// An SMTP server that closes here has not waited for a header. Stalwart does so above its rate limit.

@@ -3,9 +3,9 @@ package session
 import (
 	"errors"
 	"io"
-	"regexp"
 	"syscall"
 
+	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -56,6 +56,12 @@ func Explain(err error) Error {
 	if known, is := errors.AsType[*Error](err); is {
 		return *known
 	}
+	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
+		return ofRefusal(refusal)
+	}
+	if _, is := errors.AsType[mailclient.UnsupportedError](err); is {
+		return Error{Obstacle: unsupported, Answer: err.Error()}
+	}
 	for _, end := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
 		if errors.Is(err, end) {
 			return Error{Cause: Closed, Answer: "the server closed the connection"}
@@ -65,6 +71,16 @@ func Explain(err error) Error {
 		return Error{Answer: err.Error()}
 	}
 	return Error{}
+}
+
+func ofRefusal(r *mailclient.Refusal) Error {
+	switch {
+	case r.About == mailclient.Password:
+		return Error{Cause: WrongPassword, Answer: r.Text}
+	case r.OnlyForCaller:
+		return Error{Obstacle: callerRefused, Answer: r.Text}
+	}
+	return Error{Answer: r.Text}
 }
 
 // at gives an error a step, unless it has one.
@@ -80,23 +96,3 @@ func at(step v1.VerifyStep, err error) error {
 }
 
 var errContent = errors.New("the server returned other content than was written")
-
-// The codes are those of RFC 5530, 2449 and 3206. Some servers have only words.
-var (
-	ofPassword = regexp.MustCompile(`(?i)\[(AUTHENTICATIONFAILED|AUTH)\]`)
-	ofLimit    = regexp.MustCompile(`(?i)\[(LIMIT|IN-?USE|LOGIN-DELAY)\]|maximum number of connections|too many (concurrent|connections|requests)`)
-	ofServer   = regexp.MustCompile(`(?i)\[(SERVERBUG|CONTACTADMIN|SYS/\w+)\]|unavailable|temporar|internal`)
-)
-
-// refusedLogin returns the meaning of an IMAP or POP3 server's refusal. An unclear one means a wrong
-// password, because more attempts could lock the account.
-func refusedLogin(answer string) error {
-	switch {
-	case ofPassword.MatchString(answer):
-	case ofLimit.MatchString(answer):
-		return &Error{Obstacle: callerRefused, Answer: answer}
-	case ofServer.MatchString(answer):
-		return &Error{Answer: answer}
-	}
-	return &Error{Cause: WrongPassword, Answer: answer}
-}

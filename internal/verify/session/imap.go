@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
-	"github.com/emersion/go-sasl"
 
+	"roster/internal/mail/mailclient"
 	"roster/internal/verify/mark"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,29 +33,16 @@ func (c *Client) OpenIMAP(ctx context.Context) (*IMAP, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &IMAP{conn: conn, folders: make(map[string]*folder), news: make(chan struct{}, 1)}
-	options := &imapclient.Options{UnilateralDataHandler: &imapclient.UnilateralDataHandler{Mailbox: s.hear}}
-	s.client = imapclient.New(conn.greetingAgain("* OK ready"), options)
-	if err := conn.login(s.authenticate); err != nil {
-		s.Close()
+	if err := conn.login(); err != nil {
+		conn.leave()
 		return nil, err
 	}
+	s := &IMAP{conn: conn, folders: make(map[string]*folder), news: make(chan struct{}, 1)}
+	options := &imapclient.Options{UnilateralDataHandler: &imapclient.UnilateralDataHandler{Mailbox: s.hear}}
+	// The library expects to read a greeting itself. This one says that the login is done.
+	greeted := readsFrom{Conn: conn, in: io.MultiReader(strings.NewReader("* PREAUTH ready\r\n"), conn)}
+	s.client = imapclient.New(greeted, options)
 	return s, nil
-}
-
-func (s *IMAP) authenticate() (err error) {
-	switch c, offer := s.conn.client, s.client.Caps(); {
-	case offer.Has(imap.AuthCap(sasl.Plain)):
-		err = s.client.Authenticate(sasl.NewPlainClient("", c.Login, c.Password))
-	case offer.Has(imap.CapLoginDisabled):
-		return &Error{Obstacle: unsupported, Answer: "the server offers no login with a password"}
-	default:
-		err = s.client.Login(c.Login, c.Password).Wait()
-	}
-	if isIMAPRefusal(err) {
-		return refusedLogin(strings.TrimPrefix(err.Error(), "imap: "))
-	}
-	return err
 }
 
 func isIMAPRefusal(err error) bool {
@@ -69,7 +57,7 @@ func (s *IMAP) step(step v1.VerifyStep, do func() error) error {
 			return err
 		}
 		refusal := &Error{Answer: strings.TrimPrefix(err.Error(), "imap: ")}
-		if ofLimit.MatchString(refusal.Answer) {
+		if mailclient.AboutResponse("", refusal.Answer) == mailclient.Limit {
 			refusal.Obstacle = callerRefused
 		}
 		return refusal

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/internal/proxyheader"
+	"roster/internal/mail/mailclient"
 	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
@@ -72,7 +72,7 @@ func (l Listener) dial() (net.Conn, error) {
 		return nil, err
 	}
 	if l.Proxied {
-		_ = proxyheader.Write(conn, v1.ProxyProtocol_PROXY_PROTOCOL_V1) // the next read fails too
+		_ = mailclient.Header{Version: v1.ProxyProtocol_PROXY_PROTOCOL_V1}.Write(conn) // the next read fails too
 	}
 	if l.Secure {
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) // nothing secret is sent
