@@ -74,7 +74,7 @@ func (s *fixture) draining(name string, step func()) tally {
 	seen := s.phase(name, step)
 	s.none(name+": failed logins", seen.failedLogins)
 	s.none(name+": busy sessions without a goodbye",
-		slices.DeleteFunc(slices.Clone(seen.broken), func(line string) bool { return strings.Contains(line, ": IDLE: ") }))
+		slices.DeleteFunc(slices.Clone(seen.broken), func(line string) bool { return strings.Contains(line, ": IMAP IDLE: ") }))
 	return seen
 }
 
