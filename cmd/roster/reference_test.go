@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"roster/cmd/internal/clidoc"
-	"roster/cmd/internal/golden"
+	"roster/integration/rig/golden"
 )
 
 func TestCLIReferenceIsFresh(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"roster/client/jsonform"
-	"roster/cmd/internal/fakemember"
-	"roster/cmd/internal/golden"
 	"roster/integration/rig/await"
+	"roster/integration/rig/fakemember"
+	"roster/integration/rig/golden"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/cmd/internal/fakemember"
+	"roster/integration/rig/fakemember"
 	"roster/integration/rig/testpty"
 	v1 "roster/proto/roster/v1"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/output"
+	"roster/integration/rig/fakemember"
 )
 
 // verbs returns the words of every command that can run.

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc/codes"
 
-	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/table"
+	"roster/integration/rig/fakemember"
 	"roster/integration/rig/testpty"
 )
 

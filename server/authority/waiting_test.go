@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestAReplacementWaitsOnlyForNodesThatCanFollow(t *testing.T) {

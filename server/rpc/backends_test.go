@@ -11,11 +11,11 @@ import (
 	"google.golang.org/grpc"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/enum"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/backends"
-	"roster/server/internal/fixture"
 )
 
 // threeServe returns the endpoint service of a cluster in which a, b and c serve imap.

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/internal/stop"
 )
 

@@ -10,11 +10,11 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/internal/stop"
 )
 

@@ -10,7 +10,7 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 const (

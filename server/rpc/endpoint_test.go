@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/backends"
-	"roster/server/internal/fixture"
 )
 
 // servingMember returns a member whose nodes serve different services, each at two ports.

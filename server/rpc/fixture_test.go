@@ -19,7 +19,7 @@ import (
 
 	"roster/client"
 	"roster/fsm"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 	"roster/server/raftnode"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 func (l *testAPI) freeze(scope string, lasts time.Duration) *v1.Freeze {

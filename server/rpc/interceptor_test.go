@@ -16,10 +16,10 @@ import (
 
 	"roster/client"
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestMembersAnswerWithTextAndStoreNone(t *testing.T) {

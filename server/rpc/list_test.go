@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
+	"roster/integration/rig/fixture"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 
 	"roster/client"
 )

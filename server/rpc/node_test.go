@@ -11,11 +11,11 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestADrainEndsByTheLeadersTimeAndIsTheSameWhenItIsSentAgain(t *testing.T) {

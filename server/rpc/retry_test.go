@@ -20,7 +20,7 @@ import (
 
 	"roster/client"
 	"roster/fsm"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )

@@ -7,10 +7,10 @@ import (
 	"google.golang.org/grpc"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/fixture"
 )
 
 // countingLeader is a leader that commits whatever it gets, as one of an older version does.

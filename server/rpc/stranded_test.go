@@ -8,10 +8,10 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/status"
 )
 

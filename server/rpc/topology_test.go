@@ -12,7 +12,7 @@ import (
 	"roster/client"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 const three = "name: three\npools:\n  - {name: imap, services: [imap], count: 3}\n"

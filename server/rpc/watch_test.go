@@ -19,7 +19,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 // seen collects the messages of a watch.

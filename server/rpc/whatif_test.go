@@ -14,8 +14,8 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/client"
+	"roster/integration/rig/fixture"
 	"roster/server/auth"
-	"roster/server/internal/fixture"
 )
 
 // asks returns a cluster of three nodes, two of which serve imap.

@@ -19,8 +19,8 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/server/auth"
-	"roster/server/internal/fixture"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }

@@ -11,7 +11,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 const one = "name: one\npools:\n  - {name: imap, services: [imap], count: 1}\n"

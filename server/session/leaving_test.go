@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // weightAt returns the weight of imap that a hub tells a node, once it has planned. 0 means 100.

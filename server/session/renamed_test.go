@@ -8,9 +8,9 @@ import (
 
 	"roster/client"
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/problem"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 var errNobody = errors.New("nobody leads")

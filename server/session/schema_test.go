@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 func TestANewAgentWorksUnderAnOldSchemaAndIsRecordedWhenTheSchemaRises(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 func (d *testCluster) freeze(id, scope string) {

@@ -18,8 +18,8 @@ import (
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 
+	"roster/integration/rig/fixture"
 	"roster/server/auth"
-	"roster/server/internal/fixture"
 )
 
 // A Send may block in the transport. Only real gRPC on loopback shows whether the end

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestAPoolThatWaitsForAnActivationAsksForIt(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestANameThatLosesItsAddressesDegrades(t *testing.T) {

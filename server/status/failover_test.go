@@ -16,11 +16,11 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/integration/rig/fixture"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // advance makes the moves of the leader's loop and the agents' reports, until nothing

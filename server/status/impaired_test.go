@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // signals reports a signal for imap, and completes the report as a member does.

@@ -17,13 +17,13 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 var update = flag.Bool("update", false, "write the statuses of the incidents")

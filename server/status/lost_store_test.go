@@ -13,12 +13,12 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
+	"roster/integration/rig/fixture"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/internal/stop"
 )
 

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/integration/rig/fixture"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // The answer about a moment is the status that was shown then, and the changes lead from

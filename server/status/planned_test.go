@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // rebooting returns a cluster whose pool wants three nodes. The host of n-3 and member m3 is down

@@ -12,7 +12,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 
 	"google.golang.org/protobuf/proto"
 )

@@ -8,11 +8,11 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestAnObserverThatJoinsGetsClientsOnlyWhenThePoolsAskForIt(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestStatusShowsHowFarAnUpgradeIs(t *testing.T) {

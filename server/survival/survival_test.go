@@ -12,10 +12,10 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/integration/rig/await"
+	"roster/integration/rig/fixture"
 	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/client"
-	"roster/cmd/internal/fakemember"
+	"roster/integration/rig/fakemember"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
 )

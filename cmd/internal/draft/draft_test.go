@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/cmd/internal/draft"
-	"roster/cmd/internal/golden"
 	"roster/fsm/topology"
+	"roster/integration/rig/golden"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"roster/cmd/internal/draft"
-	"roster/cmd/internal/golden"
 	"roster/fsm/topology"
+	"roster/integration/rig/golden"
 	v1 "roster/proto/roster/v1"
 )
 

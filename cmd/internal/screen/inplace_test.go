@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/cmd/internal/fakemember"
+	"roster/integration/rig/fakemember"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/cmd/internal/fakemember"
-	"roster/cmd/internal/golden"
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/table"
+	"roster/integration/rig/fakemember"
+	"roster/integration/rig/golden"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

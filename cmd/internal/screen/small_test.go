@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
+	"roster/integration/rig/fakemember"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

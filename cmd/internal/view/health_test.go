@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/cmd/internal/golden"
 	"roster/cmd/internal/view"
+	"roster/integration/rig/golden"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )

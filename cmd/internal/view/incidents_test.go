@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/encoding/prototext"
 
-	"roster/cmd/internal/golden"
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/view"
+	"roster/integration/rig/golden"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

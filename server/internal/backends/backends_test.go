@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 func TestOnlyInALargeClusterTheRecentRuleWaitsForAWave(t *testing.T) {

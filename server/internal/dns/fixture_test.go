@@ -12,9 +12,9 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 const (

@@ -12,12 +12,12 @@ import (
 
 	"roster/fsm"
 	"roster/integration/rig/await"
+	"roster/integration/rig/fixture"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func twoMembers(t *testing.T) *fixture.Log {

@@ -9,7 +9,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm/topology"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 // On its only node, jmap cannot be started without restarting imap.

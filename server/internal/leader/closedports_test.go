@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/rig/fixture"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // closePorts tells the leader that the port of a service refuses a member.

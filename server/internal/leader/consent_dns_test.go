@@ -6,9 +6,9 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/topology"
+	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/problem"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/topology"
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 	"roster/server/problem"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"roster/fsm/floor"
 	"roster/integration/rig/await"
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 const allNodes = "name: t\npools: [{name: mail, services: [imap], all: true}]\n"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"roster/fsm/rollout"
+	"roster/integration/rig/fixture"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // named returns the nodes that a wave relies on.

@@ -20,7 +20,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/topology"
-	"roster/server/internal/fixture"
+	"roster/integration/rig/fixture"
 )
 
 // world is a cluster in virtual time. It has the loop, the real state machine, and

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"roster/fsm"
+	"roster/integration/rig/fixture"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/fixture"
 )
 
 // watched is a watcher with one node that serves IMAP.
