@@ -57,7 +57,12 @@ var importRules = []importRule{
 	{from: "agent/internal/link/...", never: "agent/... !agent/internal/link/... !agent/internal/decide !agent/internal/tick"},
 	{from: "agent/internal/health/monitor", never: "agent/internal/config agent/internal/link/... agent/internal/worker/..."},
 	{from: "agent/internal/health/monitor", never: "agent/internal/mailserver/..."},
-	{from: "agent/internal/health/report", never: "client/... agent/... !agent/check !agent/internal/decide"},
+	{from: "agent/internal/health/report", never: "client/... agent/... !agent/check !agent/probe !agent/internal/decide"},
+
+	// A worker gets all that it needs in its config. Neither it nor the list of watchers knows one kind of watcher.
+	{from: "agent/internal/worker/... agent/internal/watch/...", never: "agent/internal/link"},
+	{from: "agent/internal/worker/... agent/internal/watch", never: "agent/internal/watch/... !agent/internal/watch"},
+	{from: "agent/internal/watch/...", never: "agent/internal/worker/... agent/internal/config"},
 }
 
 // matches reports whether a list of patterns has the package in a folder. "a/b" is one package, "a/b/..."
