@@ -62,11 +62,6 @@ func DownForGood(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 // Deprecated: Roster uses that name.
 func Drained(n *v1.Node) bool { return node.Drained(n) }
 
-// Ending forwards to [node.Ending].
-//
-// Deprecated: Roster uses that name.
-func Ending(n *v1.Node) Remaining { return node.Ending(n) }
-
 // Failing forwards to [node.Failing].
 //
 // Deprecated: Roster uses that name.
@@ -91,11 +86,6 @@ func HasUsers(n *v1.Node, service string) bool { return node.HasUsers(n, service
 //
 // Deprecated: Roster uses that name.
 func InDNS(d *v1.Dns, n *v1.Node, service string) bool { return node.InDNS(d, n, service) }
-
-// InUse forwards to [node.InUse].
-//
-// Deprecated: Roster uses that name.
-func InUse(n *v1.Node) Remaining { return node.InUse(n) }
 
 // IsUnknown forwards to [node.IsUnknown].
 //
@@ -123,16 +113,6 @@ func MayStillStart(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1
 //
 // Deprecated: Roster uses that name.
 func NeverPassed(n *v1.Node, service string) bool { return node.CountsUnproven(n, service) }
-
-// Notice forwards to [node.Notice].
-//
-// Deprecated: Roster uses that name.
-type Notice = node.Notice
-
-// Notices forwards to [node.Notices].
-//
-// Deprecated: Roster uses that name.
-func Notices(n *v1.Node) (all []Notice) { return node.Notices(n) }
 
 // Observes forwards to [node.Observes].
 //
@@ -165,11 +145,6 @@ func QueueReports(n *v1.Node, daemon string) (all []*v1.ServiceReport) {
 //
 // Deprecated: Roster uses that name.
 func Ready(n *v1.Node, service string) bool { return node.CountsForFloor(n, service) }
-
-// Remaining forwards to [node.Remaining].
-//
-// Deprecated: Roster uses that name.
-type Remaining = node.Remaining
 
 // ReplacedDaemon forwards to [node.ReplacedDaemon].
 //
@@ -252,11 +227,6 @@ const StartDeadline = node.StartDeadline
 // Deprecated: Roster uses that name.
 func Store(n *v1.Node, service string) string { return node.Store(n, service) }
 
-// StoreUsers forwards to [node.StoreUsers].
-//
-// Deprecated: Roster uses that name.
-type StoreUsers = node.StoreUsers
-
 // Stranded forwards to [node.Stranded].
 //
 // Deprecated: Roster uses that name.
@@ -272,11 +242,6 @@ func Unplaced(n *v1.Node, service string) bool { return node.Unplaced(n, service
 // Deprecated: Roster uses that name.
 func Users(n *v1.Node) *v1.UserReport { return node.Users(n) }
 
-// UsersOfStores forwards to [node.UsersOfStores].
-//
-// Deprecated: Roster uses that name.
-func UsersOfStores(nodes []*v1.Node) (all StoreUsers) { return node.UsersOfStores(nodes) }
-
 // Verdict forwards to [node.Verdict].
 //
 // Deprecated: Roster uses that name.
@@ -291,6 +256,65 @@ func WasReady(n *v1.Node, service string) bool { return node.WasReady(n, service
 //
 // Deprecated: Roster uses that name.
 func GuardFault(n *v1.Node, by v1.Grouping) string { return health.GuardFault(n, by).String() }
+
+// Remaining is the released form of [node.Remaining].
+//
+// Deprecated: Roster uses that type.
+type Remaining node.Remaining
+
+// InUse forwards to [node.InUse].
+//
+// Deprecated: Roster uses that name.
+func InUse(n *v1.Node) Remaining { return Remaining(node.InUse(n)) }
+
+// Ending forwards to [node.Ending].
+//
+// Deprecated: Roster uses that name.
+func Ending(n *v1.Node) Remaining { return Remaining(node.Ending(n)) }
+
+// None reports whether nothing is left.
+func (l Remaining) None() bool { return node.Remaining(l).None() }
+
+// Reason returns what is left on a node as a reason; nil if nothing is left.
+func (l Remaining) Reason(id string) *v1.Reason { return node.Remaining(l).Reason(id) }
+
+// Notice is the released form of [node.Notice].
+//
+// Deprecated: Roster uses that type.
+type Notice node.Notice
+
+// Notices forwards to [node.Notices].
+//
+// Deprecated: Roster uses that name.
+func Notices(n *v1.Node) []Notice {
+	return slice.Map(node.Notices(n), func(one node.Notice) Notice { return Notice(one) })
+}
+
+// Reason returns the notice as a reason.
+func (n Notice) Reason() *v1.Reason { return node.Notice(n).Reason() }
+
+// MayHideFailure reports whether users may fail now although the node's services are ready.
+func (n Notice) MayHideFailure() bool { return node.Notice(n).MayHideFailure() }
+
+// StoreUsers is the released form of [node.StoreUsers].
+//
+// Deprecated: Roster uses that type.
+type StoreUsers []storeUsers
+
+type storeUsers node.StoreSeries
+
+// UsersOfStores forwards to [node.UsersOfStores].
+//
+// Deprecated: Roster uses that name.
+func UsersOfStores(nodes []*v1.Node) StoreUsers {
+	return slice.Map(node.UsersOfStores(nodes), func(s node.StoreSeries) storeUsers { return storeUsers(s) })
+}
+
+// Conflict returns why a daemon of a node must not use its store, or nil if it may.
+func (all StoreUsers) Conflict(id string, d *v1.DaemonReport) *v1.Reason {
+	series := slice.Map(all, func(s storeUsers) node.StoreSeries { return node.StoreSeries(s) })
+	return node.StoreUsers(series).Conflict(id, d)
+}
 
 // Mailboxes are those of a service in one place: in a shared store, or on the disk of a node.
 //

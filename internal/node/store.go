@@ -12,9 +12,10 @@ import (
 func MayBeSameStore(a, b string) bool { return a == b || a == "" || b == "" }
 
 // StoreUsers knows which nodes are admitted to which store, with which series of Stalwart.
-type StoreUsers []storeUsers
+type StoreUsers []StoreSeries
 
-type storeUsers struct {
+// StoreSeries has the nodes that use one store with one series.
+type StoreSeries struct {
 	store, series string
 	nodes         []string
 }
@@ -28,9 +29,9 @@ func UsersOfStores(nodes []*v1.Node) (all StoreUsers) {
 			if !use.GetAdmitted() || n.GetRenamedTo() != "" {
 				continue
 			}
-			i := slices.IndexFunc(all, func(u storeUsers) bool { return u.store == use.GetStore() && u.series == use.GetSeries() })
+			i := slices.IndexFunc(all, func(u StoreSeries) bool { return u.store == use.GetStore() && u.series == use.GetSeries() })
 			if i < 0 {
-				i, all = len(all), append(all, storeUsers{store: use.GetStore(), series: use.GetSeries()})
+				i, all = len(all), append(all, StoreSeries{store: use.GetStore(), series: use.GetSeries()})
 			}
 			all[i].nodes = append(all[i].nodes, n.GetId())
 		}
