@@ -101,7 +101,7 @@ func exportedNames(file *ast.File) map[string]string {
 // package, these are the names that it does not declare itself.
 func namesUsedFrom(dir string, s source) (names []string) {
 	if s.dir == dir {
-		for _, name := range s.file.Unresolved { //nolint:staticcheck // names suffice here, and types are slow to load
+		for _, name := range s.file.Unresolved {
 			names = append(names, name.Name)
 		}
 		return names
