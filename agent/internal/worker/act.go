@@ -159,8 +159,9 @@ func (w *Worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 }
 
 const (
-	// firstBackoff and LongestBackoff limit the retry backoff.
-	firstBackoff   = time.Second
+	// firstBackoff is the first retry backoff.
+	firstBackoff = time.Second
+	// LongestBackoff limits the retry backoff.
 	LongestBackoff = time.Minute
 	// stableAfter is how long a daemon must run without a change before the backoff is
 	// reset to firstBackoff.
