@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,7 +63,7 @@ services:
   - {name: managesieve}
 `, func() {
 		dovecot := s.hosts[3]
-		cluster.Until(t, bound, "new POP3 sessions are refused", func() error { return mailclient.Closed(dovecot.address("pop3")) })
+		cluster.Until(t, bound, "new POP3 sessions are refused", func() error { return testmail.Closed(dovecot.address("pop3")) })
 		s.untouched("while POP3 drains")
 		if err := dovecot.sessions["pop3"]("QUIT"); err != nil {
 			t.Errorf("the POP3 session ended before its client did: %v", err)

@@ -16,9 +16,9 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -202,10 +202,10 @@ func write(t *testing.T, path, text string) {
 func (h *host) connect(t *testing.T) {
 	t.Helper()
 	h.sessions = make(map[string]func(string) error)
-	client := mailclient.Dialer{Patience: bound}
+	client := testmail.Dialer{Patience: bound}
 	for service, login := range map[string]func(address string) (func(string) error, error){
 		"imap": func(address string) (func(string) error, error) {
-			s, err := mailclient.Inbox(address, "ann")
+			s, err := testmail.Inbox(address, "ann")
 			return func(command string) error { return s.Do(command) }, err
 		},
 		"pop3": func(address string) (func(string) error, error) {

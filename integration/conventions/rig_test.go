@@ -35,7 +35,7 @@ func TestNoPackageImportsASuite(t *testing.T) {
 // A test could not notice a mistake that its client shares with the product.
 func TestTheMailClientsOfTheTestsUseNoCodeOfTheProduct(t *testing.T) {
 	for _, s := range sources(t) {
-		if s.dir != rig+"/mailclient" && s.dir != rig+"/accounts" {
+		if s.dir != rig+"/testmail" && s.dir != rig+"/accounts" {
 			continue
 		}
 		for _, imp := range s.file.Imports {

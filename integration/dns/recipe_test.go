@@ -15,10 +15,10 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/proto/pause"
 )
 
@@ -136,7 +136,7 @@ func greets(name string) error {
 	if err != nil {
 		return err
 	}
-	return mailclient.Dialer{Patience: patience}.ReadGreeting(net.JoinHostPort(addresses[0], strconv.Itoa(imapPort)))
+	return testmail.Dialer{Patience: patience}.ReadGreeting(net.JoinHostPort(addresses[0], strconv.Itoa(imapPort)))
 }
 
 func TestEachRecipeFollowsTheZoneWithoutItsFirstPrimary(t *testing.T) {

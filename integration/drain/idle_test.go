@@ -13,9 +13,9 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	"roster/proto/pause"
 )
 
@@ -27,8 +27,8 @@ const sessions = 200
 const drainTimeout = 10 * time.Second
 
 // open logs in at a node and waits there for mail.
-func open(node, address, user string) (*mailclient.IMAP, error) {
-	s, err := mailclient.Dialer{Patience: bound}.Inbox(address, user, daemons.Password)
+func open(node, address, user string) (*testmail.IMAP, error) {
+	s, err := testmail.Dialer{Patience: bound}.Inbox(address, user, daemons.Password)
 	if err == nil {
 		err = s.Begin("IDLE")
 	}
@@ -40,7 +40,7 @@ func open(node, address, user string) (*mailclient.IMAP, error) {
 
 // openAgain retries as mail programs do. If more clients connect at once than Dovecot
 // has login processes, Dovecot closes connections that have not logged in.
-func openAgain(node, address, user string) (i *mailclient.IMAP, err error) {
+func openAgain(node, address, user string) (i *testmail.IMAP, err error) {
 	err = await.Holds(bound, time.Second/2+pause.Jitter(time.Second/2), func() (err error) {
 		i, err = open(node, address, user)
 		return err
@@ -74,7 +74,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 	c.CLI("topology", "apply", "-f", file, "--yes").OK(t)
 	c.Settled(bound, "boxes")
 
-	all := make([]*mailclient.IMAP, sessions)
+	all := make([]*testmail.IMAP, sessions)
 	var opening sync.WaitGroup
 	var users atomic.Int32
 	for part := range slices.Chunk(all, sessions/10) {
@@ -118,7 +118,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 		}
 		return nil
 	})
-	if err := mailclient.Closed(addresses["box-2"]); err == nil {
+	if err := testmail.Closed(addresses["box-2"]); err == nil {
 		t.Error("box-2 takes no sessions")
 	}
 	t.Log((<-waited).OK(t))

@@ -14,10 +14,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -70,7 +70,7 @@ func (s *senders) tool(node, name string, args ...string) string {
 // send sends a message to each of count recipients, whose addresses begin with word.
 func (s *senders) send(word, domain string, count int) (recipients []string) {
 	s.t.Helper()
-	session, err := mailclient.Greet(net.JoinHostPort(s.postfix["out-1"].Host, "25"))
+	session, err := testmail.Greet(net.JoinHostPort(s.postfix["out-1"].Host, "25"))
 	for i := 0; i < count && err == nil; i++ {
 		recipients = append(recipients, fmt.Sprintf("%s%d@%s", word, i, domain))
 		err = session.SendSubject(recipients[i], "queued")

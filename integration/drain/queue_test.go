@@ -14,10 +14,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -101,7 +101,7 @@ func (s *senders) fill(node string, messages int) []string {
 	var clients errgroup.Group
 	for part := range slices.Chunk(recipients, max(messages/10, 1)) {
 		clients.Go(func() error {
-			session, err := mailclient.Greet(net.JoinHostPort(postfix.Host, strconv.Itoa(postfix.Port)))
+			session, err := testmail.Greet(net.JoinHostPort(postfix.Host, strconv.Itoa(postfix.Port)))
 			if err != nil {
 				return err
 			}
@@ -177,7 +177,7 @@ func TestNoQueuedMessageIsLostOrLeftBehind(t *testing.T) {
 	s.serves("out-2")
 	s.left("out-1", 500)
 	cluster.Until(t, bound, "out-1 takes no new mail", func() error {
-		return mailclient.Closed(net.JoinHostPort(s.postfix["out-1"].Host, "587"))
+		return testmail.Closed(net.JoinHostPort(s.postfix["out-1"].Host, "587"))
 	})
 	s.inbox.accept("now1")
 	s.left("out-1", 250)

@@ -15,8 +15,8 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -84,7 +84,7 @@ func (m *mailhosts) everyEndpoint(status *cluster.Status) {
 				continue
 			}
 			cluster.Until(m.t, 30*time.Second, fmt.Sprintf("%s of %s, which status does not list, is closed", s.Name, n.ID), func() error {
-				return mailclient.Closed(address)
+				return testmail.Closed(address)
 			})
 		}
 	}
@@ -95,13 +95,13 @@ func (m *mailhosts) use(service, node, address string) {
 	m.t.Helper()
 	switch service {
 	case "imap":
-		if err := mailclient.Visit(address, "ann"); err != nil {
+		if err := testmail.Visit(address, "ann"); err != nil {
 			m.t.Errorf("imap of %s: %v", node, err)
 		}
 	case "smtp-inbound":
 		m.mails++
 		subject := fmt.Sprintf("mail number %d", m.mails)
-		if err := mailclient.SendMail(address, "ann@example.test", subject); err != nil {
+		if err := testmail.SendMail(address, "ann@example.test", subject); err != nil {
 			m.t.Errorf("smtp of %s: %v", node, err)
 			return
 		}

@@ -16,8 +16,8 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -77,7 +77,7 @@ pools:
 		t.Fatal(err)
 	}
 	for i := range 12 {
-		s, err := mailclient.Inbox(front[0], fmt.Sprint("user", i))
+		s, err := testmail.Inbox(front[0], fmt.Sprint("user", i))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +110,7 @@ func greetOften(t *testing.T, address string) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		for every := time.Tick(time.Second / 10); ctx.Err() == nil; <-every {
-			if s, err := mailclient.Greet(address); err == nil {
+			if s, err := testmail.Greet(address); err == nil {
 				_ = s.Quit()
 			}
 		}

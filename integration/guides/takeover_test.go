@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
+	"roster/integration/rig/testmail"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 
 // takeover follows the guide for running Stalwarts, beside a session on each node.
 func takeover() guide {
-	var sessions []*mailclient.IMAP
+	var sessions []*testmail.IMAP
 	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
 		{page: running},
 		{page: running, on: "lb"},
@@ -218,9 +218,9 @@ func (s *site) balancerServes(withHeader int) {
 }
 
 // logIn waits until the client can log in at a host.
-func (s *site) logIn(host string) (session *mailclient.IMAP) {
+func (s *site) logIn(host string) (session *testmail.IMAP) {
 	s.t.Helper()
-	client := mailclient.Dialer{Connect: s.nets["client"].Dial, Patience: bound / 2, TLS: mailclient.AnyCertificate()}
+	client := testmail.Dialer{Connect: s.nets["client"].Dial, Patience: bound / 2, TLS: testmail.AnyCertificate()}
 	await.Within(s.t, bound, pace, "a login at "+host, func() (err error) {
 		session, err = client.Login(address(host)+":993", "ann@example.org", password)
 		return err

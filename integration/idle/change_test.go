@@ -15,10 +15,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -33,11 +33,11 @@ type programs struct {
 	// visits has the nodes of each user's sessions, in order. rude counts ends without a goodbye.
 	visits map[string][]string
 	rude   int
-	open   map[string]*mailclient.IMAP
+	open   map[string]*testmail.IMAP
 	over   bool
 }
 
-func (p *programs) connect(user string) (*mailclient.IMAP, error) {
+func (p *programs) connect(user string) (*testmail.IMAP, error) {
 	s, err := login(public, user)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (p *programs) connect(user string) (*mailclient.IMAP, error) {
 	return s, nil
 }
 
-func (p *programs) keep(t *testing.T, user string, s *mailclient.IMAP) {
+func (p *programs) keep(t *testing.T, user string, s *testmail.IMAP) {
 	for {
 		goodbye := s.EndsWithGoodbye()
 		p.mu.Lock()
@@ -115,7 +115,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	proxy.Await("imap", ids...)
 	proxy.AwaitFullWeight("imap", ids...)
 
-	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*mailclient.IMAP{}}
+	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*testmail.IMAP{}}
 	defer p.stop()
 	for i := range sessions {
 		user := fmt.Sprintf("user%d", i)
@@ -211,7 +211,7 @@ func imapMoves(t *testing.T, c *cluster.Cluster, file string) (first, stay []str
 }
 
 // sessionOn returns a session through HAProxy that is on one of the nodes, and its node.
-func sessionOn(t *testing.T, proxy *haproxy.Proxy, nodes []string) (s *mailclient.IMAP, node string) {
+func sessionOn(t *testing.T, proxy *haproxy.Proxy, nodes []string) (s *testmail.IMAP, node string) {
 	for i := 0; !slices.Contains(nodes, node); i++ {
 		var err error
 		if s, err = login(public, "ann"); err == nil {

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
-func login(address, user string) (*mailclient.IMAP, error) {
-	return mailclient.Dialer{Patience: bound}.Inbox(address, user, accounts.Password)
+func login(address, user string) (*testmail.IMAP, error) {
+	return testmail.Dialer{Patience: bound}.Inbox(address, user, accounts.Password)
 }
 
 // upload appends a message, one piece each second, and returns when the server has confirmed it.
-func upload(s *mailclient.IMAP, message []byte, seconds int) error {
+func upload(s *testmail.IMAP, message []byte, seconds int) error {
 	if err := s.Begin(fmt.Sprintf("APPEND INBOX {%d}", len(message))); err != nil {
 		return err
 	}

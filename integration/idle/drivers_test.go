@@ -7,10 +7,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -61,7 +61,7 @@ pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)
 			t.Fatal(err)
 		}
 	}
-	open, uploads := make(map[string]*mailclient.IMAP), make(chan error, dovecots)
+	open, uploads := make(map[string]*testmail.IMAP), make(chan error, dovecots)
 	for _, n := range nodes[:dovecots] {
 		address := net.JoinHostPort(n.Host, "143")
 		quiet, err := login(address, "ann")
@@ -72,7 +72,7 @@ pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)
 		open[n.ID+", quiet"], open[n.ID+", after its upload"] = quiet, busy
 		go func() { uploads <- upload(busy, []byte("Subject: slow\r\n\r\nA text in several pieces.\r\n"), 7) }()
 	}
-	mailclient.Hold(t, net.JoinHostPort(nodes[dovecots].Host, "143"))
+	testmail.Hold(t, net.JoinHostPort(nodes[dovecots].Host, "143"))
 
 	began := time.Now()
 	apply("one", "count: 1, nodes: [stays]")

@@ -13,10 +13,10 @@ import (
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -53,7 +53,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	proxy.Await("jmap", before["jmap"]...)
 	stopOperations := operate(t)
 
-	var open []*mailclient.IMAP
+	var open []*testmail.IMAP
 	connect := func(count int) (on map[string]int) {
 		on = map[string]int{}
 		for range count {

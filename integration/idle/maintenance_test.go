@@ -16,10 +16,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	"roster/proto/pause"
 )
 
@@ -69,7 +69,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	proxy.Await("imap", s.ids...)
 	proxy.Await("smtp-inbound", s.ids...)
 	proxy.AwaitFullWeight("imap", s.ids...)
-	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*mailclient.IMAP{}}
+	p := &programs{proxy: proxy, visits: map[string][]string{}, open: map[string]*testmail.IMAP{}}
 	defer p.stop()
 	for i := range sessions {
 		user := fmt.Sprintf("user%d", i)
@@ -97,12 +97,12 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	}
 	repeat("imap", 300*time.Millisecond, func(int) error {
 		operations.Add(1)
-		return mailclient.Visit(public, "ann")
+		return testmail.Visit(public, "ann")
 	})
 	repeat("smtp", 300*time.Millisecond, func(n int) error {
 		operations.Add(1)
 		subject := fmt.Sprintf("message-%d", n)
-		err := mailclient.SendMail(net.JoinHostPort(netns.Hub, "25"), "ann@example.test", subject)
+		err := testmail.SendMail(net.JoinHostPort(netns.Hub, "25"), "ann@example.test", subject)
 		if err == nil {
 			sent = append(sent, subject)
 		}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 const (
@@ -66,7 +66,7 @@ func dialAll(t *testing.T, status *cluster.Status, but ...string) *prober {
 
 // dial connects, and reads the greeting if the protocol has one.
 func dial(service, address string) error {
-	dialer := mailclient.Dialer{Patience: dialWithin}
+	dialer := testmail.Dialer{Patience: dialWithin}
 	if service == "imap" || service == "smtp-inbound" {
 		return dialer.ReadGreeting(address)
 	}

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 // addressOf returns the address of a service on a node.
@@ -58,7 +58,7 @@ func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 	t.Logf("the snapshot: %v", saved(t, file))
 
 	o := dialAll(t, before)
-	imap := mailclient.Hold(t, s.addressOf("node-1", "imap"))
+	imap := testmail.Hold(t, s.addressOf("node-1", "imap"))
 	lost := s.Members[0]
 	s.loseForGood(s.Members...)
 
@@ -166,7 +166,7 @@ func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 
 	watcher := cluster.Watch(t, cluster.Targets(s.Nodes...), dialEvery, heartbeat)
 	watcher.Floors(floors)
-	imap := mailclient.Hold(t, s.addressOf("node-3", "imap"))
+	imap := testmail.Hold(t, s.addressOf("node-3", "imap"))
 	lost := s.Members[0]
 	s.loseForGood(s.Members...)
 	watcher.Applied("an older snapshot was restored")

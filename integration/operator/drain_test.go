@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 )
 
 // ordersTopology lets two of three nodes serve imap, both possible nodes serve jmap,
@@ -71,7 +71,7 @@ func (s *fixture) drainUnderTwoLeaders() {
 	before := s.MustAssignments()
 	leaves, comes := site.NodesServing(before, "imap")[0], spare(before, "node-1", "node-2", "node-3")
 	from := s.Newest()
-	client := mailclient.Hold(t, s.address(leaves, "imap"))
+	client := testmail.Hold(t, s.address(leaves, "imap"))
 	waited := make(chan cluster.Result, 1)
 	go func() {
 		waited <- s.CLI("node", "drain", leaves, "--deadline", "10m", "--reason", "new disk", "--wait")
@@ -134,7 +134,7 @@ func (s *fixture) drainCalledOff() {
 	t.Helper()
 	before := s.MustAssignments()
 	stays := site.NodesServing(before, "imap")[0]
-	client := mailclient.Hold(t, s.address(stays, "imap"))
+	client := testmail.Hold(t, s.address(stays, "imap"))
 	s.CLI("node", "drain", stays, "--reason", "a mistake").OK(t)
 	dead := s.leaderDies() // the replacement may not have started yet
 	s.wanted(stays, "imap", "draining")
@@ -153,7 +153,7 @@ func (s *fixture) drainCalledOff() {
 	if err := client.Do("NOOP"); err != nil {
 		t.Errorf("a session over it all: %v", err)
 	}
-	_ = mailclient.Hold(t, s.address(stays, "imap")).Close() // the node accepts new sessions
+	_ = testmail.Hold(t, s.address(stays, "imap")).Close() // the node accepts new sessions
 	_ = client.Close()
 }
 

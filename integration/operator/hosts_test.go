@@ -12,9 +12,9 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 )
 
 // hostsTopology returns a topology in which two of the nodes in imap serve imap, and
@@ -81,10 +81,10 @@ func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 	before := s.MustAssignments()
 	carriers := site.NodesServing(before, "imap")
 	leaves, crashes := carriers[0], carriers[1]
-	client := mailclient.Hold(t, s.address(leaves, "imap"))
+	client := testmail.Hold(t, s.address(leaves, "imap"))
 	s.CLI("node", "drain", leaves, "--reason", "new disk").OK(t)
 	s.wanted(leaves, "imap", "draining")
-	cluster.Until(t, site.Bound, leaves+" lets nobody in", func() error { return mailclient.Closed(s.address(leaves, "imap")) })
+	cluster.Until(t, site.Bound, leaves+" lets nobody in", func() error { return testmail.Closed(s.address(leaves, "imap")) })
 
 	s.Watcher.Repair(false)
 	for _, m := range s.Members {

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 )
 
 // No command has a terminal, as over ssh. Roster closes Postfix's port and stops Dovecot.
@@ -48,7 +48,7 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 		})
 	}
 	send := func() error {
-		c, err := mailclient.Greet(on.Address + ":25")
+		c, err := testmail.Greet(on.Address + ":25")
 		if err != nil {
 			return err
 		}

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 )
 
 // The agent starts Dovecot, and systemd starts Postfix. Neither may notice what happens to
@@ -58,7 +58,7 @@ daemons:
 	})
 	h.Run("roster", "topology", "apply", "-f", "/srv/mail.yaml", "--yes", "--wait")
 
-	session := mailclient.Hold(t, net.JoinHostPort(on.Address, "143"))
+	session := testmail.Hold(t, net.JoinHostPort(on.Address, "143"))
 	daemons := func() string { return h.Run("sh", "-c", "pgrep -o -x dovecot; pgrep -o -x master") }
 	services := func() string {
 		return h.Run("systemctl", "show", "--value", "--property=MainPID", "roster-server", "roster-agent")

@@ -8,10 +8,10 @@ import (
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/outage"
 	"roster/integration/rig/platform"
+	"roster/integration/rig/testmail"
 )
 
 // manyLogins is the manual's setting for over 100 clients at once.
@@ -86,8 +86,8 @@ func (p *fixture) benchRow(name string, fault platform.Fault) outage.Fault {
 }
 
 // sessionOn returns a session that the balancer at an address has sent to a host.
-func (p *fixture) sessionOn(proxy *haproxy.Proxy, address string, h *platform.Host) *mailclient.IMAP {
+func (p *fixture) sessionOn(proxy *haproxy.Proxy, address string, h *platform.Host) *testmail.IMAP {
 	return proxy.SessionOn(h.Name, func() (net.Conn, error) {
 		return p.ClientOf(address).Login(p.NextUser(), accounts.Password)
-	}).(*mailclient.IMAP)
+	}).(*testmail.IMAP)
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/outage"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 var banned = regexp.MustCompile(`\] Ban (\S+)`)
@@ -39,7 +39,7 @@ func TestABusyPlatformWithGreylistingAndFail2banStaysCalm(t *testing.T) {
 		for began := time.Now(); time.Since(began) < long; {
 			outage.Repeat(t.Context(), 10*time.Second, time.Second/2, func() error {
 				err := p.usualWork(int(operations.Add(1)))
-				if mailclient.Code(err) == 450 {
+				if testmail.Code(err) == 450 {
 					greylisted.Add(1)
 				} else if err != nil {
 					failed.Add(1)

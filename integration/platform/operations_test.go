@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/platform"
+	"roster/integration/rig/testmail"
 )
 
 const (
@@ -122,7 +122,7 @@ func (h visitor) filter(user string) string {
 // dialogue is a session of any protocol. Unlike a client, it expects no answer, and keeps the last one.
 // After an error, it does nothing.
 type dialogue struct {
-	conn         *mailclient.Conn
+	conn         *testmail.Conn
 	port, answer string
 	err          error
 }
@@ -139,7 +139,7 @@ var (
 
 func (h visitor) socket(path string) *dialogue {
 	connect := func(path string) (net.Conn, error) { return net.Dial("unix", path) }
-	conn, err := mailclient.Dialer{Connect: connect, Limit: platform.Bound}.Open(h.Path(path))
+	conn, err := testmail.Dialer{Connect: connect, Limit: platform.Bound}.Open(h.Path(path))
 	return &dialogue{conn: conn, err: err}
 }
 
@@ -154,7 +154,7 @@ func (h visitor) talk(port string) *dialogue {
 	case sievePort:
 		before, after = []string{"", "STARTTLS"}, []string{""}
 	}
-	conn, err := mailclient.Dialer{Limit: platform.Bound}.Open(net.JoinHostPort(h.Net.Address, port))
+	conn, err := testmail.Dialer{Limit: platform.Bound}.Open(net.JoinHostPort(h.Net.Address, port))
 	d := &dialogue{conn: conn, port: port, err: err}
 	d.say(before...)
 	if d.err == nil {

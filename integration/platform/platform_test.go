@@ -7,9 +7,9 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }
@@ -47,10 +47,10 @@ func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 			c := p.Client()
 			p.Must(c.Work())
 
-			if err := c.HandIn(p.NewMessage(platform.Far, "nobody@"+accounts.Domain)); mailclient.Code(err) != 550 {
+			if err := c.HandIn(p.NewMessage(platform.Far, "nobody@"+accounts.Domain)); testmail.Code(err) != 550 {
 				t.Errorf("mail for an unknown user: %v", err)
 			}
-			if err := c.HandIn(p.NewMessage(platform.Far, accounts.Full)); mailclient.Code(err) != 552 {
+			if err := c.HandIn(p.NewMessage(platform.Far, accounts.Full)); testmail.Code(err) != 552 {
 				t.Errorf("mail for a full mailbox: %v", err)
 			}
 			p.Must(c.Receive(accounts.Locked))

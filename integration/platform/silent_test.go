@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 func TestHAProxyLeavesAFrozenHostAndKeepsTheSessionsOfADrain(t *testing.T) {
@@ -54,7 +54,7 @@ func TestHAProxyServesWhileAllNodesFailItsCheck(t *testing.T) {
 	}
 	thaw := platform.Frozen(p.Hosts[0])
 	p.Balancer.Await("imap")
-	conn, err := mailclient.Dialer{Patience: platform.Bound}.Open(netns.Hub + ":143")
+	conn, err := testmail.Dialer{Patience: platform.Bound}.Open(netns.Hub + ":143")
 	p.Must(err)
 	defer func() { _ = conn.Close() }()
 	cluster.Until(t, platform.Bound, "the client waits for the node", func() error {

@@ -8,10 +8,10 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 )
 
 func TestTheAgentStartsAKilledUnitThatSystemdDoesNotRestart(t *testing.T) {
@@ -31,7 +31,7 @@ func TestTheAgentStartsAKilledUnitThatSystemdDoesNotRestart(t *testing.T) {
 		began := time.Now()
 		h.Run(argv...)
 		await.Within(t, bound, 5*time.Millisecond, "Dovecot greets", func() error {
-			return mailclient.Dialer{Patience: bound}.ReadGreeting(net.JoinHostPort(on.Address, services["imap"]))
+			return testmail.Dialer{Patience: bound}.ReadGreeting(net.JoinHostPort(on.Address, services["imap"]))
 		})
 		return time.Since(began).Round(time.Millisecond)
 	}

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 )
 
 // moverHost gives a host the settings that both nodes have. Neither relays for the other. Mail to
@@ -101,7 +101,7 @@ func (m *movers) bothServe() {
 // send sends one message for each subject.
 func (m *movers) send(h mover, port, to string, subjects ...string) {
 	m.t.Helper()
-	session, err := mailclient.Greet(net.JoinHostPort(h.on.Address, port))
+	session, err := testmail.Greet(net.JoinHostPort(h.on.Address, port))
 	for i := 0; i < len(subjects) && err == nil; i++ {
 		err = session.SendSubject(to, subjects[i])
 	}

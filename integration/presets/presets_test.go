@@ -15,10 +15,10 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -40,7 +40,7 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	on := network.Host()
 	h := systemd.Boot(t, on, files(t, c, on.Address), "dovecot.service", "postfix.service", "apache2.service", "nftables.service", "roster-agent.service")
 	before := processes(h)
-	imap := mailclient.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
+	imap := testmail.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
 	h.Run("chmod", "600", "/etc/roster/agent-key.pem")
 	h.Run("systemctl", "enable", "--now", "roster-gate")
 
@@ -76,7 +76,7 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	// A session in IDLE gets a goodbye, and does not hold up the drain.
 	idle := idleSession(t, h, on)
 	apply(t, c, "pop3", "smtp-inbound", "smtp-outbound", "webdav")
-	if err := idle.AwaitEnd(); !errors.Is(err, mailclient.ErrGoodbye) {
+	if err := idle.AwaitEnd(); !errors.Is(err, testmail.ErrGoodbye) {
 		t.Errorf("the session in IDLE got no goodbye: %v", err)
 	}
 
@@ -96,15 +96,15 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 }
 
 // idleSession logs a new user of the host in over TLS, and begins IDLE.
-func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) *mailclient.IMAP {
+func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) *testmail.IMAP {
 	t.Helper()
 	h.Run("sh", "-c", "useradd --home-dir /run/idler --create-home idler && echo idler:secret | chpasswd")
-	session, err := mailclient.Dialer{Limit: bound}.IMAP(net.JoinHostPort(on.Address, services["imap"]))
+	session, err := testmail.Dialer{Limit: bound}.IMAP(net.JoinHostPort(on.Address, services["imap"]))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = session.Close() })
-	if err := errors.Join(session.StartTLS(mailclient.AnyCertificate()), session.Login("idler", "secret"), session.Begin("IDLE")); err != nil {
+	if err := errors.Join(session.StartTLS(testmail.AnyCertificate()), session.Login("idler", "secret"), session.Begin("IDLE")); err != nil {
 		t.Fatal(err)
 	}
 	return session
@@ -219,7 +219,7 @@ func processes(h *systemd.Host) []string {
 	return found
 }
 
-func untouched(t *testing.T, h *systemd.Host, session *mailclient.IMAP, before []string, when string) {
+func untouched(t *testing.T, h *systemd.Host, session *testmail.IMAP, before []string, when string) {
 	t.Helper()
 	if after := processes(h); !slices.Equal(after, before) {
 		t.Fatalf("%s: processes %v, before %v", when, after, before)

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -130,7 +130,7 @@ func postfixAndDovecot(t *testing.T, release, second string) {
 		return nil
 	})
 	_ = session.Close()
-	client, err := mailclient.Dialer{Patience: bound}.SMTP(net.JoinHostPort(on.IPv6, "587"))
+	client, err := testmail.Dialer{Patience: bound}.SMTP(net.JoinHostPort(on.IPv6, "587"))
 	if err == nil {
 		err = errors.Join(client.Login("ann", "secret"), client.Quit())
 	}
@@ -189,7 +189,7 @@ func TestTheProcessDriverRunsPostfixAndDovecotOnDebian13(t *testing.T) {
 	h.Run("systemctl", "start", "roster-agent")
 	apply(t, c, "imap", "smtp-inbound")
 	healthy(t, c, h)
-	if err := mailclient.SendMail(net.JoinHostPort(on.Address, "25"), "ann@mail.test", "some text"); err != nil {
+	if err := testmail.SendMail(net.JoinHostPort(on.Address, "25"), "ann@mail.test", "some text"); err != nil {
 		t.Fatal(err)
 	}
 	until(t, h, "the mail is delivered", "grep text /var/mail/ann")

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/integration/rig/testmail"
 )
 
 func TestAnUpgradeOfTheReleasedAgentRestartsNoDaemon(t *testing.T) {
@@ -43,7 +43,7 @@ func upgrade(t *testing.T, on *netns.Host, released, source, driver string) {
 	served := []string{"imap", "managesieve", "smtp-inbound", "webdav"}
 	apply(t, c, served...)
 	answers(t, on, served...)
-	imap := mailclient.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
+	imap := testmail.Hold(t, net.JoinHostPort(on.Address, services["imap"]))
 	const stored = "cat /etc/roster/agent.yaml /var/lib/roster/agent/instance"
 	before, was, stop := processes(h), h.Run("sh", "-c", stored), refused(t, on, "pop3")
 

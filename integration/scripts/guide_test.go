@@ -13,9 +13,9 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 )
 
 const stepBound = 90 * time.Second
@@ -136,9 +136,9 @@ func (s *fixture) killMembersDuringDrain(followers []*job) {
 }
 
 // startHeldDrains returns when all scripts wait for mail-3. Its drain lasts as long as the session.
-func (s *fixture) startHeldDrains() (session *mailclient.IMAP, drains []*job) {
+func (s *fixture) startHeldDrains() (session *testmail.IMAP, drains []*job) {
 	cluster.Until(s.t, stepBound, "mail-3 accepts a client", func() (err error) {
-		session, err = mailclient.Dialer{}.IMAP(s.imap[2])
+		session, err = testmail.Dialer{}.IMAP(s.imap[2])
 		return err
 	})
 	drains = s.startAll("Drain a node and wait")

@@ -15,10 +15,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -161,7 +161,7 @@ func (s *fixture) publish(records string) {
 func (s *fixture) submit(subject string) {
 	for range messages {
 		cluster.Until(s.t, bound, "the front takes a message", func() error {
-			return mailclient.SendMail(netns.Hub+":25", "zoe@example.test", subject)
+			return testmail.SendMail(netns.Hub+":25", "zoe@example.test", subject)
 		})
 	}
 }

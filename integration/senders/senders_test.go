@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -44,7 +44,7 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 	}
 	s.CLI("topology", "apply", "-f", s.File("out.yaml", topology), "--yes").OK(t)
 	cluster.Until(t, bound, "mail-1 passes its checks, and starts", func() error {
-		session, err := mailclient.Greet(s.nodes[1].host.Address + ":2525")
+		session, err := testmail.Greet(s.nodes[1].host.Address + ":2525")
 		if err != nil {
 			return err
 		}
@@ -83,11 +83,11 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 // refuses checks that the mail of a node would bounce.
 func (s *fixture) refuses(node int, why string) {
 	s.t.Helper()
-	client, err := mailclient.Dialer{Connect: s.nodes[node].host.Dial, Patience: bound}.SMTP(internet + ":25")
+	client, err := testmail.Dialer{Connect: s.nodes[node].host.Dial, Patience: bound}.SMTP(internet + ":25")
 	s.must(err)
 	defer func() { _ = client.Close() }()
 	s.must(client.Do(250, "MAIL FROM:<sender@example.org>"))
-	if err := client.Do(250, "RCPT TO:<zoe@example.test>"); mailclient.Code(err) != 550 || !strings.Contains(err.Error(), why) {
+	if err := client.Do(250, "RCPT TO:<zoe@example.test>"); testmail.Code(err) != 550 || !strings.Contains(err.Error(), why) {
 		s.t.Fatalf("the receiver answers mail-%d with %v", node, err)
 	}
 }

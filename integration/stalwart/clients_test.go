@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/testmail"
 )
 
 // patience is how long a client waits for an answer.
@@ -38,14 +38,14 @@ func front(service string) string {
 
 // mailProgram opens the sessions of users, and otherServer those of another mail server.
 var (
-	mailProgram = mailclient.Dialer{Patience: patience}
-	otherServer = mailclient.Dialer{Limit: patience, Name: "mx.sender.test"}
+	mailProgram = testmail.Dialer{Patience: patience}
+	otherServer = testmail.Dialer{Limit: patience, Name: "mx.sender.test"}
 )
 
 // openMailbox logs in and selects the inbox.
-func openMailbox(user string) (*mailclient.IMAP, error) { return openMailboxAt(front("imap"), user) }
+func openMailbox(user string) (*testmail.IMAP, error) { return openMailboxAt(front("imap"), user) }
 
-func openMailboxAt(address, user string) (*mailclient.IMAP, error) {
+func openMailboxAt(address, user string) (*testmail.IMAP, error) {
 	return mailProgram.Inbox(address, user, password)
 }
 
@@ -171,7 +171,7 @@ func (c *clients) try(do func() error) error {
 
 // ended reports whether the server ended the session of an operation.
 func ended(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, mailclient.ErrGoodbye) || mailclient.Code(err) == 421
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, testmail.ErrGoodbye) || testmail.Code(err) == 421
 }
 
 // stop ends the clients. The test fails unless the mailbox has each accepted message

@@ -8,7 +8,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 // idlers are mail programs that wait for mail. If a session ends, its program opens
@@ -21,7 +21,7 @@ type idlers struct {
 
 	mu    sync.Mutex
 	ended []ending
-	open  map[*mailclient.IMAP]string // the node of each session
+	open  map[*testmail.IMAP]string // the node of each session
 	over  bool
 }
 
@@ -34,7 +34,7 @@ type ending struct {
 // newIdlers returns idlers without sessions. All later sessions end with the test.
 func newIdlers(t *testing.T, proxy *haproxy.Proxy) *idlers {
 	t.Helper()
-	i := &idlers{t: t, proxy: proxy, open: make(map[*mailclient.IMAP]string)}
+	i := &idlers{t: t, proxy: proxy, open: make(map[*testmail.IMAP]string)}
 	t.Cleanup(func() {
 		i.mu.Lock()
 		i.over = true
@@ -59,7 +59,7 @@ func (i *idlers) join(users ...string) {
 	}
 }
 
-func (i *idlers) start(user string) (c *mailclient.IMAP, err error) {
+func (i *idlers) start(user string) (c *testmail.IMAP, err error) {
 	if c, err = openMailbox(user); err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (i *idlers) start(user string) (c *mailclient.IMAP, err error) {
 	return c, nil
 }
 
-func (i *idlers) keep(c *mailclient.IMAP, user string) {
+func (i *idlers) keep(c *testmail.IMAP, user string) {
 	for {
 		_ = c.AwaitEnd() // any end counts
 		i.mu.Lock()

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -147,7 +147,7 @@ func (s *mailSite) count(query string) (n int) {
 }
 
 // loginsAt opens some sessions for each user at one node, without the balancer.
-func loginsAt(t *testing.T, host *netns.Host, each int, users ...string) (all []*mailclient.IMAP) {
+func loginsAt(t *testing.T, host *netns.Host, each int, users ...string) (all []*testmail.IMAP) {
 	t.Helper()
 	for i := range each * len(users) {
 		c, err := mailProgram.Login(net.JoinHostPort(host.Address, "143"), users[i%len(users)], password)
@@ -165,7 +165,7 @@ const savedMessage = "Subject: saved\r\n\r\nhello\r\n"
 // writers save messages again and again. The test fails if a write fails.
 type writers struct {
 	t        *testing.T
-	sessions map[*mailclient.IMAP]string
+	sessions map[*testmail.IMAP]string
 	done     atomic.Bool
 	running  sync.WaitGroup
 
@@ -174,9 +174,9 @@ type writers struct {
 	slowest time.Duration
 }
 
-func (w *writers) add(node string, sessions []*mailclient.IMAP) {
+func (w *writers) add(node string, sessions []*testmail.IMAP) {
 	if w.sessions == nil {
-		w.sessions = make(map[*mailclient.IMAP]string)
+		w.sessions = make(map[*testmail.IMAP]string)
 	}
 	for _, c := range sessions {
 		w.sessions[c] = node

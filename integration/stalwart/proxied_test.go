@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"testing"
 
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	v1 "roster/proto/roster/v1"
 )
 
 // logIn logs in from a host through HAProxy. greeted is false if Stalwart has banned the host.
 func logIn(host *netns.Host, user, password string) (greeted bool, err error) {
-	c, err := mailclient.Dialer{Connect: host.Dial, Patience: patience}.IMAP(front("imap"))
+	c, err := testmail.Dialer{Connect: host.Dial, Patience: patience}.IMAP(front("imap"))
 	if err != nil {
 		return false, err
 	}

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
+	"roster/integration/rig/testmail"
 )
 
 const remotePort = 2525
@@ -109,12 +109,12 @@ func (r *remote) got(t *testing.T, subjects []string) (senders map[string]int) {
 
 // submit sends messages as ann, in one session.
 func submit(host, to string, subjects ...string) error {
-	c, err := mailclient.Dialer{Patience: bound}.SMTP(net.JoinHostPort(host, strconv.Itoa(ports["submission"])))
+	c, err := testmail.Dialer{Patience: bound}.SMTP(net.JoinHostPort(host, strconv.Itoa(ports["submission"])))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	err = errors.Join(c.StartTLS(mailclient.AnyCertificate()), c.Login(ann, password))
+	err = errors.Join(c.StartTLS(testmail.AnyCertificate()), c.Login(ann, password))
 	for _, subject := range subjects {
 		if err != nil {
 			break
@@ -124,6 +124,6 @@ func submit(host, to string, subjects ...string) error {
 	return err
 }
 
-func transfer(c *mailclient.SMTP, from, to, subject string) error {
+func transfer(c *testmail.SMTP, from, to, subject string) error {
 	return c.Send(from, to, fmt.Sprintf("From: %s\r\nMessage-ID: <%s@sender.test>\r\nSubject: %[2]s\r\n\r\nhello\r\n", from, subject))
 }

@@ -10,11 +10,11 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/renewal"
 	"roster/integration/rig/require"
 	"roster/integration/rig/testcert"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,9 +42,9 @@ func (s *fixture) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 	}
 }
 
-func loginWithTLS(t *testing.T, address string) *mailclient.IMAP {
-	session := mailclient.Hold(t, address)
-	must(t, session.StartTLS(mailclient.AnyCertificate()))
+func loginWithTLS(t *testing.T, address string) *testmail.IMAP {
+	session := testmail.Hold(t, address)
+	must(t, session.StartTLS(testmail.AnyCertificate()))
 	must(t, session.Login("ann", daemons.Password))
 	return session
 }

@@ -14,10 +14,10 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -135,7 +135,7 @@ func (n *node) loseStore(t *testing.T) (fix func()) {
 	return func() { must(t, os.Chmod(mail, 0o700)) }
 }
 
-func useIMAP(context.Context) error { return mailclient.Visit(imapFront, "ann") }
+func useIMAP(context.Context) error { return testmail.Visit(imapFront, "ann") }
 
 // operations repeats an operation, and records when those that failed began.
 type operations struct {
@@ -193,9 +193,9 @@ func (o *operations) none(t *testing.T, when string) {
 }
 
 // logIn returns an IMAP session that may last for bound.
-func logIn(t *testing.T, address string) *mailclient.IMAP {
+func logIn(t *testing.T, address string) *testmail.IMAP {
 	t.Helper()
-	session, err := mailclient.Dialer{Limit: bound}.Login(address, "ben", daemons.Password)
+	session, err := testmail.Dialer{Limit: bound}.Login(address, "ben", daemons.Password)
 	must(t, err)
 	t.Cleanup(func() { _ = session.Close() })
 	return session

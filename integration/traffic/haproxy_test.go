@@ -12,9 +12,9 @@ import (
 
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -64,7 +64,7 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 		return nil
 	})
 
-	if err := open.AwaitEnd(); !errors.Is(err, mailclient.ErrGoodbye) {
+	if err := open.AwaitEnd(); !errors.Is(err, testmail.ErrGoodbye) {
 		t.Errorf("the session on the sick node got no goodbye: %v", err)
 	}
 	t.Logf("the session on the sick node ended %v after the fault", time.Since(began).Round(time.Second))
@@ -100,8 +100,8 @@ func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 		proxy.Await(service, "mail-1", "mail-2")
 	}
 	must(t, useAll(t.Context()))
-	connect := func(want string) *mailclient.IMAP {
-		conn, err := mailclient.Dialer{Limit: bound}.IMAP(imapFront)
+	connect := func(want string) *testmail.IMAP {
+		conn, err := testmail.Dialer{Limit: bound}.IMAP(imapFront)
 		must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		if got, err := proxy.Server(conn.LocalAddr()); got != want {
@@ -114,7 +114,7 @@ func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 	near.host.Run("nft", "add table inet dead; add chain inet dead in { type filter hook input priority 0; policy drop; }")
 	began := time.Now()
 	must(t, talking.WriteLine("a NOOP"))
-	for _, conn := range []*mailclient.IMAP{quiet, talking} {
+	for _, conn := range []*testmail.IMAP{quiet, talking} {
 		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("a session on the dead node hangs: %v", err)
 		}

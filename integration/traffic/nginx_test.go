@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 // httpsCert returns a file with some certificate and its key.
@@ -51,7 +51,7 @@ func useAllAt(ctx context.Context, host string) error {
 		}
 		return nil
 	}
-	return errors.Join(mailclient.Visit(host+":143", "ann"), mailclient.SendMail(host+":25", "ann@example.test", "hello"),
+	return errors.Join(testmail.Visit(host+":143", "ann"), testmail.SendMail(host+":25", "ann@example.test", "hello"),
 		web("PROPFIND", "/dav/", http.StatusMultiStatus), web(http.MethodGet, "/jmap", http.StatusUnauthorized))
 }
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -42,7 +42,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	shown[0].Check(t, enable())
 	lb.Run("cmp", "/root/own.cfg", "/etc/haproxy/haproxy.cfg.before-roster")
 	for _, address := range []string{on.Address + ":143", "[" + on.IPv6 + "]:143"} {
-		session, err := mailclient.Inbox(address, "ann")
+		session, err := testmail.Inbox(address, "ann")
 		must(t, err)
 		must(t, session.Logout())
 	}
@@ -51,7 +51,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 	says(reasons.RendererFailing)
 	lb.Run("systemctl", "stop", "other")
 	says("")
-	must(t, mailclient.SendMail(on.Address+":25", "ann@example.test", "hello"))
+	must(t, testmail.SendMail(on.Address+":25", "ann@example.test", "hello"))
 	shown[1].Check(t, s.Shell(shown[1].Commands).OK(t).Stdout)
 
 	s.CLI("certs", "revoke", "user/host-lb", "--yes").OK(t)

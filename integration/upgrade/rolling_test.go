@@ -17,9 +17,9 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	"roster/internal/release"
 )
 
@@ -59,7 +59,7 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	c.CLI("topology", "apply", "--yes", "-f", c.File("first.yaml", fmt.Sprintf(topology, "first", 1))).OK(t)
 	c.Settled(bound, "first")
 	u := &upgrade{t: t, c: c, current: current, released: from.Version}
-	pids, imap := u.daemons(), mailclient.Hold(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
+	pids, imap := u.daemons(), testmail.Hold(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
 	defer imap.Close()
 	if err := imap.Login("ann", daemons.Password); err != nil {
 		t.Fatal(err)

@@ -6,27 +6,27 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 // patience is how long a client waits for an answer.
 const patience = time.Minute
 
 // login returns a session that may last for limit.
-func login(address, user string, limit time.Duration) (*mailclient.IMAP, error) {
-	return mailclient.Dialer{Limit: limit}.Login(address+":143", user, accounts.Password)
+func login(address, user string, limit time.Duration) (*testmail.IMAP, error) {
+	return testmail.Dialer{Limit: limit}.Login(address+":143", user, accounts.Password)
 }
 
 // logout accepts any goodbye, since the user may be moved at the same moment.
-func logout(s *mailclient.IMAP) error {
-	if err := s.Logout(); !errors.Is(err, mailclient.ErrGoodbye) {
+func logout(s *testmail.IMAP) error {
+	if err := s.Logout(); !errors.Is(err, testmail.ErrGoodbye) {
 		return err
 	}
 	return nil
 }
 
 // work changes a mailbox and its index, and removes no delivered message.
-func work(s *mailclient.IMAP) error {
+func work(s *testmail.IMAP) error {
 	if err := s.Select(); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func work(s *mailclient.IMAP) error {
 
 // use logs in, runs commands in the INBOX, and returns the lines of their answers.
 func use(address, user string, limit time.Duration, commands ...string) (all []string, _ error) {
-	s, err := mailclient.Dialer{Limit: limit}.Inbox(address+":143", user, accounts.Password)
+	s, err := testmail.Dialer{Limit: limit}.Inbox(address+":143", user, accounts.Password)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ const idPrefix = "message "
 
 // deliver makes one attempt of LMTP. sent reports whether the server may have got the whole message.
 func deliver(address, user, id string) (sent bool, err error) {
-	s, err := mailclient.Dialer{Limit: patience, Name: "mx.example.org"}.LMTP(address + ":24")
+	s, err := testmail.Dialer{Limit: patience, Name: "mx.example.org"}.LMTP(address + ":24")
 	if err != nil {
 		return false, err
 	}
@@ -74,4 +74,4 @@ func deliver(address, user, id string) (sent bool, err error) {
 	return true, err
 }
 
-func isBounce(err error) bool { return mailclient.Code(err) >= 500 }
+func isBounce(err error) bool { return testmail.Code(err) >= 500 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 // demand says what the clients do.
@@ -118,7 +118,7 @@ func (l *load) finished(moment time.Time) error {
 
 func stamped(err error) string { return time.Now().Format(time.StampMilli) + " " + err.Error() }
 
-func (l *load) login(user string) *mailclient.IMAP {
+func (l *load) login(user string) *testmail.IMAP {
 	defer l.begin()()
 	began := time.Now()
 	s, err := login(l.front, user, patience)
@@ -135,7 +135,7 @@ func (l *load) login(user string) *mailclient.IMAP {
 
 func (l *load) ended(user string, err error) {
 	l.note(func(t *tally) {
-		if errors.Is(err, mailclient.ErrGoodbye) {
+		if errors.Is(err, testmail.ErrGoodbye) {
 			t.goodbyes++
 		} else if err != nil {
 			t.broken = append(t.broken, stamped(fmt.Errorf("%s: %w", user, err)))

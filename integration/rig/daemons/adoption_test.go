@@ -21,8 +21,8 @@ import (
 	"roster/agent/daemon/process"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -167,7 +167,7 @@ func runAgent(t *testing.T, cfg agent.Config) (stop func()) {
 // keepalive keeps an IMAP session open and sends commands again and again.
 type keepalive struct {
 	t       *testing.T
-	session *mailclient.IMAP
+	session *testmail.IMAP
 }
 
 func (k keepalive) wantAlive(when string) {
@@ -199,7 +199,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	address := loopback.Address(port)
 	k := keepalive{t: t}
 	within(t, time.Minute, "log in", func() error {
-		k.session, err = mailclient.Inbox(address, "ann")
+		k.session, err = testmail.Inbox(address, "ann")
 		return err
 	})
 	pid, err := i.PID()
@@ -258,7 +258,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	// The drain refuses new sessions, and the open session continues.
 	m.sendSet(6, false, v1.Wanted_WANTED_DRAINING)
 	m.reads(6, v1.ServiceState_SERVICE_STATE_DRAINING)
-	within(t, time.Minute, "refuse new sessions", func() error { return mailclient.Closed(address) })
+	within(t, time.Minute, "refuse new sessions", func() error { return testmail.Closed(address) })
 	sameProcess("with the drain")
 	// The drain is undone and then ordered again.
 	m.sendSet(7, false, v1.Wanted_WANTED_SERVING)
@@ -320,7 +320,7 @@ func TestAnotherDovecotIsNotTakenOver(t *testing.T) {
 	}
 	start(t, other)
 	within(t, time.Minute, "log in", func() error {
-		session, err := mailclient.Inbox(loopback.Address(ports[0]), "ann")
+		session, err := testmail.Inbox(loopback.Address(ports[0]), "ann")
 		if err != nil {
 			return err
 		}
@@ -349,9 +349,9 @@ func TestARunningPostfixIsTakenOverAndStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, i)
-	var session *mailclient.SMTP
+	var session *testmail.SMTP
 	within(t, time.Minute, "greet", func() error {
-		session, err = mailclient.Greet(loopback.Address(port))
+		session, err = testmail.Greet(loopback.Address(port))
 		return err
 	})
 	pid, err := i.PID()

@@ -14,8 +14,8 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/daemons"
 	"roster/integration/rig/loopback"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
 )
 
 // within waits for a condition. After the bound, the test fails with the condition's
@@ -75,21 +75,21 @@ func TestDovecotDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	start(t, i)
 	address := loopback.Address(port)
-	var session *mailclient.IMAP
+	var session *testmail.IMAP
 	within(t, 20*time.Second, "log in", func() error {
-		session, err = mailclient.Inbox(address, "ann")
+		session, err = testmail.Inbox(address, "ann")
 		return err
 	})
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
-	within(t, 20*time.Second, "refuse new sessions", func() error { return mailclient.Closed(address) })
+	within(t, 20*time.Second, "refuse new sessions", func() error { return testmail.Closed(address) })
 	if err := session.Do("NOOP"); err != nil {
 		t.Errorf("the session ended with the drain: %v", err)
 	}
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	within(t, 20*time.Second, "log in again", func() error {
-		again, err := mailclient.Inbox(address, "ann")
+		again, err := testmail.Inbox(address, "ann")
 		if err != nil {
 			return err
 		}
@@ -110,15 +110,15 @@ func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	start(t, i)
 	address := loopback.Address(port)
-	var session *mailclient.SMTP
+	var session *testmail.SMTP
 	within(t, 20*time.Second, "greet", func() error {
-		session, err = mailclient.Greet(address)
+		session, err = testmail.Greet(address)
 		return err
 	})
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	run(t, i.Command.Apply, "ROSTER_SERVICES=")
 	within(t, 20*time.Second, "refuse new sessions", func() error {
-		if _, err := mailclient.Greet(address); mailclient.Code(err) != 421 {
+		if _, err := testmail.Greet(address); testmail.Code(err) != 421 {
 			return errors.Join(errors.New("greeted otherwise than with 421"), err)
 		}
 		return nil
@@ -131,7 +131,7 @@ func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
 	}
 	run(t, i.Command.Apply, "ROSTER_SERVICES="+i.Service)
 	within(t, 20*time.Second, "send again", func() error {
-		return mailclient.SendMail(address, "ann@example.test", "sent after the drain")
+		return testmail.SendMail(address, "ann@example.test", "sent after the drain")
 	})
 	within(t, 20*time.Second, "deliver both", func() error {
 		mails, err := i.Delivered()
@@ -154,9 +154,9 @@ func TestMessagesThatMoveMeanwhileAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, i)
-	var session *mailclient.SMTP
+	var session *testmail.SMTP
 	within(t, time.Minute, "greet", func() error {
-		session, err = mailclient.Greet(loopback.Address(ports[0]))
+		session, err = testmail.Greet(loopback.Address(ports[0]))
 		return err
 	})
 	const messages = 200

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/testmail"
 )
 
 const relayPort = 2525
@@ -46,10 +46,10 @@ func (r running16) countsMailToOthers(t *testing.T) {
 	must(t, err)
 	defer l.Close()
 	go relayOnce(l)
-	c, err := mailclient.Greet(net.JoinHostPort(netns.Hub, "587"))
+	c, err := testmail.Greet(net.JoinHostPort(netns.Hub, "587"))
 	must(t, err)
 	defer c.Close()
-	must(t, c.StartTLS(mailclient.AnyCertificate()))
+	must(t, c.StartTLS(testmail.AnyCertificate()))
 	must(t, c.Login("ann@example.test", password16))
 	must(t, c.Send("ann@example.test", "zoe@example.net", "From: ann@example.test\r\nSubject: out\r\n\r\n"))
 	// The two earlier messages came without a login, and stayed here.

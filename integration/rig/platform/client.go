@@ -14,8 +14,8 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/await"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/testmail"
 )
 
 const (
@@ -82,8 +82,8 @@ func (c Client) Send(user string) error {
 	return m.awaitIn(filepath.Join(c.p.Shared, "far", "mail"))
 }
 
-func (c Client) dialer() mailclient.Dialer {
-	dialer := mailclient.Dialer{Limit: patience, Name: "mx.far.test"}
+func (c Client) dialer() testmail.Dialer {
+	dialer := testmail.Dialer{Limit: patience, Name: "mx.far.test"}
 	if c.from != nil {
 		dialer.Connect = c.from.Net.Dial
 	}

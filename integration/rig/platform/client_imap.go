@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 // Login connects to port 143, verifies the certificate, and logs in. The session may last for Bound.
-func (c Client) Login(user, password string) (*mailclient.IMAP, error) {
+func (c Client) Login(user, password string) (*testmail.IMAP, error) {
 	s, err := c.dialer().IMAP(c.at("143"))
 	if err != nil {
 		return nil, err
@@ -25,11 +25,11 @@ func (c Client) Login(user, password string) (*mailclient.IMAP, error) {
 }
 
 // Read opens a user's inbox.
-func (c Client) Read(user string) error { return c.session(user, (*mailclient.IMAP).Select) }
+func (c Client) Read(user string) error { return c.session(user, (*testmail.IMAP).Select) }
 
 // Save adds a message to a user's inbox, and reads it.
 func (c Client) Save(user string) error {
-	return c.session(user, func(s *mailclient.IMAP) error {
+	return c.session(user, func(s *testmail.IMAP) error {
 		if err := s.Append(c.p.NewMessage(user, user).Text); err != nil {
 			return err
 		}
@@ -37,7 +37,7 @@ func (c Client) Save(user string) error {
 	})
 }
 
-func (c Client) session(user string, work func(*mailclient.IMAP) error) error {
+func (c Client) session(user string, work func(*testmail.IMAP) error) error {
 	s, err := c.Login(user, accounts.Password)
 	if err != nil {
 		return err

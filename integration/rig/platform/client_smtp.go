@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"roster/integration/rig/accounts"
-	"roster/integration/rig/mailclient"
+	"roster/integration/rig/testmail"
 )
 
 // HandIn gives a message to port 25. Like most mail servers, it accepts any certificate.
-// mailclient.Code returns the code of a refusal.
+// testmail.Code returns the code of a refusal.
 func (c Client) HandIn(m Message) error {
-	if err := c.transfer("25", mailclient.AnyCertificate(), "", m); err != nil {
+	if err := c.transfer("25", testmail.AnyCertificate(), "", m); err != nil {
 		return fmt.Errorf("port 25: %w", err)
 	}
 	return nil

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/mailclient"
 	"roster/integration/rig/testcert"
+	"roster/integration/rig/testmail"
 	"roster/proto/reasons"
 )
 
@@ -27,7 +27,7 @@ type Site struct {
 	First, Second, Spare Node
 	Daemons              []string
 	// Idle is a session on First that has logged in.
-	Idle *mailclient.IMAP
+	Idle *testmail.IMAP
 	// Expired is called while the certificate of First has expired. It may be nil.
 	Expired func()
 }

@@ -1,10 +1,10 @@
-// Package mailclient has the mail clients of all tests: one each for IMAP, POP3 and SMTP, which also
+// Package testmail has the mail clients of all tests: one each for IMAP, POP3 and SMTP, which also
 // speaks LMTP. They never retry. They share no code with Roster's probes and checks, so one mistake
 // cannot be on both sides of a test.
 //
 // Begin with Dialer. The functions in usual.go do the most common work with its defaults.
 // Only one goroutine may use a session, but another one may close it.
-package mailclient
+package testmail
 
 import (
 	"bufio"

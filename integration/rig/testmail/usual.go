@@ -1,4 +1,4 @@
-package mailclient
+package testmail
 
 import (
 	"fmt"
