@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	"roster/internal/mail/mailclient"
 	v1 "roster/proto/roster/v1"
 )
@@ -91,7 +92,7 @@ var readsInbox = map[string]string{"imap": "STATUS INBOX (MESSAGES)", "pop3": "S
 func ofLogin(err error) error {
 	_, unsupported := errors.AsType[mailclient.UnsupportedError](err)
 	if unsupported || errors.Is(err, mailclient.ErrNoLogin) {
-		return fmt.Errorf("%w: %w", errUnreachable, err)
+		return diagnosis.Errorf("%w: %w; fix: let the server offer PLAIN or LOGIN to this host, or use `command` under `check`", errUnreachable, err)
 	}
 	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
 		return withSubject(refusal.About, err)
@@ -117,6 +118,8 @@ func withSubject(about mailclient.Subject, err error) error {
 		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	case mailclient.Password:
 		return fmt.Errorf("%w: %w", ErrLogin, err)
+	case mailclient.Limit, mailclient.Policy:
+		return diagnosis.Errorf("%w; fix: exempt this host from the server's limits, or raise `interval` under `check`", err)
 	}
 	return err
 }

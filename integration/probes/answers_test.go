@@ -186,6 +186,10 @@ func TestALoginMeansTheSameToACheckAndAVerifier(t *testing.T) {
 		"POP3 refuses a space after PASS": {"pop3", script{
 			"CAPA": "+OK\r\nUSER\r\nSASL PLAIN\r\n.", pass: "-ERR Too many arguments", "AUTH PLAIN": "+ ", plainSecret: "+OK",
 		}, works},
+		"POP3 has only the mechanism LOGIN": {"pop3", script{
+			"CAPA": "+OK\r\nUSER\r\nSASL LOGIN\r\n.", pass: "-ERR [AUTH] Unsupported authentication mechanism.",
+			"AUTH LOGIN": "+ VXNlcm5hbWU6", userSecret: "+ UGFzc3dvcmQ6", passwordSecret: "+OK",
+		}, works},
 
 		"IMAP works":                {"imap", nil, works},
 		"IMAP limits connections":   {"imap", script{plainSecret: "TAG NO [UNAVAILABLE] Maximum number of connections from user+IP exceeded"}, noResult},
@@ -193,7 +197,11 @@ func TestALoginMeansTheSameToACheckAndAVerifier(t *testing.T) {
 		"IMAP refuses the password": {"imap", script{plainSecret: "TAG NO [AUTHENTICATIONFAILED] Authentication failed."}, wrongPassword},
 		"IMAP names no cause":       {"imap", script{plainSecret: "TAG NO no"}, wrongPassword},
 		"IMAP allows no login":      {"imap", script{"CAPABILITY": "* CAPABILITY IMAP4rev1 LOGINDISABLED\r\nTAG OK done", "AUTHENTICATE PLAIN": ""}, noResult},
-		"IMAP has only LOGIN": {"imap", script{
+		"IMAP has only the mechanism LOGIN": {"imap", script{
+			"CAPABILITY": "* CAPABILITY IMAP4rev1 LOGINDISABLED AUTH=LOGIN\r\nTAG OK done", "AUTHENTICATE PLAIN": "",
+			"AUTHENTICATE LOGIN": "+ VXNlcm5hbWU6", userSecret: "+ UGFzc3dvcmQ6", passwordSecret: "TAG OK done",
+		}, works},
+		"IMAP has only the command LOGIN": {"imap", script{
 			"CAPABILITY": "* CAPABILITY IMAP4rev1\r\nTAG OK done", "AUTHENTICATE PLAIN": "", `LOGIN "ann" "two words"`: "TAG OK done",
 		}, works},
 	} {

@@ -50,6 +50,9 @@ func loginPOP3(c *Conn, user, password string) error {
 	if slices.Contains(offered, "PLAIN") {
 		return c.converse("AUTH PLAIN", plain(user, password))
 	}
+	if slices.Contains(offered, "LOGIN") { // Dovecot then lists USER too, but refuses PASS
+		return c.converse("AUTH LOGIN", encode(user), encode(password))
+	}
 	if _, err := c.Ask("USER " + user); err != nil {
 		return err
 	}
@@ -63,6 +66,8 @@ func loginIMAP(c *Conn, user, password string) error {
 		return err
 	case slices.Contains(offered, "AUTH=PLAIN"):
 		return c.converse("AUTHENTICATE PLAIN", plain(user, password))
+	case slices.Contains(offered, "AUTH=LOGIN"):
+		return c.converse("AUTHENTICATE LOGIN", encode(user), encode(password))
 	case slices.Contains(offered, "LOGINDISABLED"):
 		return UnsupportedError("the server offers no login with a password")
 	}
