@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/mailserver/wrapped"
 )
 
 // guardsQueue is a driver that notes whether its last change might have left mail.
@@ -18,29 +19,39 @@ type guardsQueue struct {
 func (g *guardsQueue) AllowQueuedMail(allowed bool) { g.allowed.Store(allowed) }
 
 func (g *guardsQueue) Set(ctx context.Context, want daemon.Set) error {
-	g.mayHaveLeft.Store(g.allowed.Load())
+	g.mayHaveLeft.Store(g.allowed.Load() || wrapped.AllowsQueuedMail(ctx))
 	return g.Driver.Set(ctx, want)
 }
 
 func TestADriverMayLeaveMailOnlyWhileTheSetKeepsTheQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newFixture(t, "imap")
-		driver := &guardsQueue{Driver: r.cfg.Drivers["imap"]}
-		r.cfg.Drivers["imap"] = driver
-		m := r.net.member(t, "127.0.0.1:1")
-		r.start()
-		generation := uint64(0)
-		for _, keeps := range []bool{false, true, false} {
-			m.sendSet(set(generation+1, "imap", serving))
-			r.waitFor("imap serves", r.hasState("imap", isServing))
-			generation += 2
-			stop := set(generation)
-			stop.KeepQueue = keeps
-			m.sendSet(stop)
-			r.waitFor("imap is stopped", r.hasState("imap", isStopped))
-			if got := driver.mayHaveLeft.Load(); got != keeps {
-				t.Errorf("set %d: the driver may leave mail: %t, want %t", generation, got, keeps)
-			}
+	for name, wrap := range map[string]func(daemon.Driver) daemon.Driver{
+		"itself":       func(d daemon.Driver) daemon.Driver { return d },
+		"in a wrapper": func(d daemon.Driver) daemon.Driver { return struct{ daemon.Driver }{d} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { stopThreeTimes(t, wrap) })
+		})
+	}
+}
+
+// stopThreeTimes stops a daemon without, with and again without a kept queue.
+func stopThreeTimes(t *testing.T, wrap func(daemon.Driver) daemon.Driver) {
+	r := newFixture(t, "imap")
+	driver := &guardsQueue{Driver: r.cfg.Drivers["imap"]}
+	r.cfg.Drivers["imap"] = wrap(driver)
+	m := r.net.member(t, "127.0.0.1:1")
+	r.start()
+	generation := uint64(0)
+	for _, keeps := range []bool{false, true, false} {
+		m.sendSet(set(generation+1, "imap", serving))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		generation += 2
+		stop := set(generation)
+		stop.KeepQueue = keeps
+		m.sendSet(stop)
+		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
+		if got := driver.mayHaveLeft.Load(); got != keeps {
+			t.Errorf("set %d: the driver may leave mail: %t, want %t", generation, got, keeps)
 		}
-	})
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"roster/agent/internal/mailserver/wrapped"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -37,7 +38,8 @@ func (d *Driver) AllowQueuedMail(allowed bool) { d.mayLeaveMail.Store(allowed) }
 // although its queue was empty when the stop began. The daemon counts as crashed until
 // they are delivered.
 func (d *Driver) acceptedLate(ctx context.Context) uint32 {
-	if !d.hasLocalQueue() || !d.current().Want.Runs() || d.mayLeaveMail.Load() {
+	allowed := d.mayLeaveMail.Load() || wrapped.AllowsQueuedMail(ctx)
+	if allowed || !d.hasLocalQueue() || !d.current().Want.Runs() {
 		return 0
 	}
 	if n, err := d.control.Queued(ctx); err == nil && n != nil {

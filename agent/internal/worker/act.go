@@ -11,6 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/mailserver"
+	"roster/agent/internal/mailserver/wrapped"
 	"roster/internal/diagnosis"
 	"roster/proto/enum"
 	"roster/proto/pause"
@@ -100,9 +101,7 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		w.idle.Update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
 	}
 	w.retry.tried(want)
-	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {
-		guard.AllowQueuedMail(goal.KeepsQueue)
-	}
+	ctx = w.allowQueuedMail(ctx, goal.KeepsQueue)
 	var err error
 	w.watchers.WrapChange(func() { err = w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {
@@ -123,6 +122,17 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 			w.successor = after.PID
 		}
 	}
+}
+
+// allowQueuedMail tells the driver whether its next change may leave queued mail, and returns the context
+// for that change.
+func (w *Worker) allowQueuedMail(ctx context.Context, allowed bool) context.Context {
+	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {
+		guard.AllowQueuedMail(allowed)
+	} else if allowed {
+		return wrapped.AllowQueuedMail(ctx)
+	}
+	return ctx
 }
 
 // report reports the state of each service, with a probe if it needs one. It returns the pause
