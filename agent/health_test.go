@@ -18,6 +18,7 @@ import (
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/health/report"
 	"roster/agent/probe"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -153,7 +154,7 @@ func TestSessionsEndOnlyWhileANewCheckFails(t *testing.T) {
 		h.checks("imap", nil)
 		before := left()
 		h.stays("imap", 5*time.Second, sickRefusing)
-		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == report.WarnFlaps }) {
+		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == health.WarnFlaps }) {
 			t.Fatalf("%d of %d sessions are left; %v", left(), before, h.report("imap"))
 		}
 		h.checks("imap", check.ErrUnhealthy)

@@ -113,12 +113,14 @@ func (p Part) prefix() string {
 // onlyWarns reports whether the part came with an upgrade, and has not passed on this node.
 func (p Part) onlyWarns() bool { return p.Added && !p.Result.Passed }
 
-// State returns the worst state among the parts. Unless it is a failure, Began is that of the oldest result.
+// State returns the worst state among the parts. A failure is worse than a hold. Without either, Began is
+// that of the oldest result.
 func (c Checks) State(now time.Time) check.State {
 	if c.Missing != "" {
 		return check.State{Status: check.Fails, Err: fmt.Errorf("it needs daemon %s, which does not run", c.Missing), Began: now}
 	}
-	worst, oldest := check.State{}, now
+	var worst, held check.State
+	oldest := now
 	for _, p := range c.Parts {
 		s := p.State
 		if p.onlyWarns() || ValueOf(s) == health.NotApplicable {
@@ -133,7 +135,9 @@ func (c Checks) State(now time.Time) check.State {
 		if s.Err != nil {
 			s.Err = fmt.Errorf("%s%w", p.prefix(), s.Err)
 		}
-		if s.Status == check.Fails {
+		if s.Held {
+			held = s
+		} else if s.Status == check.Fails {
 			return s
 		}
 		if worst.Err == nil || health.WorseValue(ValueOf(s), ValueOf(worst)) {
@@ -143,6 +147,9 @@ func (c Checks) State(now time.Time) check.State {
 		if s.Began.Before(oldest) {
 			oldest = s.Began
 		}
+	}
+	if held.Held {
+		return held
 	}
 	worst.Began = oldest
 	return worst

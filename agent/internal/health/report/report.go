@@ -99,7 +99,7 @@ func addCheck(r *v1.ServiceReport, is check.State, awaits bool) {
 		decide.AddDetail(r, diagnosis.Plain("it answers, and waits for its first check"))
 	case is.Held:
 		text := diagnosis.Sprintf("check: %v; fix: find out why its store or its check keeps failing", is.Err)
-		r.CheckFailed, r.Notices = true, append(r.Notices, text.Warning(WarnFlaps))
+		r.CheckFailed, r.Notices = true, append(r.Notices, text.Warning(health.WarnFlaps))
 	case is.Err != nil:
 		decide.AddDetail(r, diagnosis.Sprintf("check: %s", textOf(is.Err)))
 		r.CheckFailed = is.Status == check.Fails

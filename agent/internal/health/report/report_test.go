@@ -85,3 +85,25 @@ func TestAReportHasTheFixOfACheckApartFromWhatTheDaemonSaid(t *testing.T) {
 		}
 	}
 }
+
+func TestAHoldDoesNotHideTheFailureOfAnotherPart(t *testing.T) {
+	failed := Result{Passed: true}.After(health.False, check.ErrUnhealthy, now)
+	var (
+		passes = Part{Name: "a", State: check.State{Status: check.Works, Began: now}, Result: Result{}.After(health.True, nil, now)}
+		held   = Part{Name: "b", State: check.State{Status: check.Fails, Held: true, Err: errors.New("held"), Began: now}, Result: failed}
+		fails  = Part{Name: "c", State: check.State{Status: check.Fails, Err: check.ErrUnhealthy, Began: now}, Result: failed}
+	)
+	for name, c := range map[string]struct {
+		parts    []Part
+		onlyHeld bool
+	}{
+		"the other passes":  {[]Part{held, passes}, true},
+		"a later one fails": {[]Part{held, fails}, false},
+		"the first fails":   {[]Part{fails, held}, false},
+	} {
+		r := Of(Facts{Probed: &v1.ServiceReport{State: serving}, Checks: Checks{Parts: c.parts}}, nil, now)
+		if !r.GetCheckFailed() || health.OnlyHeld(r) != c.onlyHeld {
+			t.Errorf("%s: %v", name, r)
+		}
+	}
+}

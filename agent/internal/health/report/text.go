@@ -13,13 +13,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// The codes of notices about checks.
-const (
-	// WarnFlaps says that a service waits, because its check failed again and again.
-	WarnFlaps = "CHECK_FLAPS"
-	// WarnSlow says that checks pass, but take long.
-	WarnSlow = "CHECK_SLOW"
-)
+// WarnSlow is the code of the notice that checks pass, but take long.
+const WarnSlow = "CHECK_SLOW"
 
 // Limits, in bytes.
 const (
