@@ -28,6 +28,8 @@ type campaign struct {
 	only []string
 	// failFast ends the run at the first fault that is not known.
 	failFast bool
+	// figuresFile gets the measure as JSON, unless it is empty.
+	figuresFile string
 
 	mu sync.Mutex
 	// seed is the next seed. left is how many schedules may still begin.
@@ -35,6 +37,7 @@ type campaign struct {
 	played               int
 	simulated, processor time.Duration
 	tally                judge.Tally
+	rows                 []seedFigures
 	met                  map[story.Pair]bool
 	faults               map[string]*finding
 	shown                time.Time
@@ -80,6 +83,7 @@ func (c *campaign) add(seed uint64, r result) {
 	c.played++
 	c.simulated, c.processor = c.simulated+r.Simulated, c.processor+r.Processor
 	c.tally.Add(r.Tally)
+	c.rows = append(c.rows, seedFiguresOf(seed, r))
 	for _, pair := range r.Met {
 		c.met[pair] = true
 	}
@@ -139,6 +143,12 @@ func (c *campaign) report(t *testing.T) {
 	}
 	must(table.Flush())
 	fmt.Fprintf(c.progress, "%s\n%s", &text, excuses(c.tally, slices.Sorted(maps.Keys(judge.Excuses))))
+	fmt.Fprintf(c.progress, "\n%s\n%s", losses(c.tally.Measure), worstSeeds(c.rows))
+	if c.figuresFile != "" {
+		if err := saveFigures(c.figuresFile, c.tally.Measure, c.rows); err != nil {
+			t.Error(err)
+		}
+	}
 	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && len(c.only) == 0 {
 		t.Errorf("these steps never overlapped: %v", never)
 	}

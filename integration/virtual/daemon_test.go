@@ -114,6 +114,15 @@ func (d *mailDaemon) checkFails() bool {
 
 func (d *mailDaemon) usable() bool { return d.listens() && !d.h.has(frozen) && !d.unfit() }
 
+// fit reports whether it works, or would once it is started and its gate is open.
+func (d *mailDaemon) fit() bool {
+	hostWorks := d.h.joined && !d.h.down && !d.stalls() && !d.lacksStore()
+	hasProcess := d.running && !d.mute
+	canStart := !d.suffers(exits) && !d.suffers(mute)
+	wouldHarm := d.isDovecot() && d.h.has(unguarded) || d.wants != judge.Serving && d.mayNotSend()
+	return hostWorks && (hasProcess || canStart) && !wouldHarm
+}
+
 // state returns what a new client finds.
 func (d *mailDaemon) state() judge.State {
 	open := d.usable()

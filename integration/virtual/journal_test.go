@@ -88,6 +88,7 @@ func (j *journal) inEffect(verb story.Verb) (end func()) {
 func (j *journal) result(zero time.Time) (r result) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.history.Began = zero
 	broken, tally := judge.Verdict(j.history)
 	r.Tally, r.Seen = tally, j.seenSince(zero)
 	for _, v := range append(broken, j.broken...) {

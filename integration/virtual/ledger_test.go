@@ -79,6 +79,7 @@ func demands(t *v1.Topology, hosts []story.Host) judge.Topology {
 	d := judge.Topology{
 		Floors: map[judge.Part]int{}, DrainTimeouts: map[string]time.Duration{},
 		DrainDelay: policy.GetDrainDelay().AsDuration(), ReplaceAfter: policy.GetReplaceAfter().AsDuration(),
+		SafeModeMax:   policy.GetSafeModeMax().AsDuration(),
 		SafeModeAbove: int(policy.GetSafeModeAbove().GetValue()),
 		Repair:        policy.GetRepair() != v1.Automation_AUTOMATION_AUTO,
 		Rebalance:     policy.GetRebalance() != v1.Automation_AUTOMATION_AUTO,

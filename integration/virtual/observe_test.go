@@ -15,7 +15,7 @@ import (
 
 const (
 	// tick is how often the world is observed, and each client makes an attempt.
-	tick        = time.Second
+	tick        = judge.Tick
 	statusEvery = 2 * time.Second
 )
 
@@ -57,6 +57,9 @@ func (w *world) observe() {
 func (w *world) pools() (all []judge.Pool) {
 	for _, p := range w.learnt.written.GetPools() {
 		pool := judge.Pool{Name: p.GetName(), Services: p.GetServices(), Shared: p.GetShared(), Size: int(p.GetCount()), Max: int(p.GetScale().GetMax())}
+		if stores := p.GetWhere()["store"].GetValues(); len(stores) == 1 {
+			pool.Store = stores[0]
+		}
 		for _, size := range w.state().PoolSizes() {
 			if size.GetPool() == pool.Name {
 				pool.Size, pool.Needed = int(size.GetSize()), (w.load+story.Target-1)/story.Target
@@ -120,6 +123,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Busy: slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn), Move: w.moveOf(n.GetQueueMove()),
 		FailsUnseen: h.has(failsUnseen) || h.brokenByWork(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
 	}
+	seen.LosesChecks, seen.Reserved = h.has(noResult("check")), slices.ContainsFunc(n.GetAssignments(), w.reserves)
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	w.observeOrders(&seen, h)
 	for _, d := range h.daemons {
@@ -143,6 +147,8 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		GivenUp: d.givenUp, Unguarded: d.greets() && d.unfit(),
 	}
+	i.Fit, i.CheckLies = d.fit(), d.checkFails() && !d.lacksStore()
+	i.StartTakes, i.StartsMute = d.starts, d.mute || d.suffers(mute) && !d.running
 	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()
 	if d.wants != judge.Serving {
 		return i
@@ -184,7 +190,12 @@ func (w *world) waitsForGroups(d *mailDaemon) bool {
 }
 
 func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
-	return a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING || slices.ContainsFunc(w.learnt.written.GetPools(), func(p *v1.Pool) bool {
+	return a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING || w.reserves(a)
+}
+
+// reserves reports whether the operator's file keeps the node of an assignment for its own pool.
+func (w *world) reserves(a *v1.Assignment) bool {
+	return slices.ContainsFunc(w.learnt.written.GetPools(), func(p *v1.Pool) bool {
 		return p.GetName() == a.GetPool() && p.StandIn != nil && !p.GetStandIn()
 	})
 }

@@ -169,6 +169,7 @@ func TestOneStory(t *testing.T) {
 	t.Log(path + "\n" + r.wholeTimeline())
 	t.Log("what a story can expect:\n" + r.sightings())
 	t.Log("\n" + excuses(r.Tally, slices.Sorted(maps.Keys(r.Tally.Excused))))
+	t.Log("\n" + losses(r.Tally.Measure))
 	known := knownFaults(t)
 	for _, v := range r.Broken {
 		if slices.Contains(known, v.Signature) {

@@ -29,6 +29,8 @@ const (
 
 func fenceFault(how string) fault { return fault("its fence: " + how) }
 
+var fenceFaults = []fault{fenceFault("exit"), fenceFault("hang"), fenceFault("late"), fenceFault("killed"), fenceFault("slow")}
+
 // observeUsers lets each user log in through each host that takes clients.
 func (w *world) observeUsers(look *judge.Observation) {
 	if w.story.Cluster.Users == "" {
@@ -38,10 +40,14 @@ func (w *world) observeUsers(look *judge.Observation) {
 		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })
 		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
 		for _, name := range mailUsers {
-			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0}
+			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0, Stops: map[string]judge.Stop{}}
 			for _, h := range doors {
-				if login, route := h.daemon("imap").login(name); login > u.Login {
+				login, route := h.daemon("imap").login(name)
+				if login > u.Login {
 					u.Login, u.Route = login, route
+				}
+				if login != judge.LoginWorks {
+					u.Stops[h.ID] = judge.Stop{Node: route[len(route)-1], Waits: login == judge.LoginWaits}
 				}
 			}
 			for _, h := range hosts {
@@ -206,6 +212,7 @@ func (h *host) dovecot() (is judge.Dovecot) {
 	d := h.daemon("imap")
 	return judge.Dovecot{
 		Grouped: usergroup.On(d.grouping), Answers: d.greetsPeers(), Unguarded: d.unfit() && (d.accepts() || h.has(unguarded) && d.greetsPeers()) && h.agent != nil && !h.observes,
-		Fenced: slices.ContainsFunc(h.fencedBy, func(by *host) bool { return !by.has(frozen) }),
+		HasFence: h.w.story.Cluster.Users == "fence" && !h.has(fenceFaults...),
+		Fenced:   slices.ContainsFunc(h.fencedBy, func(by *host) bool { return !by.has(frozen) }),
 	}
 }

@@ -94,7 +94,8 @@ func TestOnlyKnownStoriesNameFaults(t *testing.T) {
 }
 
 // Without variables, this plays the seeds 1 to 50. ROSTER_SIMULATION_TIME plays new seeds for that
-// time. ROSTER_SEED is the first seed, and ROSTER_SCHEDULES the number of schedules.
+// time. ROSTER_SEED is the first seed, and ROSTER_SCHEDULES the number of schedules. ROSTER_FIGURES names a
+// file for the measure.
 func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 	skipIfShort(t)
 	c := newCampaign(t)
@@ -120,6 +121,7 @@ func newCampaign(t *testing.T) *campaign {
 	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
 	c.failFast = flag.Lookup("test.failfast").Value.String() == "true"
 	c.only = strings.Fields(os.Getenv("ROSTER_ONLY"))
+	c.figuresFile = os.Getenv("ROSTER_FIGURES")
 	first, count := uint64(1), uint64(fixedSchedules)
 	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
 		var err error

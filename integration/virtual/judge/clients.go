@@ -21,6 +21,7 @@ type clientOn struct {
 
 func (c *checker) clients() {
 	for _, a := range c.look.Attempts {
+		c.avoidable(a)
 		c.planned(a)
 		c.flapping(a)
 		if len(a.Targets) == 0 {

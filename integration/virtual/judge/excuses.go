@@ -20,6 +20,18 @@ const (
 	Figures     Excuse = "figures"
 	Rounds      Excuse = "rounds"
 
+	DownAfter   Excuse = "down-after"
+	Starting    Excuse = "starting"
+	BrokenSpare Excuse = "broken-spare"
+	MuteStart   Excuse = "mute-start"
+	Handover    Excuse = "handover"
+
+	MostFail    Excuse = "most-fail"
+	WrongCheck  Excuse = "wrong-check"
+	UnknownLoad Excuse = "unknown-load"
+	OpenMailbox Excuse = "open-mailbox"
+	SafeModeMax Excuse = "safe-mode-max"
+
 	FewWork    Excuse = "few-work"
 	Doubt      Excuse = "doubt"
 	Unheard    Excuse = "unheard"
@@ -43,7 +55,6 @@ const (
 	NewFloor       Excuse = "new-floor"
 	LeftPlace      Excuse = "left-place"
 
-	Starting    Excuse = "starting"
 	FailedCheck Excuse = "failed-check"
 	FailedStart Excuse = "failed-start"
 	Backoff     Excuse = "backoff"
@@ -71,18 +82,30 @@ var Excuses = map[Excuse]struct {
 	Figures:     {31 * time.Second, "from a change of the load, and while figures are wrong or missing"},
 	Rounds:      {35 * time.Second, "from a fault that no check sees, and while no verifier can report: two rounds"},
 
+	// A repair needs time.
+	DownAfter:   {10 * time.Second, "from the time to notice: the policy's wait before a repair"},
+	Starting:    {arrives, "from the moment when a daemon that was started can answer"},
+	BrokenSpare: {10 * time.Second, "from the time to notice that a start has failed; once for each node and fault"},
+	MuteStart:   {65 * time.Second, "from a start that never answers, and may only be slow; once for each node and fault"},
+	Handover:    {20 * time.Second, "from the time to start: a fence, and new routes on all hosts"},
+
 	// Roster cannot know better, or cannot do better.
-	FewWork:    {arrives, "while no other node works; for a sick node, fewer than half"},
-	Doubt:      {arrives, "while a working node reaches no member, has an expired certificate, or fails its check"},
-	Unheard:    {arrives, "while an agent gets no word from the members"},
-	NoResult:   {arrives, "while the commands of a host end without a result"},
-	InSafeMode: {arrives, "while safe mode lasts; its beginning and its end are judged"},
-	LostPlace:  {arrives, "while the lost nodes are a whole zone or region"},
-	FaultyHost: {15 * time.Second, "while a host that is needed has a fault"},
-	WrongClock: {10 * time.Minute, "while a member's clock is wrong"},
-	SecondCopy: {0, "one copy, if a fault ends a daemon before a message is confirmed"},
+	MostFail:    {0, "while most nodes that are up fail their checks, and too few others could start"},
+	WrongCheck:  {0, "while the check of a node that works fails too, or its certificate has expired"},
+	UnknownLoad: {0, "while nodes are overloaded, although their pool has its size"},
+	OpenMailbox: {0, "while a host may have mailboxes open, and no fence can or may end that"},
+	FewWork:     {arrives, "while no other node works; for a sick node, fewer than half"},
+	Doubt:       {arrives, "while a working node reaches no member, has an expired certificate, or fails its check"},
+	Unheard:     {arrives, "while an agent gets no word from the members"},
+	NoResult:    {arrives, "while the commands of a host end without a result"},
+	InSafeMode:  {arrives, "while safe mode lasts; its beginning and its end are judged"},
+	LostPlace:   {arrives, "while the lost nodes are a whole zone or region"},
+	FaultyHost:  {15 * time.Second, "while a host that is needed has a fault"},
+	WrongClock:  {10 * time.Minute, "while a member's clock is wrong"},
+	SecondCopy:  {0, "one copy, if a fault ends a daemon before a message is confirmed"},
 
 	// The operator has chosen it.
+	SafeModeMax:    {0, "while safe mode has lasted less than safe_mode_max"},
 	AcceptedOutage: {slowestPath, "while --allow-stop, `floor: 0` or a topology gives a service up"},
 	Forced:         {arrives, "while the hosts with that mail or those users were all removed with --force"},
 	KeptMail:       {4 * time.Second, "while `--queue keep` covers the host, or its agent cannot learn that this has ended"},
@@ -97,7 +120,6 @@ var Excuses = map[Excuse]struct {
 	LeftPlace:      {0, "when a service leaves a place, for a floor with `per`"},
 
 	// A broken floor waits. Status must not be fine meanwhile.
-	Starting:    {65 * time.Second, "from the start of the service on another node"},
 	FailedCheck: {65 * time.Second, "from a failed check, since the whole store may be lost"},
 	FailedStart: {arrives, "while a start of the service has never worked"},
 	Backoff:     {time.Hour, "from a failure of the service on the spare, until it works there"},

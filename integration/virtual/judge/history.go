@@ -11,6 +11,8 @@ import "time"
 // History has everything that happened, in any order.
 type History struct {
 	Heartbeat time.Duration
+	// Began is when the steps began. The measure counts from then on.
+	Began time.Time
 	// LocalDisks is true if the users of each host have no other one.
 	LocalDisks bool
 	// Stores are the stores that have users.
@@ -52,7 +54,7 @@ const (
 	// Stops means that a service stops answering because its agent drained or stopped
 	// it.
 	Stops
-	// Cut means that an agent ended a session of a service that works.
+	// Cut means that an agent ended sessions of a service that works.
 	Cut
 	// Deafened means that an outage takes the subscription of a Node.
 	Deafened
@@ -109,6 +111,8 @@ type Fact struct {
 	StandIns []string
 	// Closed and WrongCheck describe a service whose sessions are cut.
 	Closed, WrongCheck bool
+	// Sessions is their number.
+	Sessions int
 }
 
 // Order is a kind of order, by the moves that it approves.

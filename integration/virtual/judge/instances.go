@@ -88,6 +88,7 @@ func (c *checker) committed(sets []Fact) {
 	}
 	for _, f := range sets {
 		c.consent(f)
+		c.countMoves(f)
 		for service := range c.wants[f.Node] {
 			c.instance(f.Node, service).stopping = true
 		}

@@ -51,13 +51,15 @@ type Tally struct {
 	Cases map[Rule]int
 	// Excused counts the seconds in which each excuse was needed.
 	Excused map[Excuse]int
+	Measure Measure
 }
 
 // NewTally returns an empty tally.
-func NewTally() Tally { return Tally{map[Rule]int{}, map[Excuse]int{}} }
+func NewTally() Tally { return Tally{Cases: map[Rule]int{}, Excused: map[Excuse]int{}} }
 
 // Add adds the counts of another history.
-func (t Tally) Add(other Tally) {
+func (t *Tally) Add(other Tally) {
+	t.Measure.Add(other.Measure)
 	for rule, count := range other.Cases {
 		t.Cases[rule] += count
 	}
@@ -124,6 +126,7 @@ type checker struct {
 
 	excuseState
 	faultState
+	remedyState
 	floorState
 	setState
 	mailState
@@ -142,6 +145,7 @@ func newChecker(h History) *checker {
 		h: h, tally: NewTally(), look: &Observation{}, before: &Observation{}, emptied: map[string]bool{}, troubledAt: times(),
 		excuseState: excuseState{lastHeld: map[situation]time.Time{}, lastUsed: map[Excuse]time.Time{}},
 		faultState:  faultState{faultAt: times(), showsAt: times(), heardAt: times()},
+		remedyState: remedyState{tries: map[Start]try{}, lastSeenWorking: map[Start]bool{}},
 		floorState: floorState{
 			instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[Part]int{},
 			taken: times(), added: times(), removed: times(),
@@ -207,6 +211,7 @@ func (c *checker) applyFact(f Fact) {
 func (c *checker) looked(look *Observation) {
 	c.before, c.look, c.nextPeriods = c.look, look, map[any]time.Time{}
 	c.noteFaults()
+	c.noteRemedies()
 	c.incidents()
 	c.noteEmptiedStores()
 	c.floors()
@@ -245,6 +250,13 @@ func (c *checker) lasted(key any) time.Duration { return c.now.Sub(c.since(key))
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
 		return a
 	}
 	return b

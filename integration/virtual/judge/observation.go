@@ -2,6 +2,9 @@ package judge
 
 import "time"
 
+// Tick is the time between two observations.
+const Tick = time.Second
+
 // Observation is an observation of the cluster at one moment.
 type Observation struct {
 	Users    []User
@@ -18,6 +21,8 @@ type Observation struct {
 	Epoch uint64
 	// Verified is true while a verifier runs.
 	Verified bool
+	// Load is that of imap on each store. If it is 0, one node can carry all clients.
+	Load int
 
 	// The fields below are decisions of Roster. The rules judge them.
 
@@ -53,6 +58,10 @@ type Host struct {
 	Reconnects bool
 	// Faulty is true while it has a fault. LosesResults is true if its commands end without a result.
 	Faulty, LosesResults bool
+	// LosesChecks is true if those commands are its checks.
+	LosesChecks bool
+	// Capacity is the load that it can carry.
+	Capacity int
 	// FailsUnseen is true if its users fail, although its checks pass. BrokenByWork is true if the command
 	// of a maintenance has caused that. BansBalancer is true if it refuses a balancer that reports.
 	FailsUnseen, BrokenByWork, BansBalancer bool
@@ -70,6 +79,8 @@ type Host struct {
 
 	Observes, Cordoned, Removed bool
 	Drain                       Drainer
+	// Reserved is true if it is in a pool with `stand_in: false`.
+	Reserved bool
 	// Deadline is the shortest time that the operator has given one of its drains, or 0.
 	Deadline time.Duration
 	// Outage is true while it is away, if the operator has accepted that its users have no other node.
@@ -120,6 +131,13 @@ type Instance struct {
 	State State
 	// Store is empty for a service that needs none.
 	Store string
+	// Fit is true if it works, or would once it is started and its gate is open.
+	Fit bool
+	// StartTakes is how long its daemon needs to start. StartsMute is true if a new one never answers.
+	StartTakes time.Duration
+	StartsMute bool
+	// CheckLies is true while each of its checks fails, although its users can work.
+	CheckLies bool
 	// Wants and Pool are from its newest set.
 	Wants Want
 	Pool  string
@@ -220,6 +238,8 @@ type Attempt struct {
 type Pool struct {
 	Name     string
 	Services []string
+	// Store is the one that its `where` names, or empty.
+	Store string
 	// Shared is true if its nodes may be in other pools too.
 	Shared bool
 	// Size is its count, or the size in force with `scale`. Otherwise it is 0.

@@ -65,7 +65,7 @@ func (c *checker) repairWaits(part Part, assigned []string) []ground {
 		h := c.look.Hosts[node]
 		i := h.Services[part.Service]
 		grounds = append(grounds,
-			ground{Starting, i.Starts},
+			ground{MuteStart, i.Starts},
 			ground{FailedCheck, i.CheckFails},
 			c.while(FailedStart, part, i.State == NeverWorked),
 			c.while(NoResult, part, h.LosesResults),

@@ -14,6 +14,7 @@ type Topology struct {
 	Floors                   map[Part]int
 	DrainTimeouts            map[string]time.Duration
 	DrainDelay, ReplaceAfter time.Duration
+	SafeModeMax              time.Duration
 	// SafeModeAbove is in percent.
 	SafeModeAbove     int
 	Repair, Rebalance Automation

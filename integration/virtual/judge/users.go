@@ -19,6 +19,14 @@ type User struct {
 	Route []string
 	// NoHost is true if no host takes clients, so that no login was tried.
 	NoHost bool
+	// Stops has the logins that do not work, by the host at which they enter.
+	Stops map[string]Stop
+}
+
+// Stop is the end of a login that does not work. Node is the last one of its route.
+type Stop struct {
+	Node  string
+	Waits bool
 }
 
 // Opening is a host that has a mailbox open. Alone is false if it let the user in with the groups off.
@@ -46,6 +54,8 @@ type Dovecot struct {
 	Unguarded bool
 	// Fenced is true while a command is about to power its host off.
 	Fenced bool
+	// HasFence is true if there is such a command, and it would work.
+	HasFence bool
 }
 
 type userState struct {
@@ -77,18 +87,23 @@ func (c *checker) users() {
 	c.replaced = nil
 }
 
+// waits is the condition that a login of a user waits.
+type waits account
+
+// timesOut reports whether a login that waits has reached the end of that time.
+func (c *checker) timesOut(u User) bool {
+	return u.Login != LoginWaits || c.lasted(waits{u.Store, u.Name}) > loginsWait
+}
+
 // login judges a login that fails. An outage is judged when it begins, and ends with a login that works.
 func (c *checker) login(u User) {
-	type (
-		waits   account
-		offline account
-	)
+	type offline account
 	key := account{u.Store, u.Name}
 	if u.Login == LoginWorks && len(u.Open) == 1 {
 		c.owners[key] = u.Open[0].Node
 	}
 	_, wasOffline := c.periods[offline(key)]
-	timesOut := u.Login == LoginWaits && c.lasted(waits(key)) > loginsWait
+	timesOut := u.Login == LoginWaits && c.timesOut(u)
 	fails := u.Login == LoginFails || timesOut
 	if fails || u.NoHost || wasOffline && u.Login == LoginWaits {
 		c.since(offline(key))

@@ -72,6 +72,7 @@ func (c *checker) keepsQuorum(node string) {
 // cut judges the end of sessions whose service works.
 func (c *checker) cut(f Fact) {
 	c.tally.Cases[RuleWork]++
+	c.tally.Measure.CutSessions += f.Sessions
 	h, s := c.look.Hosts[f.Node], c.instance(f.Node, f.Service)
 	doubt := c.given(Doubt, f.WrongCheck)
 	if !f.Closed && !s.stopping {
