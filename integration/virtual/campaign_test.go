@@ -19,6 +19,7 @@ import (
 // campaign chooses the seeds of one run of many schedules, and adds up their results. It is safe for
 // concurrent use.
 type campaign struct {
+	family
 	known []string
 	began time.Time
 	// lasts is 0 for a run with a fixed number of seeds.
@@ -92,7 +93,7 @@ func (c *campaign) add(seed uint64, r result) {
 		if f.count++; f.count == 1 && !slices.Contains(c.known, v.Signature) {
 			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n", seed, v.Signature, v.Text)
 			if c.lasts > 0 {
-				fmt.Fprintln(c.progress, saveFound(story.Draw(seed), v.Signature))
+				fmt.Fprintln(c.progress, saveFound(c.draw(seed), v.Signature))
 			}
 			if c.failFast {
 				c.left = 0
@@ -109,6 +110,8 @@ func (c *campaign) add(seed uint64, r result) {
 func (c *campaign) summary() string {
 	return fmt.Sprintf("%d schedules, %s simulated, %d of %d pairs of steps met", c.played, c.simulated.Round(time.Minute), len(c.met), len(pairs))
 }
+
+func (c *campaign) mustCoverAll() bool { return c.coversAll && c.played >= longRun }
 
 // unknown returns the faults that no known story shows.
 func (c *campaign) unknown() (all []*finding) {
@@ -132,7 +135,7 @@ func (c *campaign) report(t *testing.T) {
 	fmt.Fprintln(table, "RULE\tCASES JUDGED")
 	for _, rule := range judge.Rules {
 		fmt.Fprintf(table, "%s\t%d\n", rule, c.tally.Cases[rule])
-		if c.tally.Cases[rule] == 0 && c.played >= longRun {
+		if c.tally.Cases[rule] == 0 && c.mustCoverAll() {
 			t.Errorf("rule %s had no case to judge", rule)
 		}
 	}
@@ -149,7 +152,7 @@ func (c *campaign) report(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && len(c.only) == 0 {
+	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.mustCoverAll() && len(c.only) == 0 {
 		t.Errorf("these steps never overlapped: %v", never)
 	}
 }
@@ -175,8 +178,8 @@ const mostSkipped = 100_000
 // first plays the seeds that aim at pairs of steps that have not met.
 func (c *campaign) skips(seed uint64) bool {
 	if len(c.only) == 0 {
-		return c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(seed)]
+		return c.coversAll && c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(seed)]
 	}
-	text := string(story.Draw(seed).Format())
+	text := string(c.draw(seed).Format())
 	return slices.ContainsFunc(c.only, func(word string) bool { return !strings.Contains(text, word) })
 }

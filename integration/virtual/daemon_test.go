@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,6 +87,7 @@ type mailDaemon struct {
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
 	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
+	starts = cmp.Or(h.Start, starts)
 	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}, lacked: map[fault]bool{}, processes: map[string]*mailProcess{}}
 }
 
@@ -109,7 +111,7 @@ func (d *mailDaemon) greets() bool { return d.listens() && !d.stalls() }
 func (d *mailDaemon) lacksStore() bool { return d.store() != "" && d.h.has(storeLost, storeHung) }
 
 func (d *mailDaemon) checkFails() bool {
-	return d.lacksStore() || d.store() != "" && d.h.has(wrongCheck)
+	return d.lacksStore() || d.store() != "" && d.h.has(wrongCheck, overloaded)
 }
 
 func (d *mailDaemon) usable() bool { return d.listens() && !d.h.has(frozen) && !d.unfit() }

@@ -51,20 +51,6 @@ func (w *world) flapStore(s story.Step) {
 	}
 }
 
-// usualLoad is the total load without a step. The smallest pool with `scale` carries it.
-const usualLoad = story.Target * 3 / 2
-
-func (w *world) raiseLoad(s story.Step) {
-	total := int(s.Options.Number("total"))
-	w.locked(func() { w.load = total })
-	w.lasts(s)
-	w.locked(func() {
-		if w.load == total {
-			w.load = usualLoad
-		}
-	})
-}
-
 // claim restarts an agent with an odd config, and later with its usual one.
 func (w *world) claim(s story.Step) {
 	set := func(claim string) {

@@ -188,7 +188,7 @@ func (h *host) config(life context.Context) agent.Config {
 	w := h.w
 	cfg := agent.Config{
 		Node: h.ID, Dir: filepath.Join(w.dir, fmt.Sprint(h.ID, "-", h.disks)), Members: w.addresses(), Version: "virtual",
-		Claims:   &v1.NodeClaims{Region: h.Region, Zone: h.Zone, Labels: map[string]string{"store": h.Store}},
+		Claims:   &v1.NodeClaims{Region: h.Region, Zone: h.Zone, Capacity: h.Capacity, Labels: map[string]string{"store": h.Store}},
 		Balancer: &filev1.BalancerConfig{Listen: h.wire.Address(balancerPort), Allow: []string{"127.0.0.0/8"}},
 		Logger:   slog.New(slog.DiscardHandler), Drivers: map[string]daemon.Driver{}, ProbeInterval: checkInterval,
 		Probe: func(ctx context.Context, e *v1.Endpoint) error { return h.daemon(e.GetService()).probe(ctx) },

@@ -48,6 +48,7 @@ func (w *world) observe() {
 		w.observeHost(look, h)
 	}
 	w.attempts(look)
+	w.strain(look)
 	w.observeUsers(look)
 	w.learnt.look = look
 	w.log.shows("world", w.sightsOf(look))
@@ -115,7 +116,7 @@ func (w *world) heard(h *host) bool {
 func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
-		Store: h.Store, Region: h.Region, Zone: h.Zone, Claim: h.claim, Dovecot: h.dovecot(), Services: map[string]judge.Instance{},
+		Store: h.Store, Region: h.Region, Zone: h.Zone, Capacity: h.capacity(), Claim: h.claim, Dovecot: h.dovecot(), Services: map[string]judge.Instance{},
 		Joined: h.joined, AgentRuns: h.agent != nil && !h.has(frozen), AgentStarted: h.agentStarted,
 		Heard: w.heard(h), Reconnects: h.reconnects(), Silent: h.has(poweredOff, frozen, cutOff(story.Both), cutOff(story.Out)),
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),

@@ -24,8 +24,21 @@ import (
 	"roster/integration/virtual/judge"
 )
 
-// fixedSchedules is how many schedules run without ROSTER_SIMULATION_TIME.
-const fixedSchedules = 50
+// family is a way to draw stories from seeds.
+type family struct {
+	// test is the word that chooses its test.
+	test string
+	draw func(seed uint64) story.Story
+	// fixed is how many schedules run without ROSTER_SIMULATION_TIME.
+	fixed uint64
+	// coversAll is true if a long search must reach each rule and each pair of steps.
+	coversAll bool
+}
+
+var (
+	shortSchedules = family{test: "Random", draw: story.Draw, fixed: 50, coversAll: true}
+	longSchedules  = family{test: "LongSchedules", draw: story.DrawLong, fixed: 30}
+)
 
 func skipIfShort(t *testing.T) {
 	if testing.Short() {
@@ -93,18 +106,27 @@ func TestOnlyKnownStoriesNameFaults(t *testing.T) {
 	}
 }
 
-// Without variables, this plays the seeds 1 to 50. ROSTER_SIMULATION_TIME plays new seeds for that
+func TestRandomSchedulesKeepEveryPromise(t *testing.T) { playSchedules(t, shortSchedules) }
+
+func TestLongSchedulesKeepEveryPromise(t *testing.T) {
+	if os.Getenv("ROSTER_SCHEDULES") == "" && os.Getenv("ROSTER_SIMULATION_TIME") == "" {
+		t.Skip("the long schedules are not in the gate yet: set ROSTER_SCHEDULES")
+	}
+	playSchedules(t, longSchedules)
+}
+
+// playSchedules plays the fixed seeds of a family. ROSTER_SIMULATION_TIME plays new seeds for that
 // time. ROSTER_SEED is the first seed, and ROSTER_SCHEDULES the number of schedules. ROSTER_FIGURES names a
 // file for the measure.
-func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
+func playSchedules(t *testing.T, f family) {
 	skipIfShort(t)
-	c := newCampaign(t)
+	c := newCampaign(t, f)
 	dir, single := scratch(t), c.left == 1
 	var players sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		players.Go(func() {
 			for seed, more := c.next(); more; seed, more = c.next() {
-				s := story.Draw(seed)
+				s := c.draw(seed)
 				r := mustPlay(t, s, dir)
 				if c.add(seed, r); single {
 					t.Logf("\n%s\n%s", s.Format(), r.wholeTimeline())
@@ -117,12 +139,12 @@ func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 	reportUnknown(t, c, dir)
 }
 
-func newCampaign(t *testing.T) *campaign {
-	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
+func newCampaign(t *testing.T, f family) *campaign {
+	c := &campaign{family: f, known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
 	c.failFast = flag.Lookup("test.failfast").Value.String() == "true"
 	c.only = strings.Fields(os.Getenv("ROSTER_ONLY"))
 	c.figuresFile = os.Getenv("ROSTER_FIGURES")
-	first, count := uint64(1), uint64(fixedSchedules)
+	first, count := uint64(1), f.fixed
 	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
 		var err error
 		if c.lasts, err = time.ParseDuration(text); err != nil || c.lasts <= 0 {
@@ -161,13 +183,13 @@ func reportUnknown(t *testing.T, c *campaign, dir string) {
 	for i, f := range c.unknown() {
 		if c.lasts == 0 {
 			v, _ := f.result.find(f.signature)
-			t.Errorf("seed %d breaks %s:\n%sTo play it:\n  ROSTER_SEED=%[1]d ROSTER_SCHEDULES=1 scripts/simulate.sh -v -run Random", f.seed, f.signature, f.result.timeline(v.At, shownLines))
+			t.Errorf("seed %d breaks %s:\n%sTo play it:\n  ROSTER_SEED=%[1]d ROSTER_SCHEDULES=1 scripts/simulate.sh -v -run %[4]s", f.seed, f.signature, f.result.timeline(v.At, shownLines), c.test)
 			continue
 		}
 		shrinking.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			s, r := story.Draw(f.seed), f.result
+			s, r := c.draw(f.seed), f.result
 			if uint64(i) < number(t, "ROSTER_SHRINK", mostShrunk) {
 				fmt.Fprintf(c.progress, "shrinking the %d steps of seed %d, which breaks %s\n", len(s.Steps), f.seed, f.signature)
 				first, _ := r.find(f.signature)

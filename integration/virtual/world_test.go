@@ -90,7 +90,7 @@ func newWorld(s story.Story, dir string) *world {
 		w.hosts = append(w.hosts, newHost(w, h))
 	}
 	w.delayLinks()
-	w.api, w.colleagueAPI, w.load = w.client(w.outside), w.client(w.colleague), usualLoad
+	w.api, w.colleagueAPI, w.load = w.client(w.outside), w.client(w.colleague), w.usualLoad()
 	return w
 }
 

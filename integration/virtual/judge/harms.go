@@ -1,5 +1,7 @@
 package judge
 
+import "slices"
+
 // This file finds which clients fail, and where. It uses the weights that they really get.
 
 // negligible is a share that only rounding has left.
@@ -26,8 +28,23 @@ const (
 	overloaded
 )
 
-// Share returns the share of the clients that a path sends to a node.
-func (a Attempt) Share(node string) float64 {
+// ShareOf returns the share of the clients of a service and store that a node gets, as the mean of all paths.
+func (o *Observation) ShareOf(node, service string) float64 {
+	sum, paths := 0.0, 0
+	for _, a := range o.Attempts {
+		if a.Service == service && a.Region == "" && o.Hosts[node].serves(a.Client) {
+			sum += a.share(node)
+			paths++
+		}
+	}
+	return sum / float64(max(1, paths))
+}
+
+// share returns the share of the clients that a path sends to a node.
+func (a Attempt) share(node string) float64 {
+	if !slices.Contains(a.Targets, node) {
+		return 0
+	}
 	sum := 0
 	for _, target := range a.Targets {
 		sum += a.weight(target)
@@ -44,7 +61,7 @@ func (c *checker) harms(a Attempt) (all []harm) {
 	}
 	surplus, logins := 0.0, map[string]float64{}
 	for _, node := range a.Targets {
-		share := a.Share(node)
+		share := a.share(node)
 		switch {
 		case c.passesLoginsOn(a.Client, node):
 			c.addFailedLogins(logins, a.Store, node, share)

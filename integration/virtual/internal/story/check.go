@@ -43,6 +43,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Users != "" && !slices.Contains(s.Cluster.Services, "imap") {
 		return errors.New("`users` needs imap; fix: add it to the line `cluster`")
 	}
+	if s.Cluster.Load != 0 && (s.Cluster.Users != "" || !slices.Contains(s.Cluster.Services, "imap")) {
+		return errors.New("only imap without `users` has a load; fix: remove `load`")
+	}
 	if s.Cluster.Users != "" && s.Cluster.Combined {
 		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
 	}
@@ -154,11 +157,11 @@ func (s *Story) expected(key, value string) string {
 		"idle-check": {"yes"}, "watchdog": watchdogs, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
 	}
 	switch key {
-	case "for", "after", "by", "bake", "deadline", "takes", "latency", "from", "until":
+	case "for", "after", "by", "bake", "deadline", "takes", "latency", "start", "from", "until":
 		if _, err := time.ParseDuration(value); err != nil {
 			return "a duration such as 20s"
 		}
-	case "seed", "schema", "round-trip", "max", "total":
+	case "seed", "schema", "round-trip", "max", "total", "load", "capacity":
 		if _, err := strconv.ParseUint(value, 10, 64); err != nil {
 			return "a whole number"
 		}

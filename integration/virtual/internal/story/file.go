@@ -29,10 +29,13 @@ func (s Story) Format() []byte {
 	fmt.Fprintln(&text, join("cluster", c.Services, Options{
 		"seed": number(c.Seed), "schema": number(c.Schema), "round-trip": number(c.RoundTrip), "writes": yes(c.Writes), "patient": yes(c.Patient),
 		"local": yes(c.Local), "users": c.Users, "latency": duration(c.Latency), "combined": yes(c.Combined), "idle-check": yes(c.IdleCheck),
-		"outside": yes(c.Outside), "watchdog": c.Watchdog,
+		"outside": yes(c.Outside), "watchdog": c.Watchdog, "load": number(c.Load),
 	}))
 	for _, h := range s.Hosts {
-		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{"region": h.Region, "zone": h.Zone, "store": h.Store, "member": h.Member, "late": yes(h.Late)}))
+		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{
+			"region": h.Region, "zone": h.Zone, "store": h.Store, "member": h.Member, "late": yes(h.Late),
+			"capacity": number(h.Capacity), "start": duration(h.Start),
+		}))
 	}
 	for _, step := range s.Steps {
 		fmt.Fprintln(&text, step.At, step)
@@ -126,15 +129,18 @@ func (s *Story) parseLine(line string) error {
 			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
 			Writes: o["writes"] != "", Patient: o["patient"] != "", Local: o["local"] != "", Users: o["users"],
 			Latency: o.Duration("latency"), Combined: o["combined"] != "", IdleCheck: o["idle-check"] != "", Outside: o["outside"] != "",
-			Watchdog: o["watchdog"],
+			Watchdog: o["watchdog"], Load: uint32(o.Number("load")),
 		}
-		keys := []string{"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog"}
+		keys := []string{"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog", "load"}
 		return errors.Join(checkServices(words[1:]), s.check(o, keys...))
 	case words[0] == "host" && slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.ID == words[1] }):
 		return fmt.Errorf("there is a host %s already; fix: give each host its own id", words[1])
 	case words[0] == "host":
-		s.Hosts = append(s.Hosts, Host{ID: words[1], Region: o["region"], Zone: o["zone"], Store: cmp.Or(o["store"], "a"), Member: o["member"], Late: o["late"] != ""})
-		return s.check(o, "region", "zone", "store", "member", "late")
+		s.Hosts = append(s.Hosts, Host{
+			ID: words[1], Region: o["region"], Zone: o["zone"], Store: cmp.Or(o["store"], "a"), Member: o["member"], Late: o["late"] != "",
+			Capacity: uint32(o.Number("capacity")), Start: o.Duration("start"),
+		})
+		return s.check(o, "region", "zone", "store", "member", "late", "capacity", "start")
 	}
 	return s.parseStep(words, o)
 }

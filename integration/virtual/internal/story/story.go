@@ -37,6 +37,8 @@ type Cluster struct {
 	RoundTrip uint32
 	// Latency is the time of a packet between two members. That of a host is up to three times as long.
 	Latency time.Duration
+	// Load is that of imap on each store, in the unit of a host's capacity. 0 means that one host can carry it.
+	Load uint32
 	// Combined means that one process has all services with a store and a port.
 	Combined bool
 	// Writes adds a client that writes each second, and checks that no write is lost or doubled.
@@ -62,6 +64,10 @@ type Host struct {
 	Member string
 	// Late means that the host has no agent until a step lets it join.
 	Late bool
+	// Capacity is the load that it can carry. 0 means Target.
+	Capacity uint32
+	// Start is how long its daemons take to start. 0 means that the seed decides.
+	Start time.Duration
 }
 
 // Topology is a topology file.

@@ -9,9 +9,15 @@ import (
 )
 
 func TestASeedRepeatsItsStoryAndAFileKeepsIt(t *testing.T) {
+	for name, draw := range map[string]func(uint64) Story{"short": Draw, "long": DrawLong} {
+		t.Run(name, func(t *testing.T) { repeatsAndKeeps(t, draw) })
+	}
+}
+
+func repeatsAndKeeps(t *testing.T, draw func(uint64) Story) {
 	for seed := range uint64(500) {
-		file := Draw(seed).Format()
-		if again := Draw(seed).Format(); !bytes.Equal(file, again) {
+		file := draw(seed).Format()
+		if again := draw(seed).Format(); !bytes.Equal(file, again) {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, file, again)
 		}
 		read, err := Parse("drawn", file)
