@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -12,12 +13,18 @@ import (
 // The DNS zone follows from this file, and members of two releases must compute the same zone. So a
 // change of Refuses needs a schema.
 
-// halfReady reports whether at least half of the peers are ready. With fewer, sick nodes take clients,
-// so that a wrong check or an overload never closes every node.
-func (t tally) halfReady() bool { return t.ready > 0 && t.ready >= t.lost }
+// halfReady reports whether at least half of the peers that listen are ready. With fewer, sick nodes take
+// clients, so that a wrong check or an overload never closes every node. A peer that is gone says nothing
+// about a check.
+func (p Peers) halfReady(t tally) bool {
+	if p.goneCount {
+		return t.ready > 0 && t.ready >= t.lost
+	}
+	return t.ready > 0 && t.ready >= t.lostSick
+}
 
 // HalfReady reports whether at least half of the peers of a service on a node are ready.
-func (p Peers) HalfReady(n *v1.Node, service string) bool { return p.of(n, service).halfReady() }
+func (p Peers) HalfReady(n *v1.Node, service string) bool { return p.halfReady(p.of(n, service)) }
 
 // AnyReady reports whether a peer of a service on a node is ready.
 func (p Peers) AnyReady(n *v1.Node, service string) bool { return p.of(n, service).ready > 0 }
@@ -26,6 +33,22 @@ func (p Peers) AnyReady(n *v1.Node, service string) bool { return p.of(n, servic
 func (p Peers) AnyListens(n *v1.Node, service string) bool {
 	t := p.of(n, service)
 	return t.ready+t.sick > 0
+}
+
+// SilentPeer reports whether a node is a peer that is down, and was ready at its last report.
+func SilentPeer(n *v1.Node, service string) bool {
+	return !node.Live(n) && isPeer(n, node.Assignment(n, service)) && node.Serving(n, service)
+}
+
+// AnySilent reports whether a service on a node has such a peer.
+func (p Peers) AnySilent(n *v1.Node, service string) bool { return p.of(n, service).silent > 0 }
+
+// SickBeforeSilence reports whether a service failed already while a peer that is silent now was heard and
+// ready. A later failure may only be the load that the silent peer has left.
+func (p Peers) SickBeforeSilence(n *v1.Node, service string, downAfter time.Duration) bool {
+	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
+	lastHeard := t.lastDown.Add(-downAfter)
+	return t.silent > 0 && since != nil && since.AsTime().Before(lastHeard)
 }
 
 // Refuses reports whether an impaired service must leave its new clients to its peers.
@@ -39,7 +62,7 @@ func (p Peers) Refuses(n *v1.Node, service string) bool {
 	case !node.WasReady(n, service):
 		return t.ready > 0 // it has no clients that could overload the others
 	}
-	return t.halfReady()
+	return p.halfReady(t)
 }
 
 // FailsSince returns since when a sick service counts as failing, by the leader's clock. It is nil for
@@ -103,3 +126,6 @@ func (p Peers) SharedFaults(n *v1.Node) (services []string) {
 func lostItsResult(s *v1.Signal) bool {
 	return node.OfWorks(s) && s.GetPassed() && s.GetValue() == NoResult
 }
+
+// FailsClients reports whether the check of a service fails, and its agent does not keep the clients away.
+func FailsClients(r *v1.ServiceReport) bool { return node.CheckFailed(r) && !r.GetRefusesClients() }

@@ -169,7 +169,7 @@ func (d *Departure) opensImpaired(p *peer, store remaining) *v1.Reason {
 	switch t := d.half.at(p.group); {
 	case d.lastValid(p):
 		return d.reason(reasons.LastValidCertificate, p)
-	case t.sick == 0 || t.halfReady():
+	case t.sick == 0 || d.half.halfReady(*t):
 		return nil
 	case p.ready:
 		return d.reason(reasons.SickNodesNeedIt, p, "ready", reasons.Number(t.ready+1), "sick", reasons.Number(t.sick))

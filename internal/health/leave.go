@@ -62,7 +62,7 @@ type remaining struct {
 func (c Cluster) Departure(service string) *Departure {
 	d := &Departure{
 		c: c, service: service, counted: map[string]*peer{},
-		floors: map[string]*remaining{}, groups: map[Group]*remaining{}, half: Peers{map[Group]*tally{}},
+		floors: map[string]*remaining{}, groups: map[Group]*remaining{}, half: Peers{groups: map[Group]*tally{}},
 	}
 	for _, n := range c.Nodes {
 		a := node.Assignment(n, service)

@@ -11,7 +11,11 @@ import (
 )
 
 // Peers counts the health of all groups in one state of a cluster. It never changes.
-type Peers struct{ groups map[Group]*tally }
+type Peers struct {
+	groups map[Group]*tally
+	// goneCount means that services which are gone count against the half; see AsReleased.
+	goneCount bool
+}
 
 // tally counts the peers of one group.
 type tally struct {
@@ -20,6 +24,11 @@ type tally struct {
 	// lost counts the nodes that were ready and are not now. A start that never worked is not
 	// among them, and neither is a restart that Roster has ordered.
 	lost int
+	// lostSick counts those of them that still listen.
+	lostSick int
+	// silent counts the nodes for which SilentPeer holds. The last of them was marked down at lastDown.
+	silent   int
+	lastDown time.Time
 	// valid and expired count the ready nodes whose certificates clients accept and refuse.
 	valid, expired int
 	// grades counts the ready nodes by subject.dependable.
@@ -57,7 +66,7 @@ func (b byGrade) best() Grade {
 
 // Count returns the peers among some nodes.
 func Count(nodes []*v1.Node) Peers {
-	p := Peers{map[Group]*tally{}}
+	p := Peers{groups: map[Group]*tally{}}
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
 			if isPeer(n, a) {
@@ -71,6 +80,10 @@ func Count(nodes []*v1.Node) Peers {
 	}
 	return p
 }
+
+// AsReleased returns the same peers with the rule of schemas 1 to 4, in which a service that is gone counts
+// against the half like a sick one.
+func (p Peers) AsReleased() Peers { return Peers{groups: p.groups, goneCount: true} }
 
 // CountOnce returns a function that calls Count when it is first needed. It is for one goroutine.
 func CountOnce(nodes []*v1.Node) func() Peers {
@@ -100,11 +113,19 @@ func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 		t.addReady(s, by)
 		return
 	}
-	if a.GetUnreadyTime() != nil && !restarts(n, a) {
+	if SilentPeer(n, a.GetService()) {
+		t.silent += by
+		t.lastDown = later(t.lastDown, n.GetStateChangeTime())
+	}
+	lost := a.GetUnreadyTime() != nil && !restarts(n, a)
+	if lost {
 		t.lost += by
 	}
 	if node.Live(n) && s.listens() {
 		t.sick += by
+		if lost {
+			t.lostSick += by
+		}
 		if node.CheckFailed(s.report) {
 			t.failedChecks += by
 		}

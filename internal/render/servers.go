@@ -31,7 +31,7 @@ type Server struct {
 	// balancer's region.
 	Assigned, Backup bool
 	// Verdict and GetsClients are the members' answer. Clients adds the silent nodes, since a
-	// balancer has a check of its own.
+	// balancer has a check of its own, and the sick ones while none is ready.
 	Verdict              string
 	GetsClients, Clients bool
 	Weight               uint32
@@ -77,10 +77,22 @@ func (c *Config) addServers(b *Backend, from []*v1.BackendServer, kind endpointK
 	if !can.anyHeader {
 		c.keepUsualHeader(b)
 	}
+	keepSickBehindSilent(b)
 	if can.own && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // many programs refuse an empty list
 		for i := range b.Servers {
 			b.Servers[i].Clients = b.Servers[i].Assigned
 		}
+	}
+}
+
+// keepSickBehindSilent leaves sick servers their clients while none is ready. Members prefer a silent
+// server then, and only the balancer can find out that it is dead.
+func keepSickBehindSilent(b *Backend) {
+	if slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Verdict == enum.Word(v1.Verdict_VERDICT_READY) }) {
+		return
+	}
+	for i, s := range b.Servers {
+		b.Servers[i].Clients = s.Clients || s.Verdict == enum.Word(v1.Verdict_VERDICT_SICK)
 	}
 }
 

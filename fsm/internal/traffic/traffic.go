@@ -41,7 +41,13 @@ type Rule struct {
 }
 
 // New returns the rule for a cluster.
-func New(c Cluster) *Rule { return &Rule{c, health.Count(c.Nodes), sharesOf(c)} }
+func New(c Cluster) *Rule {
+	peers := health.Count(c.Nodes)
+	if !c.Schema.Since(schema.Fifth) {
+		peers = peers.AsReleased()
+	}
+	return &Rule{c, peers, sharesOf(c)}
+}
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
@@ -53,13 +59,43 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 		return false
 	}
 	switch node.Verdict(n, service) {
-	case v1.Verdict_VERDICT_READY, v1.Verdict_VERDICT_SICK:
+	case v1.Verdict_VERDICT_READY:
 		return true
+	case v1.Verdict_VERDICT_SICK:
+		return !r.yieldsToSilent(n, service)
 	case v1.Verdict_VERDICT_SILENT:
-		inDoubt := r.doubtsSilence(n) || !r.Peers.AnyListens(n, service)
+		inDoubt := r.doubtsSilence(n) || r.nothingBetter(n, service)
 		return inDoubt && !node.Closed(n, service)
 	}
 	return false
+}
+
+// nothingBetter reports whether the clients of a silent node have no better node.
+func (r *Rule) nothingBetter(n *v1.Node, service string) bool {
+	if !r.Peers.AnyListens(n, service) {
+		return true
+	}
+	return r.Schema.Since(schema.Fifth) && !r.Peers.AnyReady(n, service) && health.SilentPeer(n, service)
+}
+
+// yieldsToSilent reports whether a sick service leaves its clients to a silent peer, which may still work.
+// Its gate stays open, for a balancer whose own check finds that peer dead.
+func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
+	if !r.Schema.Since(schema.Fifth) || r.Peers.AnyReady(n, service) {
+		return false
+	}
+	if r.keepsClients(n, service) || health.OnlyHeld(node.Report(n, service)) {
+		return false
+	}
+	return r.Peers.SickBeforeSilence(n, service, r.Topology.GetPolicy().GetDownAfter().AsDuration())
+}
+
+// mayGetClients is like GetsClients, for a path that has its own check.
+func (r *Rule) mayGetClients(n *v1.Node, service string) bool {
+	if node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.yieldsToSilent(n, service) {
+		return true
+	}
+	return r.GetsClients(n, service)
 }
 
 // keepsClients reports whether a freeze without restarts leaves the clients of a service where they are.
@@ -70,9 +106,12 @@ func (r *Rule) keepsClients(n *v1.Node, service string) bool {
 }
 
 // doubtsSilence reports whether safe mode blames the network for the silence of a node. It does not if
-// mainly checks fail, or if the node was down before safe mode began.
+// mainly checks fail, if the node was down before safe mode began, or after safe_mode_max.
 func (r *Rule) doubtsSilence(n *v1.Node) bool {
 	if r.SafeMode == nil || r.SafeMode.GetSilentNodeCount() < r.SafeMode.GetFailingNodeCount() {
+		return false
+	}
+	if r.SafeMode.GetSlow() && r.Schema.Since(schema.Fifth) {
 		return false
 	}
 	downBefore := n.GetStateChangeTime().AsTime().Before(r.SafeMode.GetStartTime().AsTime())
@@ -84,7 +123,7 @@ func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 	for _, a := range n.GetAssignments() {
 		service := a.GetService()
 		is := health.Of(n, service)
-		if !is.MayLoseClients || r.GetsClients(n, service) {
+		if !is.MayLoseClients || r.mayGetClients(n, service) {
 			continue
 		}
 		// In a drain, the gate stays open for drain_delay, unless peers can take the clients of a sick node.

@@ -74,15 +74,16 @@ func TestWhoGetsClients(t *testing.T) {
 		{"sick draining", nil, "+."},
 		{"sick failing ready", nil, "+++"},
 		{"sick sick ready ready", nil, "--++"},
-		{"sick ready down", nil, "++."},
+		{"sick ready down", nil, "-+."},
 		{"sick ready replaced", nil, "-+."},
 		{"sick@a ready@a sick@b", nil, "-++"},
 		{"sick@local ready@local", nil, "++"},
 		// Only doubt fails open.
 		{"dead dead ready", nil, "--+"},
 		{"retried broken sick", nil, "--+"},
-		{"sick ready dead", nil, "++-"},
-		{"sick ready crashed", nil, "++."},
+		// A peer that is gone says nothing about a check.
+		{"sick ready dead", nil, "-+-"},
+		{"sick ready crashed", nil, "-+."},
 		// A start that never worked and a planned restart do not count for the half.
 		{"sick ready broken broken starting", nil, "-+--."},
 		{"sick ready born-sick", nil, "-+-"},
@@ -94,6 +95,9 @@ func TestWhoGetsClients(t *testing.T) {
 		{"sick ready ready down", silence, "-+++"},
 		{"down ready", checks, ".+"},
 		{"down ready", nil, ".+"},
+		{"down ready", &v1.SafeMode{SilentNodeCount: 3, Slow: true}, ".+"},
+		{"down sick", nil, "++"},
+		{"replaced sick", nil, ".+"},
 		{"down dead", nil, "+-"},
 		{"unplaced sick", nil, ".+"},
 	} {
@@ -104,6 +108,36 @@ func TestWhoGetsClients(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s, safe mode %v: %s, want %s", c.words, c.mode, got, c.want)
+		}
+	}
+}
+
+func TestASilentNodeGoesBeforeOneThatWasSickEarlier(t *testing.T) {
+	topology := &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}}
+	for markedDown, sickGetsClients := range map[time.Duration]bool{time.Minute: false, 9 * time.Second: true, -time.Minute: true} {
+		nodes := nodesOf("sick down")
+		nodes[1].StateChangeTime = timestamppb.New(began.Add(markedDown))
+		rule := New(Cluster{Nodes: nodes, Topology: topology})
+		if rule.GetsClients(nodes[0], "imap") != sickGetsClients || !rule.GetsClients(nodes[1], "imap") {
+			t.Errorf("marked down %s after the check failed: %v", markedDown, rule.Answer())
+		}
+		if refused, weight := rule.Refused(nodes[0], began), rule.Weight(nodes[0], "imap", 0); len(refused) > 0 || weight != 1 {
+			t.Errorf("marked down %s after the check failed: the sick node refuses %v, and has the weight %d", markedDown, refused, weight)
+		}
+	}
+}
+
+// Members of two releases must compute the same zone.
+func TestSchema4KeepsItsAnswers(t *testing.T) {
+	slow := &v1.SafeMode{SilentNodeCount: 3, Slow: true}
+	for _, c := range []struct {
+		words string
+		mode  *v1.SafeMode
+		want  bool
+	}{{"sick ready down", nil, true}, {"down sick", nil, false}, {"down ready", slow, true}} {
+		nodes := nodesOf(c.words)
+		if got := New(Cluster{Nodes: nodes, SafeMode: c.mode, Schema: schema.Fourth}).GetsClients(nodes[0], "imap"); got != c.want {
+			t.Errorf("%s: the first node gets clients: %t", c.words, got)
 		}
 	}
 }
@@ -134,7 +168,7 @@ func TestPlannedWorkLeavesTheNodesThatKeepSickOnesClosed(t *testing.T) {
 		"ready ready sick sick":          0,
 		"ready ready sick sick sick":     0,
 		"ready ready ready sick":         2,
-		"ready ready ready sick dead":    1,
+		"ready ready ready sick dead":    2,
 		"ready ready born-sick":          1,
 		"ready@a ready@a sick@b ready@b": 2,
 	} {
@@ -166,7 +200,7 @@ func TestSessionsEndOnlyAfterDownAfterAndWhileOthersCanTakeThem(t *testing.T) {
 		words string
 		age   time.Duration
 		want  bool
-	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead dead ready", time.Minute, false},
+	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead sick sick ready", time.Minute, false},
 		{"drains-sick ready", time.Minute, true}, {"drains-sick ready", time.Second, false}} {
 		nodes := nodesOf(c.words)
 		rule := New(Cluster{Nodes: nodes, Topology: &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}})
