@@ -71,7 +71,8 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 	if everyone {
 		return slices.Collect(maps.Values(h.sessions))
 	}
-	return all
+	// A refusal depends on the node's peers, and must end as soon as they fail too.
+	return slices.AppendSeq(all, maps.Keys(h.refusing))
 }
 
 // While a large wave goes out, its first agents already report. A report costs all members more

@@ -10,10 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm"
 	"roster/server/internal/backends"
 	"roster/server/internal/leader"
 	"roster/server/loglimit"
@@ -80,6 +79,8 @@ type Hub struct {
 
 	mu       sync.Mutex
 	sessions map[string]*sessionEntry // by node
+	// refusing has the sessions whose agents were told to refuse clients.
+	refusing map[*sessionEntry]bool
 	history  sessionHistory
 	changes  changeList
 	// stopFollowing ends follow, which runs while there are sessions.
@@ -125,6 +126,7 @@ func New(cfg Config) (*Hub, error) {
 		registering: make(chan struct{}, 16),
 		spare:       make(spareGoroutines),
 		sessions:    map[string]*sessionEntry{},
+		refusing:    map[*sessionEntry]bool{},
 		history:     sessionHistory{past: map[string]Seen{}, since: now, lastCall: now},
 		changes:     changeList{byNode: map[string]*list.Element{}},
 	}, nil
@@ -162,6 +164,7 @@ func (h *Hub) open(node, instance string, l *sessionEntry) {
 func (h *Hub) close(node string, l *sessionEntry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	delete(h.refusing, l)
 	if h.sessions[node] == l {
 		delete(h.sessions, node)
 		h.history.past[node] = Seen{Node: node, Instance: l.instance, Heard: l.heard}

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -26,6 +27,8 @@ type sender struct {
 	// acked is the last acknowledgement, or nil.
 	acked     *v1.HeartbeatAck
 	catchesUp bool
+	// refuses is true if that acknowledgement has a refusal.
+	refuses bool
 	// stuck ends the session if a message is not read in time. It is nil before the first one.
 	stuck *time.Timer
 }
@@ -121,6 +124,10 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
 		QueueMove: node.RunningQueueMove(n), QueueTarget: queueTarget(all.state, n), QueueSources: c.hub.queueSources(all.state, n),
 	}
+	if refuses := len(c.acked.GetRefused()) > 0; refuses != c.refuses {
+		c.refuses = refuses
+		c.hub.noteRefusal(c.entry, refuses)
+	}
 	c.acked.FailedChecks, c.acked.FailureTime = rule.Peers.FailedChecks(n)
 	c.acked.SharedFaults = rule.Peers.SharedFaults(n)
 	c.acked.RepairRefusal = repairRefusal(all, n, c.acked.GetHasLeader())
@@ -146,7 +153,24 @@ func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService
 	if !slices.ContainsFunc(n.GetReports(), health.MayBeRefused) || !h.cfg.HasLeader() {
 		return nil
 	}
-	return h.cfg.Backends.Recent(state).Refused(n, state.Later(h.cfg.Clock()))
+	// The rule may be older than n. Judged by older peers, each node of a shared fault would have to refuse.
+	rule := h.cfg.Backends.Recent(state)
+	at, known := slices.BinarySearchFunc(rule.Nodes, n.GetId(), func(o *v1.Node, id string) int { return strings.Compare(o.GetId(), id) })
+	if !known {
+		return nil
+	}
+	return rule.Refused(rule.Nodes[at], state.Later(h.cfg.Clock()))
+}
+
+// noteRefusal records whether an agent was told to refuse clients.
+func (h *Hub) noteRefusal(l *sessionEntry, refuses bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if refuses && h.sessions[l.node] == l {
+		h.refusing[l] = true
+	} else {
+		delete(h.refusing, l)
+	}
 }
 
 // welcome returns the first message to an agent in a session.

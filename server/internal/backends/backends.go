@@ -55,7 +55,9 @@ func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
 			s.until, s.delayed = moment.Later(s.until, began.Add(waveTime(state))), true
 		}
 	}
-	if current := s.rule != nil && s.index == state.LoopIndex() && s.later == later; current || mayLag && began.Before(s.until) {
+	isCurrent := s.rule != nil && s.index == state.LoopIndex() && s.later == later
+	isRecent := state.NodeCount() >= largeCluster && began.Before(s.until)
+	if isCurrent || mayLag && isRecent {
 		return s.rule
 	}
 	var leaves func(node, service string) bool
