@@ -3,6 +3,7 @@ package record
 import (
 	"time"
 
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,8 +19,8 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within node.StartDeadline,
-// or stopped being ready down_after ago. A failed check must last at least 60 s, except after
-// a start beside a ready peer. A service that ended together with its agent is lost at once.
+// or stopped being ready down_after ago. A failed check has at least 60 s while the clients of a service
+// that was ready are kept away. A service that ended together with its agent is lost at once.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || node.HasDrain(n) {
 		return true
@@ -29,14 +30,29 @@ func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 
 // LostLive is like Lost, for a node that is up or suspect, and not drained.
 func LostLive(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) bool {
-	since, limit, failed := node.Failure(n, a, policy, now)
+	since, limit, failed := failure(n, a, policy, now)
 	return failed && !now.Before(since.Add(limit))
 }
 
 // LostAt returns when a service that is not ready on a live node counts as lost. For others it is zero.
 func LostAt(n *v1.Node, service string, policy *v1.Policy, now time.Time) time.Time {
-	since, limit, _ := node.Failure(n, node.Assignment(n, service), policy, now)
+	since, limit, _ := failure(n, node.Assignment(n, service), policy, now)
 	return since.Add(limit)
+}
+
+// failure is like node.Failure, but a failed check has only down_after while clients still reach the service.
+// The longer wait of that rule saves moves, and clients must not pay for it.
+func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (since time.Time, limit time.Duration, failed bool) {
+	since, limit, failed = node.Failure(n, a, policy, now)
+	r := node.Report(n, a.GetService())
+	if !failed || !health.FailsClients(r) {
+		return since, limit, failed
+	}
+	began := since
+	if answered := r.GetChangeTime().AsTime(); a.GetUnreadyTime() == nil && answered.After(since) && !answered.After(now) {
+		began = answered // the time of its start does not count
+	}
+	return since, min(limit, began.Sub(since)+policy.GetDownAfter().AsDuration()), true
 }
 
 // StableAfterReturn reports whether a node that came back from being down is stable enough to get

@@ -49,7 +49,13 @@ func TestAServiceIsLost(t *testing.T) {
 	checkFailed := func(heard time.Duration, long bool) func(n *v1.Node) {
 		return func(n *v1.Node) {
 			relapsed(serving, heard, 0, 0)(n)
-			n.Reports[0].CheckFailed, n.Reports[0].CheckFailedLong = true, long
+			n.Reports[0].CheckFailed, n.Reports[0].CheckFailedLong, n.Reports[0].RefusesClients = true, long, true
+		}
+	}
+	failsClients := func(since time.Duration) func(n *v1.Node) {
+		return func(n *v1.Node) {
+			checkFailed(since, false)(n)
+			n.Reports[0].RefusesClients = false
 		}
 	}
 	for name, row := range map[string]struct {
@@ -69,6 +75,8 @@ func TestAServiceIsLost(t *testing.T) {
 		"it fails for too long":             {asked(time.Hour, failing, 300*time.Second), true, true},
 		"its check fails":                   {checkFailed(59*time.Second, false), false, false},
 		"its check fails on":                {checkFailed(60*time.Second, false), true, false},
+		"its clients fail":                  {failsClients(9 * time.Second), false, false},
+		"its clients fail on":               {failsClients(10 * time.Second), true, false},
 		"a long failure is just heard":      {checkFailed(9*time.Second, true), false, false},
 		"a long failure was heard late":     {checkFailed(10*time.Second, true), true, false},
 		"it crashed":                        {relapsed(starting, 9*time.Second, 0, 0), false, false},
