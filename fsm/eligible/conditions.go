@@ -170,7 +170,7 @@ var conditions = [last + 1]condition{
 		reason: reasons.ServiceInBackoff,
 		ofService: func(r *Rules, a Ask, s *Service) bool {
 			_, inBackoff := record.BackoffUntil(a.Node.Node, s.GetName(), r.now)
-			return inBackoff
+			return inBackoff && !a.IgnoreBackoff
 		},
 		args: func(r *Rules, a Ask, s *Service) []string {
 			until, _ := record.BackoffUntil(a.Node.Node, s.GetName(), r.now)

@@ -32,6 +32,8 @@ type Ask struct {
 	// MayNotStandIn is true if the node would be a stand-in, and one of its pools does not
 	// allow it to stand in elsewhere.
 	MayNotStandIn bool
+	// IgnoreBackoff is true if an earlier failure on the node must not delay the start.
+	IgnoreBackoff bool
 }
 
 // Start returns the condition that prevents the services from starting on the node, or

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/location"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,6 +16,7 @@ import (
 // node that serves the service counts for every floor whose part contains the node.
 type floorCount struct {
 	where    map[string]*v1.LabelValues // nil: all nodes
+	store    string                     // set in place of where for the floor of a store
 	name     string                     // of the part
 	least    int
 	nodes    int // registered nodes in the part
@@ -24,10 +26,13 @@ type floorCount struct {
 }
 
 // serviceFloors has the floors of one service. The floor over all nodes comes first, then
-// those over parts, sorted by name.
+// those over parts, sorted by name, and then those of stores.
 type serviceFloors struct {
 	all   []floorCount
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
+	// service is the name of the service. The floors of stores are the last ones in all.
+	service string
+	stores  int
 	// shared has, by node id, the server that the node shares with others. Usually it is nil.
 	shared map[string]*floor.Server
 	// counted has the shared servers for which addsServer was called.
@@ -38,6 +43,7 @@ type serviceFloors struct {
 func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFloors {
 	all := make([]serviceFloors, len(c.services))
 	for s, service := range c.services {
+		all[s].service = service.GetName()
 		all[s].all = []floorCount{{least: int(floors[service.GetName()])}}
 	}
 	for _, part := range parts {
@@ -70,6 +76,10 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 			}
 			d.parts.Add(part.where, at+1)
 		}
+		for _, store := range c.storesWithUsers(s, d.all[0].least) {
+			d.all = append(d.all, floorCount{store: store, name: "store=" + store, least: 1})
+			d.stores++
+		}
 		for i := range c.nodes {
 			for _, at := range d.of(c.nodes[i].Node) {
 				d.all[at].nodes++
@@ -82,10 +92,29 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 	return all
 }
 
+// storesWithUsers returns the shared stores from which pools have served a service. Each has a floor of one,
+// since the nodes of other stores do not help its users. With one store, the floor over all nodes does that.
+func (c *cluster) storesWithUsers(s, floor int) (stores []string) {
+	if floor == 0 || !c.services[s].HasStores() {
+		return nil
+	}
+	name := c.services[s].GetName()
+	for i := range c.nodes {
+		n := &c.nodes[i]
+		k, store := int(n.services[s].pool), node.Store(n.Node, name)
+		isShared := store != "" && store != node.Local
+		if k != noPool && isShared && !slices.Contains(stores, store) && node.WasReady(n.Node, name) && c.reaches(i, k, s) {
+			stores = append(stores, store)
+		}
+	}
+	slices.Sort(stores)
+	return stores
+}
+
 // withMembers returns a copy of the floors that includes each node i with counts(i) true.
 // Nodes that share a server count once.
 func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) *serviceFloors {
-	with := &serviceFloors{all: slices.Clone(d.all), parts: d.parts, shared: d.shared, counted: map[*floor.Server]bool{}}
+	with := &serviceFloors{all: slices.Clone(d.all), parts: d.parts, service: d.service, stores: d.stores, shared: d.shared, counted: map[*floor.Server]bool{}}
 	for i := range nodes {
 		if counts(i) && with.addsServer(nodes[i].Node) {
 			with.countMember(nodes[i].Node, 1)
@@ -113,10 +142,19 @@ var everywhere = []int{0}
 
 // of returns the floors for which a node counts. The floor over all nodes comes first.
 func (d *serviceFloors) of(n *v1.Node) []int {
-	if d.parts == nil {
+	if d.parts == nil && d.stores == 0 {
 		return everywhere
 	}
-	return append([]int{0}, d.parts.Of(n)...)
+	floors := []int{0}
+	if d.parts != nil {
+		floors = append(floors, d.parts.Of(n)...)
+	}
+	for at := len(d.all) - d.stores; at < len(d.all); at++ {
+		if node.MayBeSameStore(d.all[at].store, node.Store(n, d.service)) {
+			floors = append(floors, at)
+		}
+	}
+	return floors
 }
 
 // short returns the floors that are not met, those with the fewest nodes first. A

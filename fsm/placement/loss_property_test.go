@@ -228,7 +228,7 @@ func (w *world) may(n *v1.Node, service string, slots map[string]string) bool {
 	if n.State != v1.NodeState_NODE_STATE_UP || n.Settings.Cordoned || n.Settings.Drain != nil || node.Claim(n, service) == nil || !w.matchesSomePool(n, service) {
 		return false
 	}
-	if _, barred := record.BackoffUntil(n, service, w.now); barred || record.Lost(n, service, w.top.Policy, w.now) {
+	if record.Lost(n, service, w.top.Policy, w.now) {
 		return false
 	}
 	for _, s := range w.top.Services {

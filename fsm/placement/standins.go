@@ -42,12 +42,14 @@ func (s *standIns) remove(at int) {
 	s.of[x.node] = slices.DeleteFunc(s.of[x.node], func(service int) bool { return service == x.service })
 }
 
-// standInRefusal returns why a node may not stand in with a service, or Yes.
+// standInRefusal returns why a node may not stand in with a service for a floor, or Yes.
 func (s *standIns) standInRefusal(i, service int) eligible.Code {
 	if s.hasSlotFor(i, service) || slices.Contains(s.of[i], service) {
 		return plannedElsewhere
 	}
-	return s.rules.Start(s.standsInFor(i, service))
+	ask := s.standsInFor(i, service)
+	ask.IgnoreBackoff = s.mayTryAgain(i, service)
+	return s.rules.Start(ask)
 }
 
 // standsInFor builds the eligible.Ask for node i as a stand-in for a service.

@@ -68,6 +68,7 @@ type row struct {
 type rowKey struct {
 	mustWait, hasSlot bool
 	worse             uint8
+	inBackoff, cold   bool
 	sick, joins       bool
 	presence          presence
 	zone, region      string
@@ -92,7 +93,8 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 		n := s.nodes[one.node].Node
 		pending := slice.Filter(one.in[1:], func(at int) bool { return isNext[at] })
 		key := rowKey{
-			one.rank.mustWait, one.rank.hasSlot, one.rank.worse, one.rank.sick, one.rank.joins, one.rank.presence, n.GetZone(), n.GetRegion(),
+			one.rank.mustWait, one.rank.hasSlot, one.rank.worse, one.rank.inBackoff, one.rank.cold, one.rank.sick, one.rank.joins,
+			one.rank.presence, n.GetZone(), n.GetRegion(),
 			string(appendNumbers(nil, pending...)), string(appendNumbers(nil, one.pools...)),
 		}
 		r := found[key]

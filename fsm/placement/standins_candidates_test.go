@@ -8,7 +8,6 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/eligible"
-	"roster/fsm/location"
 	"roster/internal/slice"
 )
 
@@ -27,7 +26,7 @@ func (l *standIns) coverByFullSearch(s int) {
 		x := &d.all[at]
 		var lost []lostMember
 		for _, from := range l.lostFrom[s] {
-			if location.Matches(l.nodes[from.node].Node, x.where) {
+			if slices.Contains(d.of(l.nodes[from.node].Node), at) {
 				lost = append(lost, from)
 			}
 		}
@@ -41,7 +40,7 @@ func (l *standIns) coverByFullSearch(s int) {
 			best := -1
 			for i := range candidates {
 				one := &candidates[i]
-				if one.taken || !location.Matches(l.nodes[one.node].Node, x.where) || from.node >= 0 && !l.reaches(one.node, from.pool, s) {
+				if one.taken || !slices.Contains(d.of(l.nodes[one.node].Node), at) || from.node >= 0 && !l.reaches(one.node, from.pool, s) {
 					continue
 				}
 				l.locate(&one.rank, from.node, one.node)

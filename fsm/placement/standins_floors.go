@@ -16,15 +16,9 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 		d := s.floorsWithStandIns(service)
 		s.coverFloorsOf(service, d)
 		s.coverSickMembers(service, d)
-		// If a floor is still not met, no other node can help. Keep its failing stand-ins.
-		for _, x := range failing {
-			if x.service == service && slices.ContainsFunc(d.of(s.nodes[x.node].Node), d.isShort) {
-				x.reason = s.onlyNodeReason(service, x.node)
-				s.add(x)
-			}
-		}
+		s.keepFailing(service, d, failing)
 		for at := range d.all {
-			if x := &d.all[at]; d.isShort(at) {
+			if x := &d.all[at]; d.isShort(at) && x.store == "" {
 				shortages = append(shortages, x.shortage(s.services[service].GetName(), s.floorShortReason(service, x)))
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/eligible"
 	"roster/proto/reasons"
@@ -95,9 +94,6 @@ func TestWhichNodesMayNotStandIn(t *testing.T) {
 		"frozen by the operator": {func(w *world, n *v1.Node) { w.frozen[n.GetId()] = true }, eligible.Frozen},
 		"ahead":                  {func(_ *world, n *v1.Node) { n.Ahead = &v1.SetVersion{Epoch: 2} }, eligible.Ahead},
 		"restored":               {func(_ *world, n *v1.Node) { n.Unconfirmed = true }, eligible.Unconfirmed},
-		"failed lately": {func(w *world, n *v1.Node) {
-			n.Backoffs = []*v1.Backoff{{Service: "webdav", Failures: 1, LastFailureTime: timestamppb.New(w.now)}}
-		}, eligible.FailedLately},
 		"stand_in: false": {func(w *world, n *v1.Node) {
 			for _, p := range w.top.Pools {
 				if n.Assignments[0].Pool == p.Name {

@@ -28,6 +28,12 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 				kept = append(kept, x)
 				continue
 			}
+			if pool, why := l.awaitedSlot(i, service); why != nil {
+				x.pool = pool
+				x.reason = l.staysReason(x, why)
+				kept = append(kept, x)
+				continue
+			}
 			if k == noPool || f.asMember == serving && (l.openings[k].refusals[i] != slotLost || n.down) {
 				continue
 			}
@@ -41,18 +47,34 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 			if why == nil && !n.down && !record.StableAfterReturn(n.Node, l.top.GetPolicy(), l.now) {
 				why = CameBack(n.Node, l.top.GetPolicy())
 			}
-			switch {
-			case why == nil:
+			if why == nil {
 				continue
-			case n.host.Fails[service]:
+			}
+			if x.reason = l.staysReason(x, why); n.host.Fails[service] {
 				failing = append(failing, x)
-			default:
-				x.reason = l.staysReason(x, why)
+			} else {
 				kept = append(kept, x)
 			}
 		}
 	}
 	return kept, failing
+}
+
+// awaitedSlot returns a pool with a service that works on a node, if only a backoff keeps that node from an
+// open slot there. Stopping the service until then would only cost its clients. Otherwise why is nil.
+func (l *losses) awaitedSlot(i, service int) (pool int, why *v1.Reason) {
+	n := &l.nodes[i]
+	if !n.host.Ready[service] {
+		return noPool, nil
+	}
+	for _, k := range l.poolsWith[service] {
+		hasRoom := kind(l.pools[k].Pool) == byAll || l.vacant(k) > 0
+		isFree := l.hasNoSlot(i) || k >= l.exclusive
+		if hasRoom && isFree && l.openings[k].refusals[i] == eligible.FailedLately {
+			return k, l.rules.Explain(l.member(i, k), eligible.FailedLately)
+		}
+	}
+	return noPool, nil
 }
 
 // mailboxPool returns the pool for which a node serves the mailboxes on its own disk.

@@ -5,10 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
 	"roster/fsm/topology"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -201,38 +198,6 @@ func TestAStandInThatFlapsIsNotReplacedAndCalledBack(t *testing.T) {
 		if got := standInsOf(w.step()); got != before {
 			t.Fatalf("it is away: %s, before %s", got, before)
 		}
-	}
-}
-
-// The stand-in fails too. The service moves to another node, and does not return before
-// its backoff ends.
-func TestAStandInThatFailsGoesElsewhereAndNotBack(t *testing.T) {
-	w := newWorld(t, topologyOf(count("files", 1, "webdav"), count("mail", 2, "imap")), plainNodes(3))
-	w.kill("node-1")
-	w.step()
-	w.report(w.node("node-2"), "webdav", v1.ServiceState_SERVICE_STATE_FAILING)
-	w.pass(9 * time.Second)
-	if got := standInsOf(w.step()); got != "node-2: webdav for files" {
-		t.Errorf("it gave up early: %s", got)
-	}
-	w.pass(time.Second)
-	if got := standInsOf(w.step()); got != "node-3: webdav for files" {
-		t.Errorf("stand-ins are %s", got)
-	}
-	w.node("node-2").Backoffs = []*v1.Backoff{{Service: "webdav", Failures: 1, LastFailureTime: timestamppb.New(w.now)}}
-	w.report(w.node("node-3"), "webdav", v1.ServiceState_SERVICE_STATE_FAILING)
-	w.pass(10 * time.Second)
-	target := w.step()
-	if got := standInsOf(target); got != "node-3: webdav for files" {
-		t.Errorf("where nobody else may take it, it stays: %s", got)
-	}
-	if len(target.Shortages) != 1 || reasons.Key(target.Shortages[0].Reason) !=
-		"FLOOR_SHORT floor=1 got=0 service=webdav (SERVICE_IN_BACKOFF count=1 service=webdav)" {
-		t.Errorf("shortages are %v", target.Shortages)
-	}
-	w.pass(5 * time.Minute)
-	if got := standInsOf(w.step()); got != "node-2: webdav for files" {
-		t.Errorf("its time is over: %s", got)
 	}
 }
 

@@ -16,11 +16,13 @@ import (
 type rank struct {
 	mustWait     bool     // a start would have to wait for a floor, or for a service that must never stop
 	worse        uint8    // the worst among the services; see serviceFacts
+	inBackoff    bool     // one of the services has failed there lately
 	presence     presence // the least among the services: absent needs a start, draining an undrain
 	sick         bool     // another service is sick on the node
 	joins        bool     // it already stands in for the sending or the submission of the same pool
 	covers       int      // how many unmet floors it would count for
-	hasSlot      bool     // the node has a slot in some pool
+	hasSlot      bool     // the node has a slot in an exclusive pool
+	cold         bool     // the daemon of one of the services must start or restart first
 	otherZone    bool     // it is not in the zone of the lost node
 	otherRegion  bool     // it is not in the region of the lost node
 	priority     int32    // the highest priority of its pools
@@ -34,11 +36,13 @@ func (a *rank) compare(b *rank) int {
 	return cmp.Or(
 		falseFirst(a.mustWait, b.mustWait),
 		cmp.Compare(a.worse, b.worse),
+		falseFirst(a.inBackoff, b.inBackoff),
 		cmp.Compare(b.presence, a.presence),
 		falseFirst(a.sick, b.sick),
 		falseFirst(b.joins, a.joins),
 		cmp.Compare(b.covers, a.covers),
 		falseFirst(a.hasSlot, b.hasSlot),
+		falseFirst(a.cold, b.cold),
 		falseFirst(a.otherZone, b.otherZone),
 		falseFirst(a.otherRegion, b.otherRegion),
 		cmp.Compare(a.priority, b.priority),
@@ -53,7 +57,7 @@ func (a *rank) compare(b *rank) int {
 // node, or noNode.
 func (s *standIns) rank(from, i int, services []int) rank {
 	n := &s.nodes[i]
-	r := rank{presence: serving, hasSlot: len(s.slots[i]) > 0, capacity: capacity(n.Node), id: n.GetId()}
+	r := rank{presence: serving, hasSlot: !s.hasNoSlot(i), capacity: capacity(n.Node), id: n.GetId()}
 	r.load = len(n.GetAssignments()) + n.unassigned(s.of[i])
 	r.worse = n.worst(services)
 	r.sick = slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Of(n.Node, a.GetService()).Sick })
@@ -67,6 +71,9 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		f, claim := n.services[service], node.Claim(n.Node, s.services[service].GetName())
 		r.joins = r.joins || slices.ContainsFunc(s.of[i], func(other int) bool { return s.belongTogether(service, other) })
 		r.presence = min(r.presence, f.assigned)
+		_, inBackoff := record.BackoffUntil(n.Node, claim.GetName(), s.now)
+		r.inBackoff = r.inBackoff || inBackoff
+		r.cold = r.cold || f.assigned == absent && !servesAtOnce(n.Node, claim)
 		if f.assigned == absent && f.daemon != 0 {
 			r.startRestart = true
 			r.mustWait = r.mustWait || s.mustNotRestart(i, claim.GetDaemon())
@@ -74,6 +81,16 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		r.mustWait = r.mustWait || claim.GetNeverStop() && f.assigned != serving
 	}
 	return r
+}
+
+// servesAtOnce reports whether the daemon of a service runs, and takes that service without a new process.
+func servesAtOnce(n *v1.Node, claim *v1.ServiceClaim) bool {
+	if replaced, _ := node.ReplacedDaemon(claim); replaced != "" || claim.GetDaemon() == "" {
+		return false
+	}
+	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+		return node.Claim(n, a.GetService()).GetDaemon() == claim.GetDaemon() && health.Working(n, a.GetService())
+	})
 }
 
 // belongTogether reports whether two services are submission and smtp-outbound, and a pool has both.

@@ -56,9 +56,17 @@ func newFacts(v View) *facts {
 	f.floors, f.lost = floor.WithParts(v.Floors, parts, f.ready), f.losses()
 	f.onTrial, f.ordered = f.servicesOnTrial(), f.orderedPools()
 	for _, t := range f.tasks {
-		t.belowFloor = slices.ContainsFunc(t.floors, func(key string) bool { return f.ready[key] < f.floors[key].GetFloor() })
+		t.belowFloor = slices.ContainsFunc(t.floors, func(key string) bool { return f.ready[key] < f.floors[key].GetFloor() }) ||
+			f.storeLacksNode(t)
 		t.next = f.nextAction(t)
 	}
 	f.holdUnsafeDrains()
 	return f
+}
+
+// storeLacksNode reports whether no node is ready for the users whose mailboxes a task reaches. A floor over
+// several stores does not show that.
+func (f *facts) storeLacksNode(t *task) bool {
+	hasFloor := f.floors[t.service].GetFloor() > 0
+	return hasFloor && t.phase != ready && t.standIn && !f.peers().AnyReady(t.host.Node, t.service)
 }

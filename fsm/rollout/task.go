@@ -22,7 +22,7 @@ type task struct {
 	phase      phase
 	standIn    bool // it is wanted as a stand-in, without a slot
 	overlaps   bool // the daemon's other services stay ready during the restart
-	belowFloor bool // one of its floors has too few ready nodes
+	belowFloor bool // its store or one of its floors has too few ready nodes
 }
 
 // needs reports whether the next action of the task is of this kind.

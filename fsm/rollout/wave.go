@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -11,10 +12,11 @@ import (
 type wave struct {
 	*facts
 	moves    []*v1.Move
-	drains   map[*v1.Move]bool // see Step
-	progress []progress        // by task.index
-	ledger   *floor.Ledger     // nodes that stay ready
-	starting map[string]uint32 // nodes where a service is starting, by floor.Key
+	drains   map[*v1.Move]bool     // see Step
+	progress []progress            // by task.index
+	ledger   *floor.Ledger         // nodes that stay ready
+	starting map[string]uint32     // nodes where a service is starting, by floor.Key
+	startsIn map[health.Group]bool // the groups of those nodes
 	// The floor that the moves break; nil if they keep all floors.
 	brokenFloor *v1.Reason
 
@@ -35,7 +37,7 @@ type progress struct {
 func newWave(f *facts) *wave {
 	w := &wave{
 		facts: f, drains: map[*v1.Move]bool{}, progress: make([]progress, len(f.tasks)),
-		ledger: floor.NewLedger(f.ready, f.floors), starting: map[string]uint32{},
+		ledger: floor.NewLedger(f.ready, f.floors), starting: map[string]uint32{}, startsIn: map[health.Group]bool{},
 	}
 	for _, t := range f.tasks {
 		switch {
@@ -72,6 +74,7 @@ func (w *wave) addMove(m move) {
 
 // countStart counts a service that will become ready.
 func (w *wave) countStart(t *task) {
+	w.startsIn[health.GroupOf(t.host.Node, t.service)] = true
 	for _, key := range t.floors {
 		w.starting[key]++
 	}
@@ -86,9 +89,12 @@ func (w *wave) stillReady(tasks []*task) []*task {
 	return slices.DeleteFunc(slices.Clone(tasks), lost)
 }
 
-// floorNeeds reports whether a floor of the task would have too few ready nodes even after
+// floorNeeds reports whether the store or a floor of the task would have too few ready nodes even after
 // all starts so far.
 func (w *wave) floorNeeds(t *task) bool {
+	if w.storeLacksNode(t) && !w.startsIn[health.GroupOf(t.host.Node, t.service)] {
+		return true
+	}
 	return slices.ContainsFunc(t.floors, func(key string) bool { return w.ready[key]+w.starting[key] < w.floors[key].GetFloor() })
 }
 
