@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -85,7 +84,7 @@ func (w *wave) canaryFails() *v1.Reason {
 func (w *wave) failedTooLong(t *task) bool {
 	n := t.host.Node
 	startTimedOut := t.phase == stuck && !health.Of(n, t.service).Sick
-	if startTimedOut || record.Lost(n, t.service, w.policy, w.Now) {
+	if startTimedOut || health.FailsChange(n, t.service, w.policy, w.Now) {
 		return true
 	}
 	overdue := w.Now.Sub(node.CheckFailedAt(t.assignment)) >= w.policy.GetDownAfter().AsDuration()

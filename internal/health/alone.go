@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -24,4 +25,11 @@ func (p Peers) FailsAlone(n *v1.Node, service string, nodes []*v1.Node) bool {
 		check := worstOfWorks(node.Report(o, service))
 		return node.Live(o) && check.value == True && check.since.AsTime().Before(since.AsTime())
 	})
+}
+
+// FailsChange reports whether a service has not been ready for so long that a canary or a maintenance has
+// failed. A failed check has a minute for that, since its peers may share the cause.
+func FailsChange(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
+	since, limit, failed := node.Failure(n, node.Assignment(n, service), policy, now)
+	return failed && !now.Before(since.Add(limit))
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/maintenance"
@@ -79,7 +78,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 // unreadyService is like unready, for the services that a live node has, or has lost since its undrain.
 func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed bool) {
 	for _, a := range n.GetAssignments() {
-		if r := node.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
+		if r := node.Report(n, a.GetService()); health.FailsChange(n, a.GetService(), v.cluster.Topology.GetPolicy(), v.now) {
 			return reasons.With(notReady(n, a.GetService()), diagnosis.QuoteDetail(r)), true
 		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.Serves(r) {
 			why = cmp.Or(why, notReady(n, a.GetService()))
