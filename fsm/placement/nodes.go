@@ -77,6 +77,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		c.readAssignments(&nodes[i])
 		c.readHealth(&nodes[i], domains)
 	}
+	c.keepSlotsInSharedFaults(nodes)
 	return nodes, nil
 }
 

@@ -3,7 +3,6 @@ package placement
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -38,10 +37,8 @@ func (s *standIns) keepFailing(service int, d *serviceFloors, failing []standIn)
 // provenFloors returns the floors of a service with the nodes that keep it, and have been ready for return_after.
 func (s *standIns) provenFloors(service int) *serviceFloors {
 	return s.floors[service].withMembers(s.nodes, func(i int) bool {
-		n := &s.nodes[i]
-		_, recently := record.ReadyRecently(n.Node, s.services[service].GetName(), s.top.GetPolicy(), s.now)
 		keeps := s.hasSlotFor(i, service) || slices.Contains(s.of[i], service)
-		return keeps && n.host.Ready[service] && !recently
+		return keeps && s.isProven(&s.nodes[i], service)
 	})
 }
 

@@ -1,5 +1,5 @@
-# mail-2 hangs, and mail-1 gets no answers from the members. Once it counts as down, fewer than half
-# are ready. So mail-2 gets clients again, but only until a stand-in is ready.
+# mail-2 hangs, and mail-1 gets no answers from the members. Once it counts as down, it says nothing about
+# the check of mail-2, which stays closed.
 cluster imap smtp-inbound latency=1ms round-trip=200 seed=1798874067026
 host mail-1 region=a store=a zone=a2
 host mail-2 region=b store=a zone=b1
@@ -8,10 +8,8 @@ host mail-4 region=a store=a zone=a1
 host mail-5 region=a store=a zone=a1
 30s hang mail-2 for=36s service=imap
 45s cut-host mail-1 for=22s how=in
-expect never clients mail-2 imap list from=42s until=54s
+expect never clients mail-2 imap list from=42s until=65s
 expect event node.down mail-1 from=55s
-expect clients mail-2 imap list from=55s until=64s
-expect never clients mail-2 imap list from=64s until=65s
 -- t1 --
 name: t1
 pools:
