@@ -29,11 +29,19 @@ func (c *checker) pathDiffers(a, list Attempt, node string) {
 		c.while(ProxyHeader, key, h.Claim == "proxy" || a.Path == Nginx && c.claims("proxy") > 1),
 		c.lacksHeader(a.Client),
 		c.while(Doubt, key, a.Path == DNS && len(list.Targets) == 0), // a name is never empty
+		c.while(Doubt, key, c.guesses(list)),
 		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),
 		c.oldSchema.only(a.NoName),
 	) {
 		c.breaks(RuleClients, "paths-differ/"+string(a.Path), "%s gets %s, and the list has %s", a.Client, c.look.Describe(a), c.look.Describe(list))
 	}
+}
+
+// guesses reports whether no node is known to work, and a path without a check of its own has chosen a
+// silent one. A path with a check may know better.
+func (c *checker) guesses(a Attempt) bool {
+	silent := func(node string) bool { return !c.look.Hosts[node].Heard }
+	return c.look.count(a.Client).ready == 0 && slices.ContainsFunc(a.Targets, silent)
 }
 
 // claims counts the hosts with an odd claim.

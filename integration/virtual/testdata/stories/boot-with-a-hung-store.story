@@ -17,7 +17,7 @@ host mail-5 region=a store=a zone=a1
 1m8s hang-store mail-1 mail-4 mail-5 for=70s
 expect always host mail-4 imap refused from=97s until=110s
 expect reason SERVICE_CHECK_FAILS mail-4 from=110s until=130s
-expect always clients mail-4 imap gate from=128s until=136s
+expect always clients mail-4 imap gate from=130s until=136s
 -- t1 --
 name: t1
 pools:

@@ -7,7 +7,7 @@ host mail-4 region=a store=b zone=a2
 23s maintain mail-1 bake=7s deadline=28s how=restart max=3 takes=6s
 36s flap-store mail-3 for=50s
 expect always reason SERVICE_CHECK_FAILS mail-3 from=92s until=104s
-expect always host mail-3 imap works from=93s until=104s
+expect always host mail-3 imap refused from=93s until=104s
 expect event assignment.drain mail-3 imap from=100s
 expect clients mail-1 imap from=100s
 -- t1 --

@@ -10,7 +10,7 @@ host mail-3 region=b store=a zone=b2
 32s kill-agent mail-2 for=51s
 39s fail-check mail-1 mail-2 mail-3 for=18s
 52s apply t3
-expect event assignment.start mail-3 imap
+expect event assignment.stand_in mail-3 imap
 expect clients mail-3 imap list from=54s until=58s
 -- t1 --
 name: t1

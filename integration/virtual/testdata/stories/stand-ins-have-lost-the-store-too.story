@@ -9,6 +9,7 @@ host mail-5 region=a zone=z5 store=a
 1s lose-store mail-1 mail-2 mail-3 mail-4 mail-5 for=3m
 80s drain mail-3 for=10s
 100s maintain mail-1 mail-4 max=1 bake=5s deadline=30s takes=5s
+120s drain mail-1 for=20s
 expect always reason SERVICE_CHECK_FAILS mail-4 from=78s until=175s
 expect event assignment.drain mail-3 imap
 expect refused StartMaintenance MAINTENANCE_BLOCKED
