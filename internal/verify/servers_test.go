@@ -98,6 +98,9 @@ func (s *smtpSession) Rcpt(to string, options *smtp.RcptOptions) error {
 	s.site.mu.Lock()
 	defer s.site.mu.Unlock()
 	s.site.envelopes = append(s.site.envelopes, fmt.Sprintf("<%s> <%s> %s", s.from, to, options.Notify))
+	if s.remembersFailure && to == strings.ToLower(to) {
+		return &smtp.SMTPError{Code: 451, EnhancedCode: smtp.EnhancedCode{4, 3, 0}, Message: "Temporary lookup failure"}
+	}
 	return s.recipientError
 }
 

@@ -61,6 +61,8 @@ type node struct {
 	proxy proxyproto.Policy
 	// loginError is IMAP's answer to a login, and recipientError is SMTP's answer to RCPT.
 	loginError, recipientError error
+	// remembersFailure makes SMTP refuse the usual spelling of a recipient, as after a fault of its database.
+	remembersFailure bool
 	// deliver replaces the delivery to the inbox.
 	deliver        func(message []byte)
 	deaf, readOnly bool

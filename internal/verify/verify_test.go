@@ -76,6 +76,12 @@ func TestAFaultIsNamedOnlyAtItsNode(t *testing.T) {
 	}
 }
 
+func TestARememberedFailureOfALookupIsNoFault(t *testing.T) {
+	s := newSite(t)
+	s.add("a", &node{remembersFailure: true}, plan.MX, plan.IMAP)
+	s.expect()
+}
+
 func TestANodeThatHasLostTheStoreDoesNotFailTheOthers(t *testing.T) {
 	for _, name := range []string{"a", "z"} {
 		t.Run(name, func(t *testing.T) {

@@ -2,9 +2,11 @@ package session
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 
+	"roster/internal/mail/mailclient"
 	"roster/internal/verify/mark"
 	"roster/internal/verify/plan"
 )
@@ -57,15 +59,30 @@ func (c *Client) withEnvelope(ctx context.Context, finish func(*conn) error) err
 		if _, err := conn.Ask("MAIL FROM:<" + sender + ">"); err != nil {
 			return err
 		}
-		recipient := "RCPT TO:<" + c.Account.Address + ">"
-		if offersDSN {
-			recipient += " NOTIFY=NEVER"
-		}
-		if _, err := conn.Ask(recipient); err != nil {
+		if err := conn.nameRecipient(c.Account.Address, offersDSN); err != nil {
 			return err
 		}
 		return finish(conn)
 	})
+}
+
+// nameRecipient sends RCPT. A server may remember a failed lookup after its database has returned, so a
+// local error is tried again with another spelling. Only the domain is certain to ignore the case.
+func (c *conn) nameRecipient(address string, offersDSN bool) error {
+	options := ""
+	if offersDSN {
+		options = " NOTIFY=NEVER"
+	}
+	_, err := c.Ask("RCPT TO:<" + address + ">" + options)
+	refusal, refused := errors.AsType[*mailclient.Refusal](err)
+	local, domain, hasDomain := strings.Cut(address, "@")
+	if !refused || !hasDomain || refusal.OnlyForCaller || !strings.HasPrefix(refusal.LastLine, "451") {
+		return err
+	}
+	if _, again := c.Ask("RCPT TO:<" + local + "@" + mailclient.InRandomCase(domain) + ">" + options); again != nil {
+		return err
+	}
+	return nil
 }
 
 // helloName returns a name with a dot, since servers refuse others.

@@ -50,6 +50,9 @@ type Advice struct {
 	Hello string
 	// Recipient is an address for which the server asks its user database. It need not exist.
 	Recipient string
+	// CachesBySpelling means that the server ignores the case of a recipient, but may answer from a
+	// cache if the spelling is the same.
+	CachesBySpelling bool
 	// Untried names the lookups that this recipient leaves out.
 	Untried string
 	// Forbidden says why no recipient may be named.

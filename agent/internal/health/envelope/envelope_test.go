@@ -136,6 +136,36 @@ func TestARefusalThatMayCauseABanIsNotRepeated(t *testing.T) {
 	}
 }
 
+type cachesBySpelling struct{}
+
+func (cachesBySpelling) Envelope(context.Context, *v1.Endpoint) Advice {
+	return Advice{Recipient: "postmaster@example.org", CachesBySpelling: true}
+}
+
+func TestEveryRecipientVariesItsSpellingForAServerWithACache(t *testing.T) {
+	owned := checkpart.Attempt{Owns: func(name string) bool { return name == "roster-check-7@example.org" }}
+	for want, c := range map[string]struct {
+		configured string
+		attempt    checkpart.Attempt
+	}{
+		"postmaster@example.org":     {},
+		"roster-check-7@example.org": {attempt: owned},
+		"annabelle@example.org":      {configured: "annabelle@example.org"},
+	} {
+		checked, s := newCheck(t, inbound, func(cfg *Config) { cfg.Adviser, cfg.Recipient = cachesBySpelling{}, c.configured }, replies{})
+		for range 10 {
+			_ = checked.try(t.Context(), c.attempt)
+		}
+		s.mu.Lock()
+		named := slices.DeleteFunc(slices.Clone(s.heard), func(line string) bool { return !strings.Contains(line, "RCPT") })
+		s.mu.Unlock()
+		isOther := func(line string) bool { return !strings.EqualFold(line, ownAddress+" RCPT TO:<"+want+">") }
+		if len(slices.Compact(slices.Clone(named))) < 2 || slices.ContainsFunc(named, isOther) {
+			t.Errorf("for %s, it sent %q", want, named)
+		}
+	}
+}
+
 type asksOthers struct{}
 
 func (asksOthers) Envelope(context.Context, *v1.Endpoint) Advice {

@@ -14,6 +14,7 @@ import (
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
+	"roster/internal/mail/mailclient"
 	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
@@ -115,10 +116,13 @@ func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice)
 		a = p.cfg.Adviser.Envelope(ctx, p.endpoint)
 	}
 	if p.cfg.Recipient != "" {
-		a = Advice{Hello: a.Hello, Recipient: p.cfg.Recipient}
+		a = Advice{Hello: a.Hello, Recipient: p.cfg.Recipient, CachesBySpelling: a.CachesBySpelling}
 	}
 	if a.Forbidden == nil {
 		a.Recipient, a.Forbidden = attempt.OwnedName(cmp.Or(a.Recipient, defaultRecipient))
+	}
+	if local, domain, has := strings.Cut(a.Recipient, "@"); has && a.CachesBySpelling {
+		a.Recipient = mailclient.InRandomCase(local) + "@" + domain
 	}
 	return a
 }

@@ -3,12 +3,10 @@ package postfix
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"roster/agent/internal/health/envelope"
 	"roster/agent/internal/host/hosttool"
@@ -38,7 +36,7 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 		asked, found = true, s.tableHas(ctx, table, domain)
 		return found
 	})
-	advice.Recipient = inRandomCase("postmaster") + "@" + domain
+	advice.Recipient, advice.CachesBySpelling = "postmaster@"+domain, true
 	if asked && !found {
 		advice.Untried = "the domains in your tables are not tried"
 	}
@@ -98,15 +96,4 @@ func (s *Server) tableHas(ctx context.Context, table, key string) bool {
 		return strings.TrimSpace(value) != absent, nil
 	})
 	return has
-}
-
-// inRandomCase returns one spelling of a name. Each smtpd process caches the route of an address by its
-// spelling, while lookup tables ignore the case.
-func inRandomCase(name string) string {
-	return strings.Map(func(r rune) rune {
-		if rand.N(2) == 0 {
-			return unicode.ToUpper(r)
-		}
-		return r
-	}, name)
 }
