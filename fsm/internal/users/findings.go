@@ -86,7 +86,7 @@ func (t *table) faults(outages []outage) (all []*v1.Reason) {
 			all = append(all, t.withRisk(fault, h.node))
 		case h.GetSilent() && !node.Live(h.node) && !t.works(h).Empty():
 			all = append(all, t.unheard(h))
-		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
+		case !h.GetSilent() && !h.failsLogins() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
 			all = append(all, t.brokenLinks(h)...)
 		}
 	}
