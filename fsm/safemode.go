@@ -33,7 +33,7 @@ func (d *draft) updateSafeMode(c *storev1.SafeModeChange, result *storev1.Result
 		StartTime: d.env.GetTime(), Reason: boundReason(is.GetReason()), Slow: is.GetSlow(),
 		SilentNodes: firstNames(is.GetSilentNodes()), SilentNodeCount: is.GetSilentNodeCount(),
 		FailingNodes: firstNames(is.GetFailingNodes()), FailingNodeCount: is.GetFailingNodeCount(),
-		RegisteredNodeCount: is.GetRegisteredNodeCount(),
+		RegisteredNodeCount: is.GetRegisteredNodeCount(), CausedByChecks: is.GetCausedByChecks() && d.since(schema5),
 	}
 	before := d.safeMode
 	if before != nil {

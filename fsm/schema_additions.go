@@ -145,6 +145,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.QueueMove.allow_other_tls":              {schema: schema5},
 	"roster.v1.QueueMove.allow_other_transport":        {schema: schema5},
 	"roster.v1.QueueStay.allowable":                    {schema: schema5},
+	"roster.v1.SafeMode.caused_by_checks":              {schema: schema5},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

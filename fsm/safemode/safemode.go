@@ -62,7 +62,8 @@ type View struct {
 // fail at once, while the members still hear the other nodes.
 //
 // A node with a failing daemon check counts like a silent node. If a shared
-// database fails, the checks fail on one node after another.
+// database fails, the checks fail on one node after another. Such a safe mode ends when
+// the checks pass, also if a few hosts have died meanwhile.
 //
 // Nodes that have been lost for replace_after do not count, because other nodes
 // already have their slots. Neither do nodes that are drained and empty, or still wait for a pool.
@@ -77,12 +78,14 @@ func Decide(v View) *storev1.SafeModeChange {
 		if !s.suspicious(v) || overridden(v) || !v.anyDown(s) {
 			return nil
 		}
-		return &storev1.SafeModeChange{SafeMode: s.safeMode(timestamppb.New(v.Now), false)}
+		return &storev1.SafeModeChange{SafeMode: s.safeMode(v, timestamppb.New(v.Now))}
 	}
 	if why := s.endReason(v); why != nil {
 		return &storev1.SafeModeChange{Reason: why}
 	}
-	mode := s.safeMode(v.SafeMode.GetStartTime(), v.SafeMode.GetSlow() || !v.Now.Before(v.SafeMode.GetStartTime().AsTime().Add(v.Policy.GetSafeModeMax().AsDuration())))
+	mode := s.safeMode(v, v.SafeMode.GetStartTime())
+	slowFrom := mode.GetStartTime().AsTime().Add(v.Policy.GetSafeModeMax().AsDuration())
+	mode.Slow = v.SafeMode.GetSlow() || !v.Now.Before(slowFrom)
 	if proto.Equal(mode, v.SafeMode) {
 		return nil
 	}
@@ -175,6 +178,16 @@ func (s silence) suspicious(v View) bool {
 	return s.lost() >= minLost && s.lost()*100 > v.safeModeAbove()*s.registered && s.place == ""
 }
 
+// causedByChecks reports whether the silent nodes alone have at no time been enough to begin safe mode.
+func (s silence) causedByChecks(v View) bool {
+	if v.SafeMode != nil && !v.SafeMode.GetCausedByChecks() {
+		return false
+	}
+	isSilent := func(n *v1.Node) bool { return v.Silent(n.GetId()) }
+	onlySilent := silence{silent: s.silent, registered: s.registered, place: location.Exactly(v.Nodes, isSilent)}
+	return !onlySilent.suspicious(v)
+}
+
 // endReason returns why safe mode ends, or nil if it continues.
 func (s silence) endReason(v View) *v1.Reason {
 	switch {
@@ -182,6 +195,8 @@ func (s silence) endReason(v View) *v1.Reason {
 		return reasons.With(reasons.New(reasons.OperatorOverrode), v.Override.GetReason())
 	case s.lost() == 0:
 		return reasons.New(reasons.AllNodesHeard)
+	case len(s.failing) == 0 && s.causedByChecks(v):
+		return reasons.New(reasons.ChecksPassAgain)
 	case s.lost()*200 < v.safeModeAbove()*s.registered:
 		return reasons.New(reasons.FewNodesSilent, "silent", reasons.Number(s.lost()), "registered", reasons.Number(s.registered), "percent", reasons.Number(v.safeModeAbove()))
 	case s.place != "":
@@ -190,13 +205,13 @@ func (s silence) endReason(v View) *v1.Reason {
 	return nil
 }
 
-func (s silence) safeMode(since *timestamppb.Timestamp, slow bool) *v1.SafeMode {
+func (s silence) safeMode(v View, since *timestamppb.Timestamp) *v1.SafeMode {
 	why := reasons.New(reasons.ManyNodesSilent, "silent", reasons.Number(len(s.silent)), "registered", reasons.Number(s.registered))
 	if len(s.failing) > 0 {
 		why = reasons.New(reasons.ManyChecksFail, "failing", reasons.Number(len(s.failing)), "registered", reasons.Number(s.registered), "silent", reasons.NumberOrEmpty(len(s.silent)))
 	}
 	return &v1.SafeMode{
-		StartTime: since, Slow: slow, Reason: why, RegisteredNodeCount: uint32(s.registered),
+		StartTime: since, CausedByChecks: s.causedByChecks(v), Reason: why, RegisteredNodeCount: uint32(s.registered),
 		SilentNodes: s.silent[:min(len(s.silent), maxNamed)], SilentNodeCount: uint32(len(s.silent)),
 		FailingNodes: s.failing[:min(len(s.failing), maxNamed)], FailingNodeCount: uint32(len(s.failing)),
 	}

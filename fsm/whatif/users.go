@@ -56,7 +56,7 @@ func (c *Cluster) stranded(lost []*v1.Node, members ...string) []*v1.Reason {
 	voters := votersOf(c.Members)
 	if left, quorum := voters.without(gone); !quorum {
 		halted = voters.quorumLostReason(left)
-	} else if c.withNodesDown(ids).Restraints.SafeMode != nil {
+	} else if mode := c.withNodesDown(ids).Restraints.SafeMode; mode != nil && !mode.GetCausedByChecks() {
 		halted = reasons.New(reasons.SafeModeHolds)
 	}
 	return c.Users().Stranded(lost, halted)

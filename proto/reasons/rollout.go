@@ -72,6 +72,7 @@ const (
 	ManyChecksFail   = "MANY_CHECKS_FAIL"
 	FewNodesSilent   = "FEW_NODES_SILENT"
 	AllNodesHeard    = "ALL_NODES_HEARD"
+	ChecksPassAgain  = "CHECKS_PASS_AGAIN"
 	OnePlaceSilent   = "ONE_PLACE_SILENT"
 	OperatorOverrode = "OPERATOR_OVERRODE"
 )
@@ -166,6 +167,7 @@ var rolloutTexts = map[string]string{
 	ManyChecksFail:   `the check of a daemon fails on {{.failing}} of {{plural .registered "node"}} at once{{if .silent}}, and {{plural .silent "node"}} went silent{{end}}; they may share a database that is down, or in which a dead node still holds locks`,
 	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are silent or sick, less than half of safe_mode_above ({{.percent}}%)`,
 	AllNodesHeard:    `all nodes are heard again`,
+	ChecksPassAgain:  `no check fails any more`,
 	OnePlaceSilent:   `only {{part .place}} is silent or sick, with {{plural .silent "node"}}`,
 	OperatorOverrode: `the operator confirmed that the silent nodes have failed`,
 

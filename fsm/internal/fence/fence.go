@@ -74,6 +74,15 @@ func Answers(h *v1.UserHost, nodes []*v1.Node) (answers, tested bool) {
 	return answers, tested
 }
 
+// Bar returns why the host of a node must not be fenced now, or nil. Safe mode bars that only if silent
+// hosts have caused it, since the fault may then be in the network.
+func Bar(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
+	if mode.GetCausedByChecks() {
+		mode = nil
+	}
+	return Restraint(mode, freezes, n, now)
+}
+
 // Restraint returns the safe mode, or a freeze that covers the Dovecot of a node, or nil.
 func Restraint(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
 	if mode != nil {

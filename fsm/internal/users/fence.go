@@ -112,8 +112,9 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 		return reasons.New(reasons.NodeObserves, "node", h.GetNode())
 	case h.node.GetHostFreeze() != "":
 		return reasons.New(reasons.NodeFrozenByHost, "node", h.GetNode())
-	case t.restraint(h.node) != nil:
-		return t.restraint(h.node)
+	}
+	if why := fence.Bar(t.c.SafeMode, t.c.Freezes, h.node, t.c.Now); why != nil {
+		return why
 	}
 	return f.NeededForQuorum(h.node)
 }

@@ -121,6 +121,8 @@ type checker struct {
 	emptied  map[string]bool
 	// troubledAt is when each node last was not heard, or had a failed check.
 	troubledAt map[string]time.Time
+	// manySilent is when the silent hosts alone were first enough for the present safe mode, or zero.
+	manySilent time.Time
 	// periods has the beginning of each condition that held at the last observation.
 	periods, nextPeriods map[any]time.Time
 

@@ -116,3 +116,18 @@ func (c *checker) safeModeSince() time.Time {
 	}
 	return c.since(on{})
 }
+
+// silentSafeModeSince returns since when safe mode has had enough silent hosts to be caused by them alone,
+// or the zero time.
+func (c *checker) silentSafeModeSince() time.Time {
+	silent := slices.DeleteFunc(c.lostNodes(), func(node string) bool { return !c.look.Hosts[node].Silent })
+	others := func(node string, h Host) bool { return h.assigned() && !h.Observes && !slices.Contains(silent, node) }
+	many := len(silent) >= safeModeFrom && 100*len(silent) > c.topology.SafeModeAbove*len(c.look.Hosts)
+	switch {
+	case !c.look.SafeMode:
+		c.manySilent = time.Time{}
+	case c.manySilent.IsZero() && many && !c.wholePlace(silent, others):
+		c.manySilent = c.now
+	}
+	return c.manySilent
+}

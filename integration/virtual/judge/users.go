@@ -137,7 +137,7 @@ func (c *checker) dovecots() {
 		answers   string
 	)
 	var fenced []string
-	safeMode := c.safeModeSince()
+	safeMode := c.silentSafeModeSince()
 	for _, node := range sortedKeys(c.look.Hosts) {
 		is, was := c.look.Hosts[node].Dovecot, c.before.Hosts[node].Dovecot
 		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff && !slices.Contains(c.replaced, node) {
@@ -156,7 +156,7 @@ func (c *checker) dovecots() {
 		fenced = append(fenced, node)
 		for _, since := range forbidden {
 			if !since.IsZero() && !c.excused(ground{RecentFault, since}, c.wrongClock) {
-				c.breaks(RuleUsers, "fence-goes-on", "%s is fenced in safe mode, under a freeze, or although it answers", node)
+				c.breaks(RuleUsers, "fence-goes-on", "%s is fenced in a safe mode for silent hosts, under a freeze, or although it answers", node)
 			}
 		}
 	}

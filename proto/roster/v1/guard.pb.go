@@ -147,8 +147,11 @@ type SafeMode struct {
 	// sorted, at most 100.
 	FailingNodes     []string `protobuf:"bytes,7,rep,name=failing_nodes,json=failingNodes,proto3" json:"failing_nodes,omitempty"`
 	FailingNodeCount uint32   `protobuf:"varint,8,opt,name=failing_node_count,json=failingNodeCount,proto3" json:"failing_node_count,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// At no time have the silent nodes alone been enough to begin it. So nothing
+	// points to the network, and a lost host may be fenced. False before schema 5.
+	CausedByChecks bool `protobuf:"varint,9,opt,name=caused_by_checks,json=causedByChecks,proto3" json:"caused_by_checks,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SafeMode) Reset() {
@@ -235,6 +238,13 @@ func (x *SafeMode) GetFailingNodeCount() uint32 {
 		return x.FailingNodeCount
 	}
 	return 0
+}
+
+func (x *SafeMode) GetCausedByChecks() bool {
+	if x != nil {
+		return x.CausedByChecks
+	}
+	return false
 }
 
 // SafeModeOverride prevents safe mode until a given time, because an operator
@@ -908,7 +918,7 @@ const file_roster_v1_guard_proto_rawDesc = "" +
 	"\x05actor\x18\x05 \x01(\tR\x05actor\x12)\n" +
 	"\x06reason\x18\x06 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12\x1d\n" +
 	"\n" +
-	"no_restart\x18\a \x01(\bR\tnoRestart\"\xda\x02\n" +
+	"no_restart\x18\a \x01(\bR\tnoRestart\"\x84\x03\n" +
 	"\bSafeMode\x129\n" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12)\n" +
@@ -918,7 +928,8 @@ const file_roster_v1_guard_proto_rawDesc = "" +
 	"\x15registered_node_count\x18\x05 \x01(\rR\x13registeredNodeCount\x12\x12\n" +
 	"\x04slow\x18\x06 \x01(\bR\x04slow\x12#\n" +
 	"\rfailing_nodes\x18\a \x03(\tR\ffailingNodes\x12,\n" +
-	"\x12failing_node_count\x18\b \x01(\rR\x10failingNodeCount\"\x90\x01\n" +
+	"\x12failing_node_count\x18\b \x01(\rR\x10failingNodeCount\x12(\n" +
+	"\x10caused_by_checks\x18\t \x01(\bR\x0ecausedByChecks\"\x90\x01\n" +
 	"\x10SafeModeOverride\x12;\n" +
 	"\vexpire_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x14\n" +

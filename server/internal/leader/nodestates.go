@@ -96,7 +96,7 @@ func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes 
 	for _, c := range changes {
 		states[c.GetId()] = c.GetState()
 	}
-	return safemode.Decide(safemode.View{
+	change := safemode.Decide(safemode.View{
 		Nodes:  hosts(state),
 		Silent: func(node string) bool { return silent[node] },
 		Down: func(node string) bool {
@@ -108,6 +108,10 @@ func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes 
 		},
 		SafeMode: state.SafeMode(), Override: state.SafeModeOverride(), Policy: l.topology(state).GetPolicy(), Now: now,
 	})
+	if change != nil {
+		state.DropNewerFields(change)
+	}
+	return change
 }
 
 // hosts returns the nodes whose silence may mean a fault. The old record of a renamed node has no
