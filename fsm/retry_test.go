@@ -7,6 +7,7 @@ import (
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestWhatFailedIsTriedAgainWhenTheOperatorSaysSo(t *testing.T) {
@@ -40,5 +41,19 @@ func TestWhatFailedIsTriedAgainWhenTheOperatorSaysSo(t *testing.T) {
 	b.mustDo(&storev1.RetryNode{Id: "node-1"})
 	if left := b.m.State().Node("node-1").GetBackoffs(); len(left) > 0 {
 		t.Errorf("the backoff goes on: %v", left)
+	}
+}
+
+func TestARetryReachesACheckWithoutAResult(t *testing.T) {
+	b := initialised(t)
+	b.topology(withFloor(unified("imap"), "imap", 0))
+	b.nodes(1)
+	b.serve("node-1", "imap")
+	report := b.reports("node-1", serving, "imap")
+	report.Reports[0].Notices = []*v1.Notice{{Code: "HEALTH_UNKNOWN", Text: "login refused", Unknown: v1.Observed_OBSERVED_HEALTH}}
+	b.mustDo(report)
+	b.mustDo(&storev1.RetryNode{Id: "node-1"})
+	if n := b.m.State().Node("node-1"); node.Assignment(n, "imap").GetRetryTime() == nil || !node.CountsForFloor(n, "imap") {
+		t.Errorf("its agent is told %v", n)
 	}
 }

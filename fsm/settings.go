@@ -132,14 +132,14 @@ func orNil[T comparable](v T) *T {
 }
 
 // retryNode ends the backoff of failed services on a node. If a service should serve but is
-// not ready, retryNode also tells the agent to try it again immediately.
+// not ready, or its health is unknown, retryNode also tells the agent to try it again immediately.
 func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result {
 	chosen := func(service string) bool { return c.GetService() == "" || c.GetService() == service }
 	after := node.Copy(before)
 	after.Backoffs = slices.DeleteFunc(slices.Clone(before.GetBackoffs()), func(b *v1.Backoff) bool { return chosen(b.GetService()) })
 	var retried []string
 	for _, a := range before.GetAssignments() {
-		if chosen(a.GetService()) && a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(before, a.GetService()) {
+		if chosen(a.GetService()) && a.GetWanted() == v1.Wanted_WANTED_SERVING && d.mayWait(before, a.GetService()) {
 			retried = append(retried, a.GetService())
 		}
 	}
@@ -151,4 +151,13 @@ func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result
 	}
 	d.emit(&v1.Event{Kind: EventNodeRetried, Node: c.GetId(), Service: clip(c.GetService())})
 	return d.putNode(before, after)
+}
+
+// mayWait reports whether the agent may be waiting before it tries a service or its check again. The
+// health is unknown during the wait after a refused login.
+func (d *draft) mayWait(n *v1.Node, service string) bool {
+	unknownHealth := slices.ContainsFunc(node.Report(n, service).GetNotices(), func(notice *v1.Notice) bool {
+		return notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH
+	})
+	return !node.CountsForFloor(n, service) || unknownHealth && d.since(schema5)
 }

@@ -136,6 +136,8 @@ type Check struct {
 
 	// waitsSince is when the first check since the last result began, or nil.
 	waitsSince atomic.Pointer[time.Time]
+	// endsHold and endsRefusal are true from a call of EndHold or Retry until Run has followed it.
+	endsHold, endsRefusal atomic.Bool
 
 	mu    sync.Mutex
 	state State
@@ -211,6 +213,13 @@ func (c *Check) Changed() <-chan struct{} { return c.changed }
 // Hurry ends the pause before the next check.
 func (c *Check) Hurry() { signal(c.hurry) }
 
+// Retry ends every wait of the check: its pause, a hold, and the wait after a refused login.
+func (c *Check) Retry() {
+	c.endsRefusal.Store(true)
+	c.EndHold()
+	c.Hurry()
+}
+
 func signal(to chan struct{}) {
 	select {
 	case to <- struct{}{}:
@@ -246,7 +255,7 @@ func (c *Check) attempt(ctx context.Context) error {
 	if err != nil {
 		return c.withoutLogin(ctx, err)
 	}
-	if login := c.credentials(password); !c.waits(login) {
+	if login := c.credentials(password); c.endsRefusal.Swap(false) || !c.waits(login) {
 		err := c.limited(ctx, c.whole(password))
 		if err == nil {
 			c.forgetRefusal()
@@ -315,6 +324,9 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 		c.passed = true
 	}
 	c.history = c.history.after(state.Status, state.Err, now)
+	if c.endsHold.Swap(false) {
+		c.history.Flaps, c.history.Ended = 0, time.Time{}
+	}
 	if err := c.save(); err != nil {
 		state.Err = errors.Join(state.Err, err)
 	}

@@ -30,6 +30,14 @@ type failures struct {
 	Flaps int
 }
 
+// EndHold makes the check forget its earlier failures, so that its next pass counts at once.
+func (c *Check) EndHold() {
+	c.endsHold.Store(true)
+	if c.State().Held {
+		c.Hurry()
+	}
+}
+
 // after returns the history after a check that ended now.
 func (f failures) after(status Status, err error, now time.Time) failures {
 	wasFailing := f.Cause != ""

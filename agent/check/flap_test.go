@@ -117,3 +117,26 @@ func TestACheckThatFlapsWaitsLongerEachTime(t *testing.T) {
 		}
 	})
 }
+
+func TestARetryEndsAHoldAndAllowsOneLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := startAgent(t)
+		if a.flap(); !a.flap().Held {
+			t.Fatal("there is no hold")
+		}
+		a.Retry()
+		expect(t, a.Check, time.Millisecond, check.Works)
+		if s := a.restart(); s.Held {
+			t.Errorf("after a restart: %+v", s)
+		}
+
+		a.says(check.ErrLogin)
+		expect(t, a.Check, time.Minute, check.Misconfigured)
+		a.Retry()
+		synctest.Wait()
+		a.says(nil)
+		expect(t, a.Check, time.Minute, check.Misconfigured)
+		a.Retry()
+		expect(t, a.Check, time.Millisecond, check.Works)
+	})
+}

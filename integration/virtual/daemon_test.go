@@ -148,6 +148,7 @@ func (d *mailDaemon) state() judge.State {
 func (d *mailDaemon) assign(want judge.Want) {
 	if want == judge.Serving && d.wants != want {
 		d.assigned = time.Now()
+		d.h.holdsMayEnd()
 	}
 	if d.wants == judge.Serving && want != judge.Serving && time.Since(d.failing) <= recovers {
 		d.givenUp = time.Now()
@@ -300,6 +301,7 @@ func (d *mailDaemon) check(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if d.h.has(noResult("check")) && ctx.Err() == nil {
+		d.noteTrouble(true)
 		return errNoResult
 	}
 	if d.unchecked == "start" && ctx.Err() != nil && d.answered.After(d.assigned) {
@@ -318,9 +320,10 @@ func (d *mailDaemon) check(ctx context.Context) error {
 func (d *mailDaemon) checked(late bool) {
 	d.unchecked, d.checkFailed = "", d.checkFails()
 	if d.passed {
-		d.flaps.note(d.checkFailed, late)
+		d.noteFlaps(late)
 		d.refresh(judge.Fails)
 	}
+	d.noteTrouble(false)
 	if d.checkFailed {
 		d.checkFailedAt = time.Now()
 	} else {

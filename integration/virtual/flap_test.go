@@ -3,8 +3,63 @@ package virtual
 import "time"
 
 // flapping says how long the manual lets a node stay sick after its check passes again. It repeats the
-// manual's numbers, and takes none from package check.
+// manual's numbers, and takes none from package check. The world cannot tell exactly when an agent learns
+// of something that ends a hold, so it keeps both bounds.
 type flapping struct {
+	shortest, longest hold
+	// mayEndUntil is the last moment at which the agent may forget its failures.
+	mayEndUntil time.Time
+	// troubled is when the members may last have taken the check for failed or unclear.
+	troubled time.Time
+}
+
+// sharedFor is how long a peer's trouble may end a hold: a minute, and the time to notice its end.
+const sharedFor = 90 * time.Second
+
+// mayEnd notes something that ends a hold within a time.
+func (f *flapping) mayEnd(within time.Duration) {
+	f.shortest = hold{}
+	if until := time.Now().Add(within); until.After(f.mayEndUntil) {
+		f.mayEndUntil = until
+	}
+}
+
+// holds reports whether the node must stay sick, even if its next check passes.
+func (f *flapping) holds() bool { return f.shortest.lasts() }
+
+// mayHold reports whether it may stay sick.
+func (f *flapping) mayHold() bool { return f.longest.lasts() }
+
+// noteFlaps takes the result of a check that has passed before.
+func (d *mailDaemon) noteFlaps(late bool) {
+	d.flaps.longest.note(d.checkFailed, late)
+	if time.Now().After(d.flaps.mayEndUntil) && !d.peerIsTroubled() {
+		d.flaps.shortest.note(d.checkFailed, late)
+	} else {
+		d.flaps.shortest = hold{}
+	}
+}
+
+// noteTrouble follows each check. Its result is unclear if it has none.
+func (d *mailDaemon) noteTrouble(unclear bool) {
+	if unclear || d.checkFailed || d.flaps.mayHold() {
+		d.flaps.troubled = time.Now()
+	}
+}
+
+func (d *mailDaemon) peerIsTroubled() bool {
+	for _, h := range d.h.w.hosts {
+		for _, other := range h.daemons {
+			if h != d.h && other.store() == d.store() && time.Since(other.flaps.troubled) < sharedFor {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hold follows from a series of failures.
+type hold struct {
 	// failed counts the failed checks in a row. failing is true from the second one.
 	failed  int
 	failing bool
@@ -14,7 +69,7 @@ type flapping struct {
 }
 
 // note takes the result of a check. A check that took too long fails without a second one.
-func (f *flapping) note(fails, late bool) {
+func (f *hold) note(fails, late bool) {
 	if !fails {
 		if f.failing {
 			f.passed = time.Now()
@@ -32,8 +87,7 @@ func (f *flapping) note(fails, late bool) {
 	}
 }
 
-// holds reports whether the node stays sick, even if its next check passes.
-func (f *flapping) holds() bool {
+func (f *hold) lasts() bool {
 	return f.wait > 0 && (f.failing || time.Since(f.passed) < f.wait)
 }
 
@@ -42,11 +96,18 @@ func (w *world) longestHold() (longest time.Duration) {
 	w.locked(func() {
 		for _, h := range w.hosts {
 			for _, d := range h.daemons {
-				if d.flaps.holds() {
-					longest = max(longest, d.flaps.wait)
+				if d.flaps.mayHold() {
+					longest = max(longest, d.flaps.longest.wait)
 				}
 			}
 		}
 	})
 	return longest
+}
+
+// holdsMayEnd notes an order that ends the holds of a host.
+func (h *host) holdsMayEnd() {
+	for _, d := range h.daemons {
+		d.flaps.mayEnd(recovers)
+	}
 }

@@ -18,8 +18,8 @@ const (
 	usersReturnWithin = 128 / 8 * 12 * time.Second
 	// givesUpAfter is how long the operator watches a maintenance that says what it waits for.
 	givesUpAfter = 20 * time.Second
-	// retriesEvery is how long the operator waits before the next retry of a node. A retry does not end
-	// the wait of a check that flaps, and quick retries would look like a loop of Roster's.
+	// retriesEvery is how long the operator waits before the next retry of a node. Quick retries would
+	// look like a loop of Roster's.
 	retriesEvery = 30 * time.Second
 )
 
@@ -109,6 +109,7 @@ func (w *world) followNode(h *host, row *v1.NodeStatus, mayUndrain bool) {
 	}
 	if len(n.GetBackoffs()) > 0 && !w.story.Cluster.Patient && time.Since(h.retried) >= retriesEvery {
 		h.retried = time.Now()
+		w.locked(h.holdsMayEnd)
 		give(w, patience, w.nodes().RetryNode, &v1.RetryNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
 	}
 }

@@ -116,6 +116,9 @@ func (s Standing) Impaired() bool {
 // Ready reports whether the service answers, and nothing is known against it.
 func (s Standing) Ready() bool { return node.Serves(s.Report) && !s.Impaired() }
 
+// SharesFault reports whether a failure of the service is probably one that most of its peers have, or have just had.
+func (s Standing) SharesFault(now time.Time) bool { return now.Sub(s.LastShared) < recoversWithin }
+
 // sick reports whether the service has a fault for which its sessions may end.
 func (s Standing) sick() bool { return health.OfReport(s.Report).Sick || s.refusedForCheck() }
 
@@ -136,7 +139,7 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 // EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
 // may follow that. all has the services of its daemon.
 func EndsSickSessions(g Goal, s Standing, all []Standing, now time.Time) bool {
-	if now.Sub(s.LastShared) < recoversWithin {
+	if s.SharesFault(now) {
 		return false
 	}
 	refused := func(s Standing) bool {

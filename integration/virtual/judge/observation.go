@@ -154,7 +154,8 @@ type Instance struct {
 	// Unguarded is true for a Dovecot that greets, but must get no clients without its guard or its files.
 	Unguarded bool
 	// Flaps is true while it must stay sick because its check has failed again and again.
-	Flaps bool
+	// MayBeHeld is also true if a shared fault or an order may have ended that wait.
+	Flaps, MayBeHeld bool
 	// Standby is true for a task that could work, and is switched off.
 	Standby bool
 	// Expired is true if clients that check its certificate fail. State is what the others find.

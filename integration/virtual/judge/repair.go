@@ -89,7 +89,7 @@ func (c *checker) keptFrom(node string, part Part) []ground {
 		c.mayBeFrozen(Start{node, part.Service}),
 		{Notice, c.since(key)},
 		c.while(UnfitSpare, key, spare && (i.MayNotSend || i.AwaitsUsers || h.Busy)),
-		c.while(Doubt, key, i.Flaps),
+		c.while(Doubt, key, i.MayBeHeld),
 		c.while(InSafeMode, key, c.look.SafeMode && !spare),
 		{Backoff, i.GivenUp},
 		c.wrongClock.only(c.restored),

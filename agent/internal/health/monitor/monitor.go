@@ -32,6 +32,8 @@ type Monitor struct {
 	mu sync.Mutex
 	// host has the parts of the heartbeat that are about the whole host.
 	host *v1.Heartbeat
+	// set is the newest one that the agent has begun to apply, or nil.
+	set *v1.AssignmentSet
 	// unknown has the reports of services that the set names, and the config lacks.
 	unknown []*v1.ServiceReport
 	// updated is closed and replaced after each change that may concern clients or checks.
