@@ -27,6 +27,10 @@ type Connection struct {
 	// Tied is true if the kernel cannot tell which side was last, because the last data of both
 	// fell into one tick of its clock. Answered is false then.
 	Tied bool
+	// Unheard is the time since the client's last packet of any kind. Unanswered counts the keepalives
+	// and the repeated packets that this host has sent since.
+	Unheard    time.Duration
+	Unanswered int
 	// namespace is a process in the connection's network namespace. 0 is the caller's.
 	namespace int
 }
@@ -77,7 +81,9 @@ func listConnections(endpoints []*v1.Endpoint) ([]Connection, error) {
 // Offsets in inet_diag_msg of linux/inet_diag.h, and in tcp_info of linux/tcp.h.
 const (
 	unreadAt, unacknowledgedAt    = 56, 60
+	retransmitsAt, probesAt       = 2, 3
 	lastSentAt, lastReceivedAt    = 44, 52
+	lastAcknowledgementAt         = 56
 	bytesAckedAt, bytesReceivedAt = 120, 128
 	infoAttribute, infoSize       = 2, 136
 )
@@ -94,6 +100,8 @@ func connectionsIn(pid int, in *netlink.Config, wanted func(Socket) bool) (found
 			sent, received := u32(info[lastSentAt:]), u32(info[lastReceivedAt:])
 			c.Received, c.Sent = u64(info[bytesReceivedAt:]), u64(info[bytesAckedAt:])+uint64(unacknowledged)
 			c.Silent = time.Duration(min(sent, received)) * time.Millisecond
+			c.Unheard = time.Duration(min(received, u32(info[lastAcknowledgementAt:]))) * time.Millisecond
+			c.Unanswered = int(max(info[retransmitsAt], info[probesAt]))
 			c.Answered = sent < received || c.Received == 0
 			c.Tied = sent == received && !c.Answered
 		}

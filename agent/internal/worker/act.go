@@ -36,6 +36,7 @@ func (w *Worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, pla
 	case decide.Keep:
 		w.retry.Why, d.Last.Why = "", ""
 		for _, s := range w.services {
+			w.probeClients(s, d.Seen, plan.Choices[s.name])
 			d.Seen.AddAdvice(WarnDrainIdle, w.endDrainSessions(ctx, s, d.Seen, plan.Choices[s.name]))
 		}
 	}

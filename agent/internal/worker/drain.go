@@ -46,6 +46,8 @@ type drain struct {
 	idle  time.Duration
 	// refused says why all sessions keep drain_timeout. failed is the last error of ending quiet ones.
 	refused, failed error
+	// probeFailed is true once a keepalive could not be sent.
+	probeFailed bool
 }
 
 // trackDrains records the drains that begin now, forgets those that the set no longer asks for,
@@ -140,6 +142,19 @@ func (w *Worker) endDrainSessions(ctx context.Context, s *service, seen daemon.O
 		return fmt.Errorf("quiet sessions of %s may keep drain_timeout: %w", s.name, err)
 	}
 	return nil
+}
+
+// probeClients looks for clients that have vanished, since their connections would hold the drain.
+func (w *Worker) probeClients(s *service, seen daemon.Observation, c decide.Choice) {
+	d, count := &s.drain, seen.Services[s.name].Sessions
+	waitsForSessions := d.ender != nil && c.Drains && !c.Kept && count != nil && *count > 0
+	if !waitsForSessions || w.host.Simulated {
+		return
+	}
+	if err := d.ender.ProbeClients(w.endpointsOf(s, seen.PID)); err != nil && !d.probeFailed {
+		d.probeFailed = true
+		w.host.Log.Warn("connections of vanished clients may hold the drain until drain_timeout", "service", s.name, "error", err)
+	}
 }
 
 // endSickSessions ends the sessions of a service whenever a member orders that, until ctx ends. It

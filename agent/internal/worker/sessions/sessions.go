@@ -1,7 +1,7 @@
 // Package sessions ends the sessions of a service at an even pace: the quiet ones of a drain, or all
 // of them. A session is quiet if it carried no data for some time, and the server has answered the
-// client's last data. The kernel knows both for every connection, so this works for any daemon and
-// with TLS.
+// client's last data or the client is lost. The kernel knows all that for every connection, so this
+// works for any daemon and with TLS.
 //
 // The package owns that rule, the pace, and when a process must say goodbye. It must not know
 // assignments, drivers or members. Begin reading at Ender. Linux only.
@@ -43,6 +43,8 @@ type Ender struct {
 	sessions  map[string]session // by inode
 	family    family
 	pace      pace
+	// probed is when ProbeClients last had its turn.
+	probed time.Time
 }
 
 // session is one connection.
@@ -85,7 +87,7 @@ func (e *Ender) update(all []sockets.Connection, now time.Time) {
 func (e *Ender) silent(a activity) bool { return !a.last.IsZero() && e.now.Sub(a.last) >= e.Idle }
 
 // waits reports whether the client may wait for the server.
-func (s session) waits() bool { return !s.Answered || s.Pending }
+func (s session) waits() bool { return (!s.Answered || s.Pending) && !s.lost() }
 
 func (e *Ender) quiet(s session) bool { return e.silent(s.activity) && !s.waits() }
 
