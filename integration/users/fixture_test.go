@@ -130,6 +130,7 @@ type status struct {
 	Settled  bool   `json:"settled"`
 	Offline  int    `json:"offline_user_groups"`
 	Schema   int    `json:"schema"`
+	SafeMode any    `json:"safe_mode"`
 	Survival struct {
 		AnyNode bool `json:"any_node"`
 	} `json:"survival"`
