@@ -58,6 +58,16 @@ func (p *Prober) backoffError(e *v1.Endpoint) error {
 	return nil
 }
 
+// EndBackoff lets the next check of an endpoint connect, although a wrong setting was found there.
+func (p *Prober) EndBackoff(e *v1.Endpoint) {
+	m := p.memory()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	record := m.records[key(e)]
+	record.until = time.Time{}
+	m.put(e, record)
+}
+
 // answeredAsConfigured reports whether the endpoint has answered as configured.
 func (p *Prober) answeredAsConfigured(e *v1.Endpoint) bool {
 	m := p.memory()

@@ -177,7 +177,7 @@ func TestAWrongTLSSettingIsNamedWithoutHarm(t *testing.T) {
 				t.Errorf("%d handshakes, not %d", n, c.handshakes)
 			}
 			// After a wrong setting, the prober does not connect again until
-			// Forget is called.
+			// its wait is ended.
 			asked := p.questions.Load()
 			if again := prober.Check(t.Context(), endpoint); (again == nil) != (err == nil) {
 				t.Errorf("the second check: %v", again)
@@ -185,10 +185,12 @@ func TestAWrongTLSSettingIsNamedWithoutHarm(t *testing.T) {
 			if more := p.questions.Load() > asked; more == (c.right != 0) {
 				t.Errorf("the second check asked: %t", more)
 			}
-			prober.Forget()
-			asked = p.questions.Load()
-			if _ = prober.Check(t.Context(), endpoint); p.questions.Load() == asked {
-				t.Error("nothing was forgotten")
+			for name, end := range map[string]func(){"Forget": prober.Forget, "EndBackoff": func() { prober.EndBackoff(endpoint) }} {
+				end()
+				asked = p.questions.Load()
+				if _ = prober.Check(t.Context(), endpoint); p.questions.Load() == asked {
+					t.Errorf("%s has not ended the wait", name)
+				}
 			}
 		})
 	}

@@ -28,6 +28,11 @@ func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 	if goal.StopsDaemon != w.goal.StopsDaemon || goal.KeepsQueue != w.goal.KeepsQueue {
 		probeNow(w.services) // for a new report
 	}
+	for _, s := range w.services {
+		if retry := goal.Services[s.name].Retry; !retry.IsZero() && !retry.Equal(w.goal.Services[s.name].Retry) {
+			s.retryProbes()
+		}
+	}
 	w.goal = goal
 	observed := probeEarly(ctx, goal, w.services)
 	seen, err := w.look(ctx)

@@ -49,6 +49,14 @@ func (s *service) resetProbes(answered bool) {
 	s.probes, s.next, s.slowest = decide.Probes{Since: time.Now(), Answered: answered, Greeted: answered}, time.Time{}, 0
 }
 
+// retryProbes makes the probes due, also those that wait after a wrong setting.
+func (s *service) retryProbes() {
+	for _, e := range s.claim.GetEndpoints() {
+		s.prober.EndBackoff(e)
+	}
+	s.next = time.Time{}
+}
+
 // probeNow makes the probes of services due.
 func probeNow(services []*service) {
 	for _, s := range services {
