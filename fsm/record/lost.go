@@ -73,7 +73,7 @@ func SettledAt(n *v1.Node, policy *v1.Policy) time.Time {
 // ReadyRecently reports whether a service became ready less than return_after ago, and
 // when that period ends. It ignores a report from the future: the agent's clock is wrong.
 func ReadyRecently(n *v1.Node, service string, policy *v1.Policy, now time.Time) (until time.Time, recently bool) {
-	since := node.Report(n, service).GetChangeTime().AsTime()
+	since := health.ReadySince(node.Report(n, service))
 	until = since.Add(policy.GetReturnAfter().AsDuration())
 	return until, !since.After(now) && now.Before(until)
 }

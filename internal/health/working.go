@@ -1,6 +1,8 @@
 package health
 
 import (
+	"time"
+
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,3 +30,9 @@ func FlagsOf(r *v1.ServiceReport) Flags {
 
 // EndedWithAgent reports whether a member has found the port of a service closed after its agent had gone.
 func EndedWithAgent(r *v1.ServiceReport) bool { return r.GetPortClosed() }
+
+// ReadySince returns when a service that is ready became so, by its agent's clock. Its state does not change
+// when its check passes again.
+func ReadySince(r *v1.ServiceReport) time.Time {
+	return later(r.GetChangeTime().AsTime(), worstOfWorks(r).since)
+}
