@@ -75,14 +75,16 @@ func (s *shares) lowered(weight uint64) uint64 {
 // Weight returns the share of new clients of a service on a node, in percent of that of the largest
 // node with the same service and store. load is the percent to which the node's sessions lower it,
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
-// A sick service that stays open beside a ready or silent one has the lowest weight.
+// A sick service that stays open beside a ready or silent one has the lowest weight. One that is only
+// held keeps its weight: in an overload, the first node to end its hold would get all clients.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 	s := r.shares[health.GroupOf(n, service)]
+	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && !health.OnlyHeld(node.Report(n, service))
 	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)
 	switch {
 	case s == nil:
 		return 100
-	case node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && besideBetter && r.mayGetClients(n, service):
+	case fails && besideBetter && r.mayGetClients(n, service):
 		return 1
 	case s.leave == 0 || s.stay == 0:
 		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
