@@ -136,6 +136,9 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.FailingDomains = all.domains().For(n)
 	addIdentity(c.acked, all, n)
 	for _, a := range n.GetAssignments() {
+		if a.GetWanted() == v1.Wanted_WANTED_SERVING && !rule.Peers.AnyReady(n, a.GetService()) {
+			c.acked.Outages = append(c.acked.Outages, a.GetService())
+		}
 		if weight := rule.Weight(n, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
 			c.acked.Weights[a.GetService()] = weight
 		}

@@ -32,7 +32,7 @@ func (w *Worker) act(ctx context.Context, goal decide.Goal, d decide.Daemon, pla
 		return 0
 	case decide.Wait:
 		d.Seen.AddWarning(WarnNotKept, w.notKept(d, plan.Choices))
-		return min(time.Until(w.retry.NotBefore), w.report(ctx, goal, d, plan.Choices))
+		return min(time.Until(w.retry.NotBefore), outageBackoff, w.report(ctx, goal, d, plan.Choices))
 	case decide.Keep:
 		w.retry.Why, d.Last.Why = "", ""
 		for _, s := range w.services {
@@ -174,6 +174,8 @@ const (
 	firstBackoff = time.Second
 	// LongestBackoff limits the retry backoff.
 	LongestBackoff = time.Minute
+	// outageBackoff replaces it while clients have no other node.
+	outageBackoff = 4 * time.Second
 	// stableAfter is how long a daemon must run without a change before the backoff is
 	// reset to firstBackoff.
 	stableAfter = time.Minute
@@ -197,6 +199,13 @@ func (r *retry) tried(want daemon.Set) {
 	wait := pause.Doubled(firstBackoff, LongestBackoff, r.tries)
 	r.Want, r.tries, r.at = want, r.tries+1, time.Now()
 	r.NotBefore = r.at.Add(wait/2 + pause.Jitter(wait/2))
+}
+
+// shorten lets the present pause last at most outageBackoff.
+func (r *retry) shorten() {
+	if soon := r.at.Add(outageBackoff); soon.Before(r.NotBefore) {
+		r.NotBefore = soon
+	}
 }
 
 // stable reports whether the last attempt succeeded, and was at least stableAfter ago.

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"roster/agent/daemon"
@@ -50,6 +51,9 @@ func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 			w.retry.reset()
 		}
 	}
+	if w.hasOutage() {
+		w.retry.shorten()
+	}
 	d := decide.Daemon{
 		Goal: goal, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.host.Observes, Unmanaged: w.unmanaged.set,
 		Emptied: w.emptied, Need: w.state.need(), Unsafe: w.state.unsafe(), Last: w.retry.Attempt,
@@ -61,6 +65,12 @@ func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 	}
 	d.Need.CannotStop = w.services[0].claim.GetDriver() == config.DriverExternal
 	return w.withKeptQueue(ctx, w.withStray(d))
+}
+
+// hasOutage reports whether the members last said that a service of the daemon is ready nowhere.
+func (w *Worker) hasOutage() bool {
+	ack, _ := w.host.Monitor.LastAck()
+	return slices.ContainsFunc(w.services, func(s *service) bool { return slices.Contains(ack.GetOutages(), s.name) })
 }
 
 // look asks the driver. After an error, the observation assumes that nothing has changed. A queue

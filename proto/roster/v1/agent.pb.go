@@ -874,8 +874,12 @@ type HeartbeatAck struct {
 	RepairRefusal string `protobuf:"bytes,84,opt,name=repair_refusal,json=repairRefusal,proto3" json:"repair_refusal,omitempty"`
 	// The node's services whose checks fail or give no result on most nodes of its
 	// store, and on at least two. Nodes recover from that at different times,
-	// so the agent ends none of their sessions for the next minute.
-	SharedFaults  []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
+	// so for the next minute the agent ends none of their sessions, and holds none
+	// of their checks.
+	SharedFaults []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
+	// The node's services that are ready on no node of its store. The agent
+	// repeats a failed start of them without a growing backoff.
+	Outages       []string `protobuf:"bytes,86,rep,name=outages,proto3" json:"outages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1078,6 +1082,13 @@ func (x *HeartbeatAck) GetSharedFaults() []string {
 	return nil
 }
 
+func (x *HeartbeatAck) GetOutages() []string {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1218,7 +1229,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xf6\b\n" +
+	"expireTime\"\x90\t\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1247,7 +1258,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0ffailing_domains\x18R \x03(\v2\x18.roster.v1.FailingDomainR\x0efailingDomains\x12%\n" +
 	"\x0eallows_repairs\x18S \x01(\bR\rallowsRepairs\x12%\n" +
 	"\x0erepair_refusal\x18T \x01(\tR\rrepairRefusal\x12#\n" +
-	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x1a:\n" +
+	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x12\x18\n" +
+	"\aoutages\x18V \x03(\tR\aoutages\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
