@@ -2,7 +2,6 @@ package health
 
 import (
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -43,12 +42,11 @@ func SilentPeer(n *v1.Node, service string) bool {
 // AnySilent reports whether a service on a node has such a peer.
 func (p Peers) AnySilent(n *v1.Node, service string) bool { return p.of(n, service).silent > 0 }
 
-// SickBeforeSilence reports whether a service failed already while a peer that is silent now was heard and
-// ready. A later failure may only be the load that the silent peer has left.
-func (p Peers) SickBeforeSilence(n *v1.Node, service string, downAfter time.Duration) bool {
+// SickBeforeSilence reports whether a service has failed since before a silent peer was marked down. A later
+// failure may be a wrong check, or the load that the silent peer has left.
+func (p Peers) SickBeforeSilence(n *v1.Node, service string) bool {
 	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
-	lastHeard := t.lastDown.Add(-downAfter)
-	return t.silent > 0 && since != nil && since.AsTime().Before(lastHeard)
+	return t.silent > 0 && since != nil && since.AsTime().Before(t.lastDown)
 }
 
 // Refuses reports whether an impaired service must leave its new clients to its peers.

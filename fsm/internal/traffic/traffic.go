@@ -87,7 +87,7 @@ func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
 	if r.keepsClients(n, service) || health.OnlyHeld(node.Report(n, service)) {
 		return false
 	}
-	return r.Peers.SickBeforeSilence(n, service, r.Topology.GetPolicy().GetDownAfter().AsDuration())
+	return r.Peers.SickBeforeSilence(n, service)
 }
 
 // mayGetClients is like GetsClients, for a path that has its own check.

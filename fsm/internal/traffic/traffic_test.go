@@ -113,11 +113,10 @@ func TestWhoGetsClients(t *testing.T) {
 }
 
 func TestASilentNodeGoesBeforeOneThatWasSickEarlier(t *testing.T) {
-	topology := &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}}
-	for markedDown, sickGetsClients := range map[time.Duration]bool{time.Minute: false, 9 * time.Second: true, -time.Minute: true} {
+	for markedDown, sickGetsClients := range map[time.Duration]bool{time.Second: false, -time.Second: true} {
 		nodes := nodesOf("sick down")
 		nodes[1].StateChangeTime = timestamppb.New(began.Add(markedDown))
-		rule := New(Cluster{Nodes: nodes, Topology: topology})
+		rule := New(Cluster{Nodes: nodes})
 		if rule.GetsClients(nodes[0], "imap") != sickGetsClients || !rule.GetsClients(nodes[1], "imap") {
 			t.Errorf("marked down %s after the check failed: %v", markedDown, rule.Answer())
 		}
