@@ -269,10 +269,12 @@ func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.No
 	h := l.node(n.GetId())
 	l.notice(h, n, now)
 	at, heard, broken := l.lastHeard(h, n.GetInstance(), now), false, false
-	if v := h.agent(n.GetInstance()); v != nil {
-		heard, broken = true, len(v.sources) == 0
-	}
 	was := n.GetState()
+	if v := h.agent(n.GetInstance()); v != nil {
+		// A member may still have the session of a dead host. Only a message in this term shows that it is back.
+		heard = was == v1.NodeState_NODE_STATE_UP || !v.at.Before(l.began)
+		broken = len(v.sources) == 0
+	}
 	if was == v1.NodeState_NODE_STATE_DOWN && (!heard || broken || now.Sub(at) > 2*l.heartbeat) {
 		return was, nil
 	}
