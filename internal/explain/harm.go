@@ -12,7 +12,9 @@ import (
 // effects has the codes of all effects, the worst one last.
 var effects = []string{
 	reasons.EffectNone,
+	reasons.EffectNotStarted,
 	reasons.EffectServed,
+	reasons.EffectTaskWaits,
 	reasons.EffectMayBeSlow,
 	reasons.EffectMailWaits,
 	reasons.EffectBelowFloor,
@@ -38,6 +40,11 @@ func WorstEffect(all ...*v1.Reason) (worst *v1.Reason) {
 		}
 	}
 	return worst
+}
+
+// FailsClients reports whether an effect says that clients fail, or that some may.
+func FailsClients(effect *v1.Reason) bool {
+	return Is(effect, reasons.EffectMayFail, reasons.MailboxesAway, reasons.UsersOffline, reasons.EffectUnserved)
 }
 
 // AnyIs reports whether one of some effects has one of the codes.

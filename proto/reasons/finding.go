@@ -11,6 +11,8 @@ const (
 	EffectUnknown    = "EFFECT_UNKNOWN"
 	EffectMailWaits  = "EFFECT_MAIL_WAITS"
 	EffectMailAtRisk = "EFFECT_MAIL_AT_RISK"
+	EffectTaskWaits  = "EFFECT_TASK_WAITS"
+	EffectNotStarted = "EFFECT_NOT_STARTED"
 
 	DaemonFails    = "DAEMON_FAILS"
 	MembersSilent  = "MEMBERS_SILENT"
@@ -27,15 +29,17 @@ const (
 var findingTexts = map[string]string{
 	EffectNone:       `not affected by this so far`,
 	EffectServed:     `other nodes serve {{list .services}}`,
-	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}`,
+	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}{{if .down}} (unless only the agent is down){{end}}`,
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
-	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
+	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail{{if .down}} (unless only the agent is down){{end}}`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,
-	EffectUnknown:    `unknown; Roster cannot see {{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}`,
+	EffectUnknown:    `unknown; Roster cannot see {{if .routes}}where clients are sent{{else}}{{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}{{end}}`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
+	EffectTaskWaits:  `the work of {{list .services}} waits`,
+	EffectNotStarted: `none yet; the first start of {{list .services}} has not ended`,
 
-	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
+	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .held}}passes again, but has failed often{{else if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,

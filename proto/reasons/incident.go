@@ -10,6 +10,7 @@ const (
 	IncidentEffect       = "INCIDENT_EFFECT"
 	IncidentStandIn      = "INCIDENT_STAND_IN"
 	IncidentReady        = "INCIDENT_READY"
+	IncidentRecovery     = "INCIDENT_RECOVERY"
 	IncidentOver         = "INCIDENT_OVER"
 )
 
@@ -22,5 +23,6 @@ var incidentTexts = map[string]string{
 	IncidentEffect:       `users`,
 	IncidentStandIn:      `{{nodes . "starts" "start"}} {{list .services}}{{if .stand_in}}, to stand in{{end}}`,
 	IncidentReady:        `{{list .services}} {{if several .services}}are{{else}}is{{end}} ready on {{list .nodes}}{{if .again}} again{{end}}`,
+	IncidentRecovery:     `recovery {{.count}}; the fault returned after {{.duration}}`,
 	IncidentOver:         `over`,
 }

@@ -38,6 +38,9 @@ func (t *sources) suspects() *problem {
 		return nil
 	}
 	p := faultIf(slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool { return isSuspect(n) && !isRenamed(n) }), r)
+	if !slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool { return isSuspect(n) && len(n.GetAssignments()) > 0 }) {
+		p.Effects = present(reasons.New(reasons.EffectNone))
+	}
 	return p.Follows(lossOfNode(explain.Nodes(r)...)...).Follows(offlineAt(r.GetArgs()["nodes"])...)
 }
 

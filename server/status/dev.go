@@ -18,7 +18,7 @@ func (t *sources) devStep(l *loss) *v1.Reason {
 	if killed := slice.Filter(l.nodes(), isKilled); len(killed) > 0 {
 		return runDev("revive", killed)
 	}
-	if slices.ContainsFunc(l.failures, serviceFailure.flaps) { // its store may be back already
+	if slices.ContainsFunc(l.failures, serviceFailure.isHeld) { // its store may be back already
 		return run(watchStatus)
 	}
 	if slices.ContainsFunc(l.failures, serviceFailure.failsCheck) {

@@ -8,6 +8,7 @@ import (
 	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/health"
+	"roster/internal/mail/service"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -51,16 +52,18 @@ func offlineShares(outages []*v1.Reason) (all []*v1.Reason) {
 func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 	worst := map[string]string{}
 	var stores, local []string
+	mayStillServe := false
 	for id, services := range l.services {
 		n := t.in.State.Node(id)
 		for _, service := range services {
 			effect := t.effectWithout(n, service)
+			mayStillServe = mayStillServe || node.Serving(n, service)
 			if explain.HarmOfCode(effect) > explain.HarmOfCode(worst[service]) {
 				worst[service] = effect
 			}
 			if effect == reasons.MailboxesAway {
 				local = append(local, id)
-			} else if effect == reasons.EffectUnserved && t.s.GetServices()[service].GetReady() > 0 {
+			} else if effect == reasons.EffectUnserved && t.working(service) > 0 {
 				stores = append(stores, node.Store(n, service))
 			}
 		}
@@ -69,10 +72,11 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 	for service, effect := range worst {
 		services[effect] = append(services[effect], service)
 	}
+	down := reasons.Flag(l.Shown.GetCode() == reasons.NodeDown && mayStillServe)
 	args := map[string][]string{
 		reasons.EffectUnknown:  {"nodes", reasons.List(l.nodes())},
-		reasons.EffectUnserved: {"stores", sortedList(stores)},
-		reasons.MailboxesAway:  {"nodes", sortedList(local), "down", reasons.Flag(l.Shown.GetCode() == reasons.NodeDown)},
+		reasons.EffectUnserved: {"stores", sortedList(stores), "down", down},
+		reasons.MailboxesAway:  {"nodes", sortedList(local), "down", down},
 	}
 	for _, effect := range slices.Sorted(maps.Keys(services)) {
 		all = append(all, reasons.New(effect, append(args[effect], "services", sortedList(services[effect]))...))
@@ -80,19 +84,23 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 	return all
 }
 
-// effectWithout returns the code for what users notice when a node does not serve a service.
+// effectWithout returns the code for what users notice while a service is not ready on a node. That follows
+// from which nodes get their clients, and whether those work.
 func (t *sources) effectWithout(n *v1.Node, service string) string {
 	row, up := t.s.GetServices()[service], n.GetState() == v1.NodeState_NODE_STATE_UP
+	group := health.GroupOf(n, service)
 	switch {
 	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0:
 		return reasons.EffectUnknown
+	case t.worksWhileHeld(n, service):
+		return reasons.EffectNone
 	case record.HasMailboxes(n, service):
 		return reasons.MailboxesAway
-	case !t.hasNode(health.GroupOf(n, service)):
-		return reasons.EffectUnserved
+	case !t.hasNode(group):
+		return t.effectOfNoNode(group)
 	case up && !node.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
 		return reasons.EffectMayFail
-	case row.GetReady() < row.GetFloorInForce():
+	case t.working(service) < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
 	case row.GetReady() < row.GetSlots() && t.limitOf(node.Assignment(n, service).GetPool()) != nil:
 		return reasons.EffectMayBeSlow
@@ -100,12 +108,37 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 	return reasons.EffectServed
 }
 
-// hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.
-func (t *sources) hasNode(m health.Group) bool {
-	if _, known := t.f.served[m]; !known {
-		t.f.served[m] = slices.ContainsFunc(t.s.GetServices()[m.Service].GetNodes(), func(id string) bool {
-			return m.Node != "" || m.MayBeOn(t.in.State.Node(id))
-		})
+// effectOfNoNode returns the code for what users notice while no node of a group works. That is an outage
+// only for a service that has clients.
+func (t *sources) effectOfNoNode(g health.Group) string {
+	switch isTask := t.isTask(g.Service); {
+	case isTask && g.Service == service.Outbound:
+		return reasons.EffectMailWaits
+	case isTask:
+		return reasons.EffectTaskWaits
+	case !t.hasServed(g):
+		return reasons.EffectNotStarted
 	}
-	return t.f.served[m]
+	return reasons.EffectUnserved
+}
+
+// onlyOfClients returns effects that do not say of a task that its clients may fail.
+func (t *sources) onlyOfClients(effects []*v1.Reason) []*v1.Reason {
+	return slice.Map(effects, func(effect *v1.Reason) *v1.Reason {
+		services := explain.Services(effect)
+		if effect.GetCode() != reasons.EffectMayFail || !slices.ContainsFunc(services, t.isTask) {
+			return effect
+		}
+		if withClients := slices.DeleteFunc(slices.Clone(services), t.isTask); len(withClients) > 0 {
+			return reasons.New(reasons.EffectMayFail, "services", reasons.List(withClients))
+		}
+		return reasons.New(t.effectOfNoNode(health.Group{Service: services[0]}), "services", reasons.List(services))
+	})
+}
+
+// cutsUsersOff reports whether an effect leaves the users of a store or a disk without a node. Each of those
+// has a floor of one, unless the operator has written `floor: 0`.
+func (t *sources) cutsUsersOff(effect *v1.Reason) bool {
+	hasFloor := func(service string) bool { return t.s.GetServices()[service].GetFloor() > 0 }
+	return explain.Is(effect, reasons.EffectUnserved, reasons.MailboxesAway) && slices.ContainsFunc(explain.Services(effect), hasFloor)
 }

@@ -46,10 +46,12 @@ func canaryWaits(state *fsm.State, now time.Time) *v1.Reason {
 
 func (t *sources) evidence() []*problem {
 	all := some(t.f.outside.faults, func(r *v1.Reason) *problem {
+		p := fault(r)
+		p.Effects = t.onlyOfClients(p.Effects)
 		if r.GetCode() == reasons.BalancerCannotUse {
-			return fault(r).Follows(rendererOf(r.GetArgs()["name"])...) // it may run an old file, or its report may be old
+			p.Follows(rendererOf(r.GetArgs()["name"])...) // it may run an old file, or its report may be old
 		}
-		return fault(r)
+		return p
 	})
 	if why := t.f.outside.canaryWaits; why != nil {
 		all = append(all, note(why).Is(canaryOrPause))

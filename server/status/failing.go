@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"roster/internal/diagnosis"
@@ -27,10 +26,8 @@ func (x serviceFailure) failsCheck() bool {
 	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(x.report).Sick
 }
 
-// flaps reports whether the agent keeps the service closed for a time, since it has failed often.
-func (x serviceFailure) flaps() bool {
-	return slices.ContainsFunc(x.report.GetNotices(), func(n *v1.Notice) bool { return explain.Flaps(reasons.OfNotice(n, x.node, x.service)) })
-}
+// isHeld reports whether the service is not ready only because its check has failed often.
+func (x serviceFailure) isHeld() bool { return health.OnlyHeld(x.report) }
 
 // hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.
 func (x serviceFailure) hasFailed() bool {
@@ -61,14 +58,14 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 // count as failing for the same cause.
 func (t *sources) failingDaemons() []*loss {
 	type key struct {
-		check               bool
+		check, held         bool
 		node, daemon, fault string
 	}
 	var groups [][]serviceFailure
 	groupOf := map[key]int{}
 	for _, x := range t.f.failing {
-		byDaemon := key{check: x.failsCheck(), node: x.node, daemon: t.daemonOf(x)}
-		byFault := key{check: x.failsCheck(), fault: t.faultOfService(x)}
+		byDaemon := key{check: x.failsCheck(), held: x.isHeld(), node: x.node, daemon: t.daemonOf(x)}
+		byFault := key{check: x.failsCheck(), held: x.isHeld(), fault: t.faultOfService(x)}
 		i, known := groupOf[byDaemon]
 		if !known {
 			i, known = groupOf[byFault]
@@ -92,7 +89,7 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 	message := diagnosis.Detail(first.report)
 	message.Cause = reasons.CheckMessage(message.Cause)
 	l.Cause = reasons.With(reasons.New(reasons.DaemonFails, "daemons", sortedList(slice.Map(failures, t.daemonOf)),
-		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()),
+		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()), "held", reasons.Flag(first.isHeld()),
 		"agent_gone", reasons.Flag(health.EndedWithAgent(first.report))), message.Quote())
 	l.Actions = t.nextAttempts(first)
 	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}
@@ -112,7 +109,7 @@ func (t *sources) daemonOf(x serviceFailure) string {
 }
 
 func (t *sources) faultOfService(x serviceFailure) string {
-	return faultOf(t.in.State.Node(x.node), diagnosis.Detail(x.report))
+	return explain.Fault(t.in.State.Node(x.node), diagnosis.Detail(x.report))
 }
 
 // nextAttempts says when the agent starts a service again, and when a spare stands in for it.

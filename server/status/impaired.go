@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/internal/diagnosis"
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -21,7 +22,8 @@ func (t *sources) impairedServices() (all []*problem) {
 		h := health.Of(n, a.GetService())
 		if h.Grade >= health.Impaired && node.CountsForFloor(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
 			p := fault(health.Why(n, a.GetService()))
-			p.Alike = h.Cause + " " + faultOf(n, diagnosis.Quoted(p.Cause))
+			p.Effects = t.onlyOfClients(p.Effects)
+			p.Alike = h.Cause + " " + explain.Fault(n, diagnosis.Quoted(p.Cause))
 			all = append(all, p)
 		}
 	}

@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"net"
 	"strings"
 
 	"roster/internal/diagnosis"
@@ -17,6 +16,8 @@ import (
 // kind has the usual effect and next step of the faults with one code. A source may know better ones.
 type kind struct {
 	effect string
+	// ofRoutes means that the effect is unknown because a balancer or a name server may have old data.
+	ofRoutes bool
 	// command shows more, or whether the advice in the text has helped. NODE and POOL stand for the subject.
 	command string
 	// onlyWithoutAdvice means that the advice in the text has its own command.
@@ -48,21 +49,21 @@ var kinds = map[string]kind{
 	reasons.OwnersUnknown:       {effect: reasons.EffectMayFail, command: listNodes, onlyWithoutAdvice: true},
 	reasons.UserHostSilent:      {effect: reasons.EffectUnknown},
 	reasons.OldUserHost:         {effect: reasons.EffectUnknown},
-	reasons.PushMissing:         {effect: reasons.EffectMayFail, command: listNodes},
-	reasons.RendererFailing:     {effect: reasons.EffectMayFail, command: "journalctl -u roster-render -n 20"},
-	reasons.RendererSilent:      {effect: reasons.EffectMayFail},
-	reasons.RendererLockedOut:   {effect: reasons.EffectMayFail},
+	reasons.PushMissing:         {effect: reasons.EffectTaskWaits, command: listNodes},
+	reasons.RendererFailing:     {effect: reasons.EffectUnknown, ofRoutes: true, command: "journalctl -u roster-render -n 20"},
+	reasons.RendererSilent:      {effect: reasons.EffectUnknown, ofRoutes: true},
+	reasons.RendererLockedOut:   {effect: reasons.EffectUnknown, ofRoutes: true},
 	reasons.BalancerCannotUse:   {effect: reasons.EffectMayFail},
 	reasons.VerifyFails:         {effect: reasons.EffectMayFail},
 	reasons.VerifierFailing:     {effect: reasons.EffectNone},
 	reasons.VerifierSilent:      {effect: reasons.EffectNone},
 	reasons.DNSNoAddress:        {effect: reasons.EffectMayFail, command: listEndpoints},
 	reasons.DNSNameTaken:        {effect: reasons.EffectMayFail, command: listEndpoints},
-	reasons.DNSSecondaryBehind:  {effect: reasons.EffectMayFail},
-	reasons.DNSSecondaryAhead:   {effect: reasons.EffectMayFail},
-	reasons.DNSSecondaryUnknown: {effect: reasons.EffectMayFail},
-	reasons.AgentWarns:          {effect: reasons.EffectMayFail, command: agentCheck},
-	reasons.ObservationUnknown:  {effect: reasons.EffectMayFail, command: agentCheck},
+	reasons.DNSSecondaryBehind:  {effect: reasons.EffectUnknown, ofRoutes: true},
+	reasons.DNSSecondaryAhead:   {effect: reasons.EffectUnknown, ofRoutes: true},
+	reasons.DNSSecondaryUnknown: {effect: reasons.EffectUnknown, ofRoutes: true},
+	reasons.AgentWarns:          {effect: reasons.EffectNone, command: agentCheck},
+	reasons.ObservationUnknown:  {effect: reasons.EffectUnknown, command: agentCheck},
 	reasons.ServiceHasGrade:     {effect: reasons.EffectMayFail, command: getNode},
 	reasons.NodeSuspect:         {effect: reasons.EffectUnknown, command: watchStatus},
 	reasons.NodeUnconfirmed:     {effect: reasons.EffectUnknown, command: getNode},
@@ -113,10 +114,10 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 	}
 	k, args := cmp.Or(kinds[cause.GetCode()], otherKind), cause.GetArgs()
 	unseen := ""
-	if explain.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed) {
+	if explain.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed, reasons.ObservationUnknown) {
 		unseen = sortedList(explain.Nodes(cause))
 	}
-	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen))
+	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen, "routes", reasons.Flag(k.ofRoutes)))
 	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(diagnosis.Quoted(cause))}
 	return p
 }
@@ -151,18 +152,4 @@ func (k kind) commandFor(cause *v1.Reason) *v1.Reason {
 
 func run(command string, args ...string) *v1.Reason {
 	return reasons.New(reasons.FixRun, append(args, "command", command)...)
-}
-
-// faultOf returns what is equal in the messages of all nodes with the same fault.
-func faultOf(n *v1.Node, message diagnosis.Text) string {
-	own := []string{n.GetId()}
-	if host, _, err := net.SplitHostPort(n.GetAddress()); err == nil {
-		own = append(own, host)
-	}
-	for _, c := range n.GetClaims().GetServices() {
-		for _, e := range c.GetEndpoints() {
-			own = append(own, e.GetHost())
-		}
-	}
-	return agenttext.Fault(message, own)
 }

@@ -63,6 +63,9 @@ func (t *sources) findLosses() []*loss {
 func (t *sources) describe(l *loss, standIns []standIn) {
 	l.Is(l.key, worstLoss).Is(lossOfNode(l.nodes()...)...).Is(lossOfService(l.lostServices()...)...)
 	l.Severity, l.Priority, l.Effects = problems.Degraded, early, t.effectsOf(l)
+	if slices.ContainsFunc(l.Effects, t.cutsUsersOff) {
+		l.Severity = problems.FloorBroken
+	}
 	if t.lacksTask(l) {
 		l.Is(lossOfTask)
 	}

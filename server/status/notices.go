@@ -35,7 +35,7 @@ func (t *sources) notice(notice node.Notice) *problem {
 	p.Alike = problems.Except(p.Shown, "nodes")
 	switch {
 	case p.Cause.GetArgs()["what"] == "health":
-		same := faultOf(n, diagnosis.OfNotice(notice.Notice))
+		same := explain.Fault(n, diagnosis.OfNotice(notice.Notice))
 		p.Alike = "health " + same
 		p.Follows(lossWithFault(notice.Node + " " + same)...)
 	case explain.Flaps(p.Cause):

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -122,6 +123,7 @@ func (t *sources) usersWithoutNode() []*problem {
 		n := t.in.State.Node(r.GetArgs()["node"])
 		p := fault(r).Is(usersWaitFor(n.GetId())...).Follows(lossOfNode(n.GetId())...)
 		p.Fix.Step = t.undrainOneOf(present(n))
+		p.Effects = t.effectsOfWaiting(n, explain.Services(r), r.GetArgs()["store"])
 		for _, l := range t.losses {
 			includes := func(effect *v1.Reason) bool { return includesUsers(effect, r) }
 			if !isDrained(n) && slices.ContainsFunc(l.Effects, includes) { // the node would stand in
@@ -132,12 +134,29 @@ func (t *sources) usersWithoutNode() []*problem {
 	})
 }
 
+// effectsOfWaiting returns what users notice until a node serves some services.
+func (t *sources) effectsOfWaiting(n *v1.Node, services []string, store string) (all []*v1.Reason) {
+	byEffect := map[string][]string{}
+	for _, service := range services {
+		g, effect := health.GroupOf(n, service), reasons.EffectNone
+		if g.Node != "" || !t.hasNode(g) {
+			effect = t.effectOfNoNode(g)
+		}
+		byEffect[effect] = append(byEffect[effect], service)
+	}
+	for _, effect := range slices.Sorted(maps.Keys(byEffect)) {
+		all = append(all, reasons.New(effect, "services", reasons.List(byEffect[effect]), "stores", store))
+	}
+	return all
+}
+
 // includesUsers reports whether an effect already says that some users have no node.
 func includesUsers(effect, users *v1.Reason) bool {
 	stores := explain.Values(effect, "stores")
 	sameStore := len(stores) == 0 || slices.Contains(stores, users.GetArgs()["store"])
 	isOther := func(service string) bool { return !slices.Contains(explain.Services(effect), service) }
-	return effect.GetCode() == reasons.EffectUnserved && sameStore && !slices.ContainsFunc(explain.Services(users), isOther)
+	lacksNode := explain.Is(effect, reasons.EffectUnserved, reasons.EffectNotStarted, reasons.EffectTaskWaits, reasons.EffectMailWaits)
+	return lacksNode && sameStore && !slices.ContainsFunc(explain.Services(users), isOther)
 }
 
 // plannedOutages returns the nodes and members that are away for planned work.

@@ -47,7 +47,9 @@ func pushProblems(nodes []*v1.Node) (all []*problem) {
 			continue
 		}
 		if missing := s.missing(name); missing != nil {
-			all = append(all, faultIf(len(s.listed) > 0, missing))
+			p := faultIf(len(s.listed) > 0, missing)
+			p.Effects = present(reasons.New(reasons.EffectTaskWaits, "services", background.Push))
+			all = append(all, p)
 		}
 		all = append(all, notes(s.repeated(name)...)...)
 	}

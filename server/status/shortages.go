@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -16,7 +17,7 @@ import (
 	"roster/server/internal/problems"
 )
 
-// floors returns the services that have fewer ready nodes than their floors.
+// floors returns the services that have fewer working nodes than their floors.
 func (t *sources) floors() (all []*problem) {
 	toldNoSpare := map[*loss]bool{}
 	for _, name := range slices.SortedFunc(maps.Keys(t.s.GetServices()), placement.Compare) {
@@ -41,19 +42,19 @@ func (t *sources) floorOf(service string) *problem {
 	row := t.s.GetServices()[service]
 	p := &problem{Priority: late, Fix: problems.Fix{Command: run(watchStatus), Checks: true}}
 	switch ready := reasons.Number(row.GetReady()); {
-	case row.GetReady() < row.GetFloorInForce():
+	case t.working(service) < row.GetFloorInForce():
 		p.Severity = problems.FloorBroken
 		p.Cause = reasons.New(reasons.FloorBroken, "service", service, "ready", ready, "floor", reasons.Number(row.GetFloorInForce()))
 		reasons.With(p.Cause, t.f.floorShort[service])
-	case row.GetReady() < row.GetFloor():
+	case t.working(service) < row.GetFloor():
 		p.Severity = problems.Degraded
 		p.Cause = reasons.New(reasons.FloorNotReached, "service", service, "ready", ready, "floor", reasons.Number(row.GetFloor()))
 	default:
 		return nil
 	}
 	effect := reasons.EffectBelowFloor
-	if row.GetReady() == 0 {
-		effect = reasons.EffectUnserved
+	if t.working(service) == 0 {
+		effect = t.effectOfNoNode(health.Group{Service: service})
 	}
 	p.Effects = present(reasons.New(effect, "services", service))
 	return p.Is(floorOfService(service)...)

@@ -1,0 +1,23 @@
+package explain
+
+import (
+	"net"
+
+	"roster/internal/diagnosis"
+	"roster/internal/diagnosis/agenttext"
+	v1 "roster/proto/roster/v1"
+)
+
+// Fault returns what is equal in the messages of all nodes with the same fault. n may be nil.
+func Fault(n *v1.Node, message diagnosis.Text) string {
+	own := []string{n.GetId()}
+	if host, _, err := net.SplitHostPort(n.GetAddress()); err == nil {
+		own = append(own, host)
+	}
+	for _, c := range n.GetClaims().GetServices() {
+		for _, e := range c.GetEndpoints() {
+			own = append(own, e.GetHost())
+		}
+	}
+	return agenttext.Fault(message, own)
+}
