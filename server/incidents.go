@@ -65,10 +65,13 @@ func (r *recorder) observe(ctx context.Context) error {
 	}
 	r.tracker.Learn(events)
 	r.learnt = state.Index()
-	if unobserved >= incident.ShortestGap {
+	switch {
+	case unobserved >= incident.ShortestGap:
 		r.tracker.NoLeader(lastLed(state, now, unobserved), now)
+	case unobserved > observeEvery*3/2:
+		r.tracker.NoLeader(now.Add(-unobserved), now)
 	}
-	r.tracker.Observe(r.status, now)
+	r.tracker.Observe(r.status, state.Node, now)
 	for _, note := range r.tracker.Due(now, state.EventsCompleteSince().AsTime()) {
 		if _, err := r.m.proposeAsLeader(ctx, note); err != nil {
 			return err

@@ -110,6 +110,8 @@ func isHarmless(effect *v1.Reason) bool {
 var effectWords = map[string]string{
 	reasons.EffectNone:       "not affected",
 	reasons.EffectServed:     "moved to other nodes",
+	reasons.EffectNotStarted: "not served yet",
+	reasons.EffectTaskWaits:  "tasks delayed",
 	reasons.EffectMayBeSlow:  "maybe slow",
 	reasons.EffectBelowFloor: "maybe slow",
 	reasons.EffectMailWaits:  "mail delayed",
@@ -160,11 +162,8 @@ func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {
 // worstLasted returns how long the worst effect lasted in all.
 func worstLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
 	periods := worstPeriods(i)
-	var total time.Duration
-	for _, p := range periods {
-		total += between(p.GetStartTime(), p.GetEndTime(), now)
-	}
-	if slices.ContainsFunc(periods, (*v1.IncidentPeriod).GetMerged) {
+	total, isExact := sumOfLengths(periods, now)
+	if !isExact {
 		return "up to " + roughly(total)
 	}
 	isUnknown := func(p *v1.IncidentPeriod) bool { return p.GetEffect().GetCode() == reasons.EffectUnknown }
@@ -172,6 +171,15 @@ func worstLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
 		return "at least " + roughly(total)
 	}
 	return roughly(total)
+}
+
+func sumOfLengths(periods []*v1.IncidentPeriod, now *timestamppb.Timestamp) (total time.Duration, isExact bool) {
+	isExact = true
+	for _, p := range periods {
+		length, exact := explain.Length(p, now.AsTime())
+		total, isExact = total+length, isExact && exact
+	}
+	return total, isExact
 }
 
 // shortCause returns the main cause of an incident. On a terminal, it leaves out a long message.

@@ -58,11 +58,19 @@ function users({ kind, effect, periods }, now) {
   const worst = periods.filter((period) => period.effect.code === effect.code);
   if (effect.code === "EFFECT_NONE") return "not affected";
   if (harmless.includes(effect.code) || worst.length === 0) return effect.text;
-  const total = roughly(worst.reduce((sum, period) => sum + seconds(period, now), 0));
+  const total = roughly(worst.reduce((sum, period) => sum + lasted(period, now), 0));
   const partlyUnknown = periods.some((period) => period.effect.code === "EFFECT_UNKNOWN" && !worst.includes(period));
   let limit = partlyUnknown ? "at least " : "";
-  if (worst.some((period) => period.merged)) limit = "up to ";
+  if (worst.some((period) => period.merged && !period.effect.args?.lasted)) limit = "up to ";
   return `for ${limit}${total} between ${clock(worst[0].start_time)} and ${clock(worst.at(-1).end_time) || "now"}: ${effect.text}`;
+}
+
+// lasted returns for how many seconds the effect of a period lasted. A merged one has the sum of its parts.
+function lasted(period, now) {
+  const sum = period.effect.args?.lasted;
+  if (!sum) return seconds(period, now);
+  const units = { h: 3600, m: 60, s: 1 };
+  return [...sum.matchAll(/(\d+)([hms])/g)].reduce((total, [, n, unit]) => total + n * units[unit], 0);
 }
 
 function seconds({ start_time, end_time }, now) {

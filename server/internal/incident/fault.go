@@ -22,6 +22,7 @@ type fault struct {
 	// node may be empty.
 	node string
 	*origin
+	onset
 }
 
 // origin is what the faults of one finding share.
@@ -29,6 +30,8 @@ type origin struct {
 	kind          v1.IncidentKind
 	cause, effect *v1.Reason
 	obstacles     []*v1.Reason
+	// signature is the result of signatureOf.
+	signature string
 	// firstStart means that some service may be starting for the first time.
 	firstStart bool
 }
@@ -61,10 +64,15 @@ func isSilence(cause *v1.Reason) bool {
 // lacksAgent reports whether a daemon has ended together with its agent. Its node is about to be down.
 func lacksAgent(cause *v1.Reason) bool { return cause.GetArgs()["agent_gone"] != "" }
 
+// isHold reports whether a check passes again, and its agent still keeps the service from being ready.
+func isHold(cause *v1.Reason) bool {
+	return explain.Is(cause, reasons.DaemonFails) && cause.GetArgs()["held"] != ""
+}
+
 // weight is greater for a cause that explains more.
 func weight(cause *v1.Reason) int {
 	switch {
-	case explain.Is(cause, consequences...):
+	case explain.Is(cause, consequences...), isHold(cause):
 		return 0
 	case explain.Is(cause, symptoms...), lacksAgent(cause):
 		return 1
@@ -93,41 +101,39 @@ func (o *origin) patience() time.Duration {
 }
 
 // faultsIn returns the faults and the planned work in a status, the worst first.
-func faultsIn(s *v1.Status) (all []fault) {
+func faultsIn(s *v1.Status, nodes Nodes) (all []fault) {
 	for _, f := range s.GetFindings() {
 		needsOperator := f.GetSeverity() >= problems.Degraded || f.GetCause().GetCode() == reasons.MaintenanceStopped
 		if needsOperator && len(f.GetEffects()) > 0 && !f.GetPlanned() {
-			all = append(all, faultsOf(s, f)...)
+			all = append(all, faultsOf(s, f, nodes)...)
 		}
 	}
 	return append(all, plannedWork(s)...)
 }
 
-func faultsOf(s *v1.Status, f *v1.Finding) (all []fault) {
+func faultsOf(s *v1.Status, f *v1.Finding, nodes Nodes) (all []fault) {
 	o := &origin{
 		kind:       Fault,
 		cause:      stored(f.GetCause()),
 		effect:     stored(explain.WorstEffect(f.GetEffects()...)),
 		obstacles:  slice.Map(slice.Filter(f.GetActions(), isObstacle), stored),
+		signature:  signatureOf(f.GetCause(), nodes),
 		firstStart: startsFirst(s),
 	}
 	about := f.GetSubject()
 	o.obstacles = append(o.obstacles, flapsOf(s, about.GetNodes())...)
-	if o.cause.GetCode() == reasons.NodeSuspect {
-		o.effect = effectOfSilence(s, about.GetNodes())
-	}
 	class := o.cause.GetCode() + o.cause.GetArgs()["warning"]
 	if explain.Is(o.cause, serviceFaults...) {
 		class = "node"
 	}
 	for _, node := range about.GetNodes() {
-		all = append(all, fault{class + " " + node, node, o})
+		all = append(all, fault{key: class + " " + node, node: node, origin: o})
 	}
 	for _, member := range about.GetMembers() {
-		all = append(all, fault{"member " + member, "", o})
+		all = append(all, fault{key: "member " + member, origin: o})
 	}
 	if len(all) == 0 {
-		all = append(all, fault{o.cause.GetCode() + " " + cmp.Or(about.GetPool(), about.GetStore(), about.GetOther()), "", o})
+		all = append(all, fault{key: o.cause.GetCode() + " " + cmp.Or(about.GetPool(), about.GetStore(), about.GetOther()), origin: o})
 	}
 	return all
 }
@@ -145,8 +151,7 @@ func startsFirst(s *v1.Status) bool {
 
 func isDrained(row *v1.NodeStatus) bool { return row.GetDrained() || row.GetBeingDrained() }
 
-// flapsOf returns the warnings of agents that keep a service closed because its check flaps. Status shows
-// such a node as failing without a pause.
+// flapsOf returns the warnings of agents that keep a service closed because its check flaps.
 func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
 	for _, cause := range slice.Map(s.GetProblems(), (*v1.Problem).GetCause) {
 		if explain.Flaps(cause) && slices.Contains(nodes, cause.GetArgs()["node"]) {
@@ -154,24 +159,6 @@ func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
 		}
 	}
 	return all
-}
-
-// effectOfSilence returns what users notice while some nodes are suspect. Clients may still be sent there.
-func effectOfSilence(s *v1.Status, nodes []string) *v1.Reason {
-	silent := map[string]bool{}
-	for _, node := range nodes {
-		silent[node] = true
-	}
-	var services []string
-	for _, row := range s.GetNodes() {
-		if row.GetState() == v1.NodeState_NODE_STATE_SUSPECT && silent[row.GetId()] {
-			services = append(services, row.GetServices()...)
-		}
-	}
-	if len(services) == 0 {
-		return reasons.New(reasons.EffectNone)
-	}
-	return reasons.New(reasons.EffectMayFail, "services", reasons.List(problems.Sorted(services)))
 }
 
 // isObstacle reports whether an action of a finding says why Roster does not repair it.
@@ -192,12 +179,12 @@ func plannedWork(s *v1.Status) (all []fault) {
 	m, none := s.GetMaintenance(), reasons.New(reasons.EffectNone)
 	if m.GetState() == maintenance.Running {
 		cause := reasons.With(reasons.New(reasons.IncidentMaintenance, "count", reasons.Number(len(m.GetNodes())), "actor", m.GetActor()), m.GetReason())
-		all = append(all, fault{"maintenance " + reasons.Number(m.GetId()), "", &origin{kind: Planned, cause: cause, effect: none}})
+		all = append(all, fault{key: "maintenance " + reasons.Number(m.GetId()), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effect: none}})
 	}
 	for _, row := range s.GetNodes() {
 		if isDrained(row) && maintenance.Find(m, row.GetId()) == nil {
 			cause := reasons.New(reasons.IncidentDrain, "nodes", row.GetId())
-			all = append(all, fault{"drain " + row.GetId(), row.GetId(), &origin{kind: Planned, cause: cause, effect: none}})
+			all = append(all, fault{key: "drain " + row.GetId(), node: row.GetId(), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effect: none}})
 		}
 	}
 	return all

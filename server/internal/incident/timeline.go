@@ -8,6 +8,7 @@ import (
 
 	"roster/internal/explain"
 	"roster/internal/slice"
+	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -63,7 +64,7 @@ func During(i *v1.Incident, e *v1.Event) bool {
 func Timeline(i *v1.Incident, events []*v1.Event) (steps []*v1.IncidentStep, omitted int) {
 	events = slices.Clone(events)
 	slices.Reverse(events)
-	all := slices.Concat(findings(i, events), actions(i, events), effects(i))
+	all := slices.Concat(findings(i, events), actions(i, events), effects(i), recoveries(i))
 	slices.SortStableFunc(all, func(a, b step) int { return a.GetTime().AsTime().Compare(b.GetTime().AsTime()) })
 	all = counted(all)
 	omitted = max(len(all)-mostSteps, 0)
@@ -97,6 +98,9 @@ func findings(i *v1.Incident, events []*v1.Event) (all []step) {
 			if indexOfCause(named, r) >= 0 {
 				continue
 			}
+			if isAfter := i.GetEndTime() != nil && at.AsTime().After(i.GetEndTime().AsTime()); isAfter && hasMoved(i, r) {
+				continue
+			}
 			s := newStep(at, noticed(r))
 			if len(named) == 0 || indexOfCause(i.GetCauses(), r) >= 0 {
 				s.importance = essential
@@ -105,6 +109,11 @@ func findings(i *v1.Incident, events []*v1.Event) (all []step) {
 		}
 	}
 	return all
+}
+
+// hasMoved reports whether a cause or an obstacle that an incident had for a time belongs to a later incident now.
+func hasMoved(i *v1.Incident, cause *v1.Reason) bool {
+	return weight(cause) == 2 && indexOfCause(slices.Concat(i.GetCauses(), i.GetObstacles()), cause) < 0
 }
 
 func noticed(r *v1.Reason) *v1.Reason {
@@ -136,7 +145,7 @@ func effects(i *v1.Incident) (all []step) {
 		}
 		isNews := p.GetEffect().GetCode() != reasons.EffectNone || explain.Harm(before) > explain.HarmOfCode(reasons.EffectServed)
 		if i.GetKind() == Fault && isNews {
-			s := newStep(p.GetStartTime(), reasons.With(reasons.New(code), p.GetEffect()))
+			s := newStep(p.GetStartTime(), reasons.With(reasons.New(code), plain(p.GetEffect())))
 			if explain.Is(i.GetEffect(), p.GetEffect().GetCode(), before.GetCode()) {
 				s.importance = essential
 			}
@@ -146,6 +155,23 @@ func effects(i *v1.Incident) (all []step) {
 	}
 	if i.GetEndTime() != nil {
 		all = append(all, newStep(i.GetEndTime(), reasons.New(reasons.IncidentOver)).as(essential))
+	}
+	return all
+}
+
+// recoveries returns when a fault went away that has returned. The last one has their number.
+func recoveries(i *v1.Incident) (all []step) {
+	periods := i.GetPeriods()
+	for at, p := range periods {
+		count := p.GetEffect().GetArgs()[recovery]
+		if count == "" || at+1 == len(periods) {
+			continue
+		}
+		lasted := periods[at+1].GetStartTime().AsTime().Sub(p.GetEndTime().AsTime())
+		all = append(all, newStep(p.GetEndTime(), reasons.New(reasons.IncidentRecovery, "count", count, "duration", duration.Seconds(lasted))))
+	}
+	if len(all) > 0 {
+		all[len(all)-1].importance = essential
 	}
 	return all
 }

@@ -12,14 +12,72 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 	"roster/server/internal/problems"
 )
 
+// tracked is an incident as it is now.
+type tracked struct {
+	*v1.Incident
+	// event is its newest event, or nil.
+	event *v1.Event
+	// faults are its present ones. changed is when their number last changed.
+	faults  []fault
+	changed time.Time
+	// recovered is since when it has no cause and no client fails, or zero. returned is when that last ended.
+	recovered, returned time.Time
+	// signatures has those of all causes that this leader has seen in it.
+	signatures map[string]bool
+	// silences has those of its nodes that may still turn out to be restarts of agents.
+	silences []*silence
+}
+
+func newTracked(i *v1.Incident) *tracked {
+	return &tracked{Incident: i, signatures: map[string]bool{}}
+}
+
 // update adds its present faults to an incident, and returns their effect. taken has the effects of newer incidents.
 func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) {
-	var origins []*origin
-	nodes := map[*origin][]string{}
-	for _, f := range i.faults {
+	origins, nodes := i.addFaults(i.faults)
+	for _, o := range origins {
+		effect = worse(effect, o.effect)
+	}
+	hasCause := slices.ContainsFunc(origins, func(o *origin) bool { return weight(o.cause) > 0 })
+	if hasCause || explain.FailsClients(effect) {
+		i.resume(now)
+	} else {
+		i.noteRecovery(now)
+	}
+	i.noteSilences()
+	if i.lostHostsHaveNoMember() {
+		for _, o := range slice.Filter(origins, func(o *origin) bool { return isOfMembers(o.cause) }) {
+			addOwnCause(i.Incident, o.cause)
+		}
+	}
+
+	getsWorse := isActive(i.Incident) && explain.Harm(effect) > explain.Harm(lastPeriod(i.Incident).GetEffect())
+	if getsWorse && explain.Harm(taken...) >= explain.Harm(effect) {
+		return effect
+	}
+	for _, o := range origins {
+		addObstacles(i.Incident, o.obstacles)
+	}
+	i.chooseMainCause(origins, nodes)
+	began := i.beginningOf(effect, now)
+	i.settleDoubts(effect, now)
+	if !i.recovered.IsZero() && !isActive(i.Incident) { // a late consequence is no return
+		began = lastPeriod(i.Incident).GetEndTime().AsTime()
+		setEffect(i.Incident, effect, began)
+	}
+	setEffect(i.Incident, effect, now)
+	backdate(i.Incident, began)
+	return effect
+}
+
+// addFaults records the causes, keys and nodes of some faults. It returns their origins, and the nodes of each.
+func (i *tracked) addFaults(faults []fault) (origins []*origin, nodes map[*origin][]string) {
+	nodes = map[*origin][]string{}
+	for _, f := range faults {
 		if !slices.Contains(origins, f.origin) {
 			origins = append(origins, f.origin)
 		}
@@ -30,31 +88,46 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	}
 	for _, o := range origins {
 		addCause(i.Incident, onlyAbout(o.cause, nodes[o]))
+		i.signatures[o.signature] = true
 		if weight(o.cause) > 0 {
 			i.Nodes = append(i.Nodes, nodes[o]...)
 		}
-		effect = worse(effect, o.effect)
-	}
-	if i.lostHostsHaveNoMember() {
-		for _, o := range slice.Filter(origins, func(o *origin) bool { return isOfMembers(o.cause) }) {
-			addOwnCause(i.Incident, o.cause)
-		}
 	}
 	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
+	return origins, nodes
+}
 
-	getsWorse := isActive(i.Incident) && explain.Harm(effect) > explain.Harm(lastPeriod(i.Incident).GetEffect())
-	if getsWorse && explain.Harm(taken...) >= explain.Harm(effect) {
-		return effect
+// beginningOf returns since when users have had the present effect. If Roster has only just learnt the effect of
+// a fault, it has lasted since the newest fault began.
+func (i *tracked) beginningOf(effect *v1.Reason, now time.Time) time.Time {
+	var newest time.Time
+	isNews := false
+	for _, f := range i.faults {
+		newest = moment.Later(newest, f.began)
+		isNews = isNews || f.seen.Equal(now) || f.inDoubt && !f.isDoubt()
 	}
-	for _, o := range origins {
-		addObstacles(i.Incident, o.obstacles)
+	isMove := isActive(i.Incident) && !explain.FailsClients(effect) // clients move only when Roster knows
+	if !isNews || isMove || now.Sub(newest) >= longestDoubt {
+		return now
 	}
-	if i.beganWithItsMember(now) && effect.GetCode() == reasons.EffectMayFail {
-		i.Periods[0].Effect = effect
+	return newest
+}
+
+// noteRecovery notes that the causes of an incident have gone.
+func (i *tracked) noteRecovery(now time.Time) {
+	hadCause := slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool { return weight(cause) > 0 })
+	if hadCause && i.recovered.IsZero() {
+		i.recovered = now
 	}
-	i.chooseMainCause(origins, nodes)
-	setEffect(i.Incident, effect, now)
-	return effect
+}
+
+// resume ends a recovery, if there is one. Stand-ins and holds that outlasted the fault do not hide it.
+func (i *tracked) resume(now time.Time) {
+	if !i.recovered.IsZero() {
+		takeBack(i.Incident, i.recovered)
+		i.recovered, i.returned = time.Time{}, now
+	}
+	i.EndTime = nil
 }
 
 // lostHostsHaveNoMember reports whether hosts are down, and status names no member in their findings. A silent
@@ -78,25 +151,43 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 }
 
 // continuesWith reports whether a fault with one of its keys belongs to an incident. After its node has
-// worked again, a fault of another kind does not. Neither does a host that is lost long after its member.
+// worked again, another cause does not. Neither does a host that is lost long after its member.
 func (i *tracked) continuesWith(f fault, now time.Time) bool {
 	isFirstHost := len(i.GetNodes()) == 0 && explain.Is(f.cause, reasons.NodeDown)
 	if isFirstHost && now.Sub(i.GetStartTime().AsTime()) >= together {
 		return false
 	}
-	return isActive(i.Incident) || !explain.Is(f.cause, serviceFaults...) || i.hasCauseLike(f.cause)
+	return i.goesOn() || !explain.Is(f.cause, serviceFaults...) || i.knows(f)
 }
 
-func (i *tracked) hasCauseLike(cause *v1.Reason) bool {
-	return slices.ContainsFunc(i.GetCauses(), func(known *v1.Reason) bool { return isSilence(known) == isSilence(cause) })
+// goesOn reports whether an incident has not recovered.
+func (i *tracked) goesOn() bool { return isActive(i.Incident) && i.recovered.IsZero() }
+
+// knows reports whether a fault brings no new cause.
+func (i *tracked) knows(f fault) bool {
+	isSignOfKnownLoss := f.signature == reasons.NodeSuspect && i.signatures[reasons.NodeDown]
+	return i.signatures[f.signature] || isSignOfKnownLoss || weight(f.cause) == 0
 }
 
-// beganWithItsMember reports whether a silent host has so far shown only as a silent member. A new leader
-// gives agents time to reconnect, but clients have failed there meanwhile.
-func (i *tracked) beganWithItsMember(now time.Time) bool {
-	isNew := len(i.GetPeriods()) == 1 && now.Sub(i.GetStartTime().AsTime()) < together
-	onlySilence := !slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool { return !isSilence(cause) })
-	return isNew && onlySilence && i.GetEffect().GetCode() == reasons.EffectNone
+// isOtherCause reports whether a node of an incident now fails for a cause that came long after the known one.
+func (i *tracked) isOtherCause(f fault, now time.Time) bool {
+	isLate := now.Sub(moment.Later(i.GetStartTime().AsTime(), i.returned)) >= together
+	isCause := func(cause *v1.Reason) bool { return weight(cause) == 2 }
+	isNewCause := explain.Is(f.cause, serviceFaults...) && isCause(f.cause) && !i.knows(f)
+	return isLate && isNewCause && slices.ContainsFunc(i.GetCauses(), isCause)
+}
+
+// release gives up a fault that gets its own incident.
+func (i *tracked) release(s *sighting) {
+	i.faults = slices.DeleteFunc(i.faults, func(f fault) bool { return f.key == s.key })
+	delete(i.signatures, s.signature)
+	if at := indexOfCause(i.GetCauses(), s.cause); at >= 0 && len(i.GetCauses()) > 1 {
+		i.Causes = slices.Delete(i.Causes, at, at+1)
+	}
+	i.Obstacles = slices.DeleteFunc(i.Obstacles, func(r *v1.Reason) bool { return indexOfCause(s.obstacles, r) >= 0 })
+	if len(i.faults) == 0 {
+		takeBack(i.Incident, s.began)
+	}
 }
 
 // onlyAbout returns a cause without the nodes of other incidents.
@@ -107,6 +198,9 @@ func onlyAbout(cause *v1.Reason, nodes []string) *v1.Reason {
 	cause = proto.CloneOf(cause)
 	cause.Args["nodes"] = reasons.List(problems.Sorted(nodes))
 	delete(cause.Args, "place")
+	if cause.GetCode() == reasons.SafeModeSilent {
+		cause.Args["silent"] = reasons.Number(len(nodes))
+	}
 	return cause
 }
 
@@ -114,6 +208,7 @@ func onlyAbout(cause *v1.Reason, nodes []string) *v1.Reason {
 // each return, so a fault that flaps soon stops causing events.
 func (i *tracked) quieten(now time.Time) {
 	endPeriod(i.Incident, now)
+	i.noteRecovery(lastPeriod(i.Incident).GetEndTime().AsTime())
 	if i.changed.IsZero() {
 		i.changed = now
 	}

@@ -1,16 +1,15 @@
 package incident
 
 import (
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/moment"
 )
 
 const (
@@ -31,47 +30,49 @@ type Tracker struct {
 	// waiting has the faults that are in no incident yet.
 	waiting []*sighting
 	lastID  uint32
+	// lastHeard says when each node was last heard before its newest silence.
+	lastHeard map[string]time.Time
+	// election is the last time without a leader, if that was too short for an incident.
+	election struct{ from, until time.Time }
+	// held has the keys of the faults that were only holds in the last status.
+	held map[string]bool
+	// nodes has the records that go with the newest status.
+	nodes Nodes
 }
 
-// tracked is an incident as it is now.
-type tracked struct {
-	*v1.Incident
-	// event is its newest event, or nil.
-	event *v1.Event
-	// faults are its present ones. changed is when their number last changed.
-	faults  []fault
-	changed time.Time
-	// returned is when it last began again after its end.
-	returned time.Time
-}
-
-// sighting says when a fault was seen.
-type sighting struct {
-	fault
-	first, last time.Time
-	// atFirst is what was known at first.
-	atFirst *origin
-}
+// Nodes returns the record of a node, or nil.
+type Nodes func(id string) *v1.Node
 
 // Learn takes note of events, oldest first. That includes those which [Tracker.Due] has asked for.
 func (t *Tracker) Learn(events []*v1.Event) {
-	for _, e := range slice.Filter(events, func(e *v1.Event) bool { return e.GetIncident() != nil }) {
-		id := e.GetIncident().GetId()
-		at := slices.IndexFunc(t.recent, func(i *tracked) bool { return i.GetId() == id })
-		if at < 0 {
-			at, t.recent = len(t.recent), append(t.recent, &tracked{})
+	for _, e := range events {
+		t.learnSilence(e)
+		if e.GetIncident() != nil {
+			t.learnIncident(e)
 		}
-		i := t.recent[at]
-		if i.changed.IsZero() { // an earlier leader has written it
-			i.Incident = proto.CloneOf(e.GetIncident())
-		}
-		i.event, i.Version, t.lastID = e, e.GetIncident().GetVersion(), max(t.lastID, id)
 	}
 }
+
+func (t *Tracker) learnIncident(e *v1.Event) {
+	id := e.GetIncident().GetId()
+	at := slices.IndexFunc(t.recent, func(i *tracked) bool { return i.GetId() == id })
+	if at < 0 {
+		at, t.recent = len(t.recent), append(t.recent, newTracked(nil))
+	}
+	i := t.recent[at]
+	if i.isInherited() {
+		i.Incident = proto.CloneOf(e.GetIncident())
+	}
+	i.event, i.Version, t.lastID = e, e.GetIncident().GetVersion(), max(t.lastID, id)
+}
+
+// isInherited reports whether an earlier leader has written an incident, and this one has not looked at it.
+func (i *tracked) isInherited() bool { return i.changed.IsZero() }
 
 // NoLeader records a time in which nobody observed the cluster.
 func (t *Tracker) NoLeader(from, until time.Time) {
 	if until.Sub(from) < ShortestGap {
+		t.election.from, t.election.until = from, until
 		return
 	}
 	gap := WithoutLeader(from, timestamppb.New(until))
@@ -84,25 +85,22 @@ func (t *Tracker) NoLeader(from, until time.Time) {
 func (t *Tracker) add(i *v1.Incident, now time.Time) *tracked {
 	t.lastID++
 	i.Id = t.lastID
-	t.recent = append(t.recent, &tracked{Incident: i, changed: now})
-	return t.recent[len(t.recent)-1]
+	added := newTracked(i)
+	added.changed, t.recent = now, append(t.recent, added)
+	return added
 }
 
 // Observe brings the incidents up to date with a status.
-func (t *Tracker) Observe(s *v1.Status, now time.Time) {
-	t.recent = slices.DeleteFunc(t.recent, func(i *tracked) bool {
-		isWritten := i.GetEndTime() != nil && i.event.GetIncident().GetEndTime() != nil
-		return isWritten && now.Sub(i.GetEndTime().AsTime()) > returnsWithin
-	})
-	present, others := t.known(faultsIn(s), now)
-	for _, i := range t.recent {
-		if len(present[i]) != len(i.faults) {
-			i.changed = now
-		}
-		i.faults = present[i]
-	}
-	t.waiting = sightings(t.waiting, others, now)
+func (t *Tracker) Observe(s *v1.Status, nodes Nodes, now time.Time) {
+	t.nodes = nodes
+	t.forget(now)
+	faults := faultsIn(s, nodes)
+	t.sort(faults, now)
 	t.admit(now)
+	t.held = map[string]bool{}
+	for _, f := range faults {
+		t.held[f.key] = t.held[f.key] || isHold(f.cause)
+	}
 
 	// All findings about a service have its effect. It belongs to the incident that began last.
 	var taken []*v1.Reason
@@ -112,125 +110,120 @@ func (t *Tracker) Observe(s *v1.Status, now time.Time) {
 		} else if i.GetEndTime() == nil {
 			i.quieten(now)
 		}
+		i.excuseRestarts(nodes, now)
 	}
 }
 
-// known sorts faults into the incidents that are not over, and returns the others.
-func (t *Tracker) known(all []fault, now time.Time) (present map[*tracked][]fault, others []fault) {
-	owners := map[string]*tracked{}
-	for _, i := range t.recent {
-		for _, key := range i.GetKeys() {
-			if i.GetEndTime() == nil {
-				owners[key] = i
-			}
-		}
+// forget drops what is too old to matter.
+func (t *Tracker) forget(now time.Time) {
+	t.recent = slices.DeleteFunc(t.recent, func(i *tracked) bool {
+		isWritten := i.GetEndTime() != nil && i.event.GetIncident().GetEndTime() != nil
+		return isWritten && now.Sub(i.GetEndTime().AsTime()) > returnsWithin
+	})
+	maps.DeleteFunc(t.lastHeard, func(_ string, at time.Time) bool { return now.Sub(at) > together })
+}
+
+// sort gives each present fault to the incident that it continues. The others wait for an incident.
+func (t *Tracker) sort(all []fault, now time.Time) {
+	owners, onsets := t.incidentsByKey(), t.onsets()
+	waiting := map[string]*sighting{}
+	for _, s := range t.waiting {
+		waiting[s.key] = s
 	}
-	present = map[*tracked][]fault{}
+	present := map[*tracked][]fault{}
 	for _, f := range all {
-		if i := owners[f.key]; i != nil && i.continuesWith(f, now) {
-			present[i] = append(present[i], f)
-		} else {
-			others = append(others, f)
+		i := newest(owners[f.key], func(i *tracked) bool { return i.GetEndTime() == nil && i.continuesWith(f, now) })
+		var known bool
+		if f.onset, known = onsets[f.phase()]; !known {
+			f.onset = t.onsetOf(f, now)
+		}
+		if i != nil {
+			present[i] = append(present[i], i.adopt(f))
+		}
+		s := waiting[f.key]
+		switch {
+		case s != nil && s.last.Equal(now): // a worse finding has this key
+		case s != nil && s.leaves == i && (i == nil || s.signature == f.signature):
+			s.see(f, now)
+		case i == nil || i.isOtherCause(f, now):
+			f.onset = t.onsetOf(f, now) // that of an incident is older
+			if i != nil && len(usedServices(f.record)) > 0 {
+				f.began, f.inDoubt = now, false // the time of the doubt stays in that incident
+			}
+			s = &sighting{fault: f, first: now, atFirst: f.origin, leaves: i}
+			s.see(f, now)
+			waiting[f.key], t.waiting = s, append(t.waiting, s)
 		}
 	}
-	return present, others
-}
-
-// sightings adds the present faults to earlier sightings. It drops those that have ended too soon to count.
-func sightings(earlier []*sighting, present []fault, now time.Time) []*sighting {
-	all, byKey := earlier, map[string]*sighting{}
-	for _, s := range earlier {
-		byKey[s.key] = s
-	}
-	for _, f := range present {
-		if s := byKey[f.key]; s == nil {
-			byKey[f.key] = &sighting{f, now, now, f.origin}
-			all = append(all, byKey[f.key])
-		} else if !s.last.Equal(now) { // otherwise a worse finding has this key
-			s.fault, s.last = f, now
+	for _, i := range t.recent {
+		if len(present[i]) != len(i.faults) {
+			i.changed = now
 		}
+		i.faults = present[i]
 	}
-	return slices.DeleteFunc(all, func(s *sighting) bool { return !s.last.Equal(now) && !s.counts() })
-}
-
-// counts reports whether a fault has lasted long enough. A better known cause may shorten that time.
-func (s *sighting) counts() bool {
-	patience := s.patience()
-	if s.cause.GetCode() == s.atFirst.cause.GetCode() {
-		patience = s.atFirst.patience()
-	}
-	return s.last.Sub(s.first) >= patience
-}
-
-// admit gives an incident to each waiting fault that has lasted long enough.
-func (t *Tracker) admit(now time.Time) {
-	before, again := t.earlierIncidents()
-	// A silent member is the first sign of its lost host, so that incident begins with it.
-	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
 	t.waiting = slices.DeleteFunc(t.waiting, func(s *sighting) bool {
-		isFirstSign := hostIsLost && isOfMembers(s.cause)
-		if !s.counts() && !isFirstSign {
+		if s.last.Equal(now) {
 			return false
 		}
-		i := t.beganWith(s)
-		if earlier := before[s.key]; i == nil && earlier != nil {
-			if now.Sub(s.first) < gather {
-				return false
-			}
-			if again[earlier] && earlier.hasCauseLike(s.cause) {
-				i, earlier.returned = earlier, s.first
-			}
-		}
-		if i == nil {
-			i = t.add(&v1.Incident{Kind: s.kind, StartTime: timestamppb.New(s.first)}, now)
-		}
-		if !isActive(i.Incident) {
-			addCause(i.Incident, onlyAbout(s.atFirst.cause, strings.Fields(s.node)))
-			setEffect(i.Incident, s.atFirst.effect, moment.Later(s.first, lastPeriod(i.Incident).GetEndTime().AsTime()))
-		}
-		i.faults, i.changed = append(i.faults, s.fault), now
-		return true
+		s.miss(now)
+		return !s.counts()
 	})
 }
 
-// earlierIncidents returns the last incident of each key, and those in which about the same nodes fail again.
-// So the fault of one node and an outage of its whole store stay two incidents.
-func (t *Tracker) earlierIncidents() (before map[string]*tracked, again map[*tracked]bool) {
-	before, again = map[string]*tracked{}, map[*tracked]bool{}
-	for _, i := range t.recent {
-		for _, key := range i.GetKeys() {
-			before[key] = i
-		}
+// adopt returns a fault that continues an incident. An earlier leader may have known its effect already.
+func (i *tracked) adopt(f fault) fault {
+	if i.isInherited() && isActive(i.Incident) && lastPeriod(i.Incident).GetEffect().GetCode() != reasons.EffectUnknown {
+		f.seen, f.inDoubt = time.Time{}, false
 	}
-	failing, shared := 0, map[*tracked]int{}
-	for _, s := range t.waiting {
-		if s.node != "" {
-			failing++
-			shared[before[s.key]]++
-		}
-	}
-	for _, i := range t.recent {
-		if len(i.GetNodes()) == 0 {
-			again[i] = shared[i] == failing // a lost host is not the return of its member's fault
-		} else {
-			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing)
-		}
-	}
-	return before, again
+	return f
 }
 
-// beganWith returns the incident that began together with a fault, or from which it may follow. It may return nil.
-func (t *Tracker) beganWith(s *sighting) *tracked {
-	for _, i := range slices.Backward(t.recent) {
-		if i.GetKind() != s.kind || i.GetEndTime() != nil {
-			continue
+// incidentsByKey returns the incidents that have each key, oldest first.
+func (t *Tracker) incidentsByKey() map[string][]*tracked {
+	byKey := map[string][]*tracked{}
+	for _, i := range t.recent {
+		for _, key := range i.GetKeys() {
+			byKey[key] = append(byKey[key], i)
 		}
-		follows := weight(s.cause) == 0 && s.first.Sub(i.changed) < together
-		began := i.GetStartTime().AsTime()
-		if isFirstNode := s.node != "" && len(i.GetNodes()) == 0; !isFirstNode {
-			began = moment.Later(began, i.returned)
+		if len(i.signatures) == 0 { // an earlier leader has written it
+			for _, cause := range i.GetCauses() {
+				i.signatures[signatureOf(cause, t.nodes)] = true
+			}
 		}
-		if follows || s.first.Sub(began) < together {
+	}
+	return byKey
+}
+
+// phase names the time in which a fault has one onset. A sick node that goes silent gets a new one.
+type phase struct {
+	key      string
+	isSilent bool
+}
+
+func (f fault) phase() phase { return phase{f.key, isSilence(f.cause)} }
+
+// onsets returns those of the faults that the last status had.
+func (t *Tracker) onsets() map[phase]onset {
+	all := map[phase]onset{}
+	for _, s := range t.waiting {
+		if s.ended.IsZero() && !isHold(s.cause) {
+			all[s.phase()] = s.onset
+		}
+	}
+	for _, i := range t.recent {
+		for _, f := range slices.Backward(i.faults) {
+			if !isHold(f.cause) { // a failure after a hold is a new one
+				all[f.phase()] = f.onset
+			}
+		}
+	}
+	return all
+}
+
+// newest returns the last of some incidents that matches, or nil.
+func newest(all []*tracked, matches func(*tracked) bool) *tracked {
+	for _, i := range slices.Backward(all) {
+		if matches(i) {
 			return i
 		}
 	}

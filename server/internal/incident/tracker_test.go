@@ -21,13 +21,16 @@ type night struct {
 	tracker Tracker
 	now     time.Time
 	events  []*v1.Event
+	records map[string]*v1.Node
 }
+
+func (n *night) node(id string) *v1.Node { return n.records[id] }
 
 func newNight() *night { return &night{now: time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)} }
 
 func (n *night) pass(d time.Duration, found ...*v1.Finding) {
 	for end := n.now.Add(d); n.now.Before(end); n.now = n.now.Add(time.Second) {
-		n.tracker.Observe(&v1.Status{Findings: found}, n.now)
+		n.tracker.Observe(&v1.Status{Findings: found}, n.node, n.now)
 		for _, note := range n.tracker.Due(n.now, time.Time{}) {
 			n.events = append(n.events, &v1.Event{Time: timestamppb.New(n.now), Incident: note.GetIncident()})
 			n.tracker.Learn(n.events[len(n.events)-1:])
@@ -82,15 +85,16 @@ func storeOutage(nodes string) *v1.Finding {
 
 func TestALostHostIsOneIncidentFromTheFirstDoubtAndOverLeaders(t *testing.T) {
 	n := newNight()
+	n.goSilent("a", 0)
 	n.pass(10*time.Second, finding(reasons.NodeSuspect, "a", reasons.EffectUnknown))
 	n.pass(time.Minute, down("a"))
 	n.changeLeader()
 	n.pass(time.Minute, down("a"))
-	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 open")
+	n.expect(t, "a NODE_DOWN EFFECT_MAY_FAIL 1 open")
 	n.pass(10*time.Second, finding(reasons.StandInServes, "spare", reasons.EffectNone))
 	n.changeLeader()
 	n.pass(time.Minute)
-	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 2m20s")
+	n.expect(t, "a NODE_DOWN EFFECT_MAY_FAIL 1 2m20s")
 }
 
 func TestHostsThatFailApartAreTwoIncidents(t *testing.T) {
@@ -170,18 +174,6 @@ func TestAHostAndItsMemberAreOneIncidentAlsoAfterEarlierOnes(t *testing.T) {
 	n.expect(t, "a DAEMON_FAILS EFFECT_SERVED 1 1m0s", "a NODE_DOWN EFFECT_SERVED 2 3m0s")
 }
 
-func TestClientsFailFromTheFirstSignOfTheLeadersLostHost(t *testing.T) {
-	member := finding(reasons.MemberUnreached, "", reasons.EffectNone)
-	n := newNight()
-	n.pass(9*time.Second, member)
-	n.pass(time.Second, member, finding(reasons.NodeDown, "a", reasons.EffectMayFail))
-	n.pass(time.Minute, down("a"))
-	n.expect(t, "a NODE_DOWN EFFECT_MAY_FAIL 1 open")
-	if periods := n.events[len(n.events)-1].GetIncident().GetPeriods(); periods[0].GetEffect().GetCode() != reasons.EffectMayFail {
-		t.Errorf("the periods are %v", periods)
-	}
-}
-
 func TestAHostWhosePortsCloseBeforeItIsDownFlapsInOneIncident(t *testing.T) {
 	n := newNight()
 	for range 2 {
@@ -220,7 +212,7 @@ func BenchmarkAnIncidentOfFiveThousandNodes(b *testing.B) {
 	n := newNight()
 	n.pass(10*time.Second, s.GetFindings()...)
 	for b.Loop() {
-		n.tracker.Observe(s, n.now)
+		n.tracker.Observe(s, n.node, n.now)
 		n.tracker.Due(n.now, time.Time{})
 	}
 }

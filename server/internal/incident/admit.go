@@ -1,0 +1,117 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// admit gives an incident to each waiting fault that has lasted long enough.
+func (t *Tracker) admit(now time.Time) {
+	earlier := t.incidentsByKey()
+	again := t.withTheSameNodes(earlier)
+	// A silent member is the first sign of its lost host, so that incident begins with it.
+	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
+	due := slice.Filter(t.waiting, func(s *sighting) bool { return s.counts() || hostIsLost && isOfMembers(s.cause) })
+	hasGathered := func(s *sighting) bool { return len(earlier[s.key]) == 0 || now.Sub(s.first) >= gather }
+
+	// Returns come first, so that the faults that come with them find their incident.
+	chosen := map[*sighting]*tracked{}
+	for _, s := range due {
+		i := newest(earlier[s.key], func(i *tracked) bool { return i != s.leaves && again[i] && i.knows(s.fault) })
+		if i != nil && hasGathered(s) && t.beganWith(s) == nil {
+			i.resume(s.first)
+			chosen[s], i.returned = i, s.first
+		}
+	}
+	joining := map[*tracked][]*sighting{}
+	for _, s := range due {
+		i := cmp.Or(chosen[s], t.beganWith(s))
+		if i == nil && hasGathered(s) {
+			i = t.add(&v1.Incident{Kind: s.kind, StartTime: timestamppb.New(s.first)}, now)
+		}
+		if i != nil {
+			chosen[s], joining[i] = i, append(joining[i], s)
+		}
+	}
+	for _, i := range t.recent {
+		if len(joining[i]) > 0 {
+			i.take(joining[i], now)
+		}
+	}
+	t.waiting = slices.DeleteFunc(t.waiting, func(s *sighting) bool { return chosen[s] != nil })
+}
+
+// take adds faults that have waited to an incident.
+func (i *tracked) take(waited []*sighting, now time.Time) {
+	if slices.ContainsFunc(waited, func(s *sighting) bool { return weight(s.cause) > 0 }) {
+		i.resume(waited[0].first)
+	}
+	if !isActive(i.Incident) {
+		first := waited[0]
+		addCause(i.Incident, onlyAbout(first.atFirst.cause, strings.Fields(first.node)))
+		replay(i.Incident, waited)
+	}
+	var all []fault
+	for _, s := range waited {
+		if s.leaves != nil {
+			s.leaves.release(s)
+		}
+		all = append(all, s.fault)
+		i.signatures[s.atFirst.signature] = true
+		if s.ended.IsZero() {
+			s.seen = now // for this incident, it is new
+			i.faults = append(i.faults, s.fault)
+		}
+	}
+	i.addFaults(all)
+	i.changed = now
+}
+
+// withTheSameNodes returns the incidents in which about the same nodes fail again. So the fault of one node and
+// an outage of its whole store stay two incidents.
+func (t *Tracker) withTheSameNodes(earlier map[string][]*tracked) map[*tracked]bool {
+	failing, shared := 0, map[*tracked]int{}
+	for _, s := range t.waiting {
+		if s.node == "" {
+			continue
+		}
+		failing++
+		for _, i := range earlier[s.key] {
+			shared[i]++
+		}
+	}
+	again := map[*tracked]bool{}
+	for _, i := range t.recent {
+		if len(i.GetNodes()) == 0 {
+			again[i] = shared[i] == failing // a lost host is not the return of its member's fault
+		} else {
+			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing)
+		}
+	}
+	return again
+}
+
+// beganWith returns the incident that began together with a fault, or from which it may follow. It may return nil.
+func (t *Tracker) beganWith(s *sighting) *tracked {
+	return newest(t.recent, func(i *tracked) bool {
+		if i.GetKind() != s.kind || i.GetEndTime() != nil || i == s.leaves {
+			return false
+		}
+		if weight(s.cause) == 0 && s.first.Sub(i.changed) < together {
+			return true
+		}
+		if !i.recovered.IsZero() && s.first.After(i.recovered) && !i.knows(s.fault) {
+			return false
+		}
+		// A fault that flaps returns all the time, so a return takes no new cause on other nodes.
+		isRelated := s.node == "" || i.knows(s.fault) && len(i.GetNodes()) > 0 || slices.Contains(i.GetNodes(), s.node)
+		return s.first.Sub(i.GetStartTime().AsTime()) < together || isRelated && s.first.Sub(i.returned) < together
+	})
+}
