@@ -2,7 +2,6 @@ package leader
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
-	"roster/internal/health"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -62,17 +60,7 @@ func (l *Loop) waits(state *fsm.State, view rollout.View, step *rollout.Step, cl
 	if l.waitsForUnheard(state, view, *step, clock) || step.WaitForBalancers(view) && len(step.Moves) == 0 {
 		return true
 	}
-	changes := len(step.Moves) > 0 || partsDiffer(state, step.Parts)
-	return changes && l.waitsForReturning(state, view.Now) && !endsOutage(state, step.Moves)
-}
-
-// endsOutage reports whether a repair starts a service whose users have no ready node.
-func endsOutage(state *fsm.State, moves []*v1.Move) bool {
-	peers := health.CountOnce(state.Nodes())
-	return slices.ContainsFunc(moves, func(m *v1.Move) bool {
-		repairs := m.GetAction() == v1.Action_ACTION_START && m.GetCause() == v1.Cause_CAUSE_REPAIR
-		return repairs && !peers().AnyReady(state.Node(m.GetNode()), m.GetService())
-	})
+	return (len(step.Moves) > 0 || partsDiffer(state, step.Parts)) && l.waitsForReturning(state, view.Now)
 }
 
 // writeWave proposes the commands of a wave. All are on their way before the first agents report.
