@@ -255,3 +255,20 @@ func TestCountsDoNotFillTheLog(t *testing.T) {
 		})
 	}
 }
+
+func TestANodeThatReturnsIsReadyWithoutAFurtherHeartbeat(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
+		d.Apply(one)
+		a := d.agent("n", "imap")
+		d.Move("n", v1.Action_ACTION_START, "imap", "test", "imap")
+		a.heard()
+		a.beat(d.Machine.State().Node("n").GetGeneration(), serving("imap"))
+		a.heard()
+		d.SetState("n", v1.NodeState_NODE_STATE_DOWN)
+		d.SetState("n", v1.NodeState_NODE_STATE_UP)
+		a.heard()
+		if n := d.Machine.State().Node("n"); !node.Serving(n, "imap") {
+			t.Errorf("its reports are %v", n.GetReports())
+		}
+	})
+}

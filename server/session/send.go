@@ -27,6 +27,8 @@ type sender struct {
 	// acked is the last acknowledgement, or nil.
 	acked     *v1.HeartbeatAck
 	catchesUp bool
+	// returned is the node's return time in the last state that the sender saw.
+	returned time.Time
 	// refuses is true if that acknowledgement has a refusal.
 	refuses bool
 	// stuck ends the session if a message is not read in time. It is nil before the first one.
@@ -58,6 +60,7 @@ func (c *agentSession) send(ctx context.Context) error {
 	case state.Retired(c.node, c.instance):
 		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
 	}
+	c.reportAfterReturn(node)
 	now := updateOf(state, node, all.freezes)
 	now.placedTasks = record.PlacedTasks(node, all.taskHolders)
 	now.standbyTasks = record.StandbyTasks(node, all.pushSenders)
@@ -90,6 +93,20 @@ func (c *agentSession) send(ctx context.Context) error {
 		return c.write(c.ack(all, node, c.acked.GetSequence()))
 	}
 	return nil
+}
+
+// reportAfterReturn writes the last heartbeat again when a node is no longer down. That change marks its
+// services as starting, and they would get no clients until the next heartbeat.
+func (c *agentSession) reportAfterReturn(n *v1.Node) {
+	returned := n.GetReturnTime().AsTime()
+	if returned.Equal(c.returned) {
+		return
+	}
+	c.returned = returned
+	// The agent may have returned through another member, and left this session with an old heartbeat.
+	if time.Since(c.hub.lastHeard(c.entry)) < 2*c.hub.cfg.Heartbeat {
+		c.reporting.soon()
+	}
 }
 
 // catchUp waits until this member's state has everything that the cluster knew at the time of
