@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/health"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -76,9 +77,16 @@ func (c *cluster) reachedPools(i, service int) []int {
 func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
 	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && !s.nodes[i].hasLost(service) })
 	for _, x := range s.list {
-		if x.service == service && x.counted && d.addsServer(s.nodes[x.node].Node) {
+		if x.service == service && x.counted && !s.keepsClientsWaiting(x) && d.addsServer(s.nodes[x.node].Node) {
 			d.countStandIn(s.nodes[x.node].Node, 1)
 		}
 	}
 	return d
+}
+
+// keepsClientsWaiting reports whether a stand-in starts slowly, and one of its floors has no ready node.
+func (s *standIns) keepsClientsWaiting(x standIn) bool {
+	n, d := s.nodes[x.node].Node, &s.floors[x.service]
+	hasNoNode := func(at int) bool { return d.all[at].ready == 0 }
+	return health.StartsSlowly(n, d.service, s.now) && slices.ContainsFunc(d.of(n), hasNoNode)
 }

@@ -36,3 +36,14 @@ func EndedWithAgent(r *v1.ServiceReport) bool { return r.GetPortClosed() }
 func ReadySince(r *v1.ServiceReport) time.Time {
 	return later(r.GetChangeTime().AsTime(), worstOfWorks(r).since)
 }
+
+// slowStart is how long clients without a node wait for one start. Most daemons need a few seconds.
+const slowStart = 30 * time.Second
+
+// StartsSlowly reports whether a service has not been ready since it was assigned, and that was long ago. It
+// may still become ready, but clients that have no node must not rely on it alone.
+func StartsSlowly(n *v1.Node, service string, now time.Time) bool {
+	a := node.Assignment(n, service)
+	neverReady := a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.WasReady(n, service)
+	return neverReady && now.Sub(a.GetChangeTime().AsTime()) >= slowStart
+}

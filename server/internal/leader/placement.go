@@ -10,6 +10,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -109,6 +110,7 @@ func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
 		for _, a := range n.GetAssignments() {
 			add(record.Lost(n, a.GetService(), policy, now))
 			add(node.SlotGone(n, []string{a.GetService()}, policy, now))
+			add(health.StartsSlowly(n, a.GetService(), now))
 			add(servedLongEnough(n, a.GetService(), policy, now))
 		}
 		for _, t := range n.GetBackoffs() {
