@@ -89,7 +89,7 @@ func TestAWatchOfBackendsSendsEachNewAnswerAndNoOlderOne(t *testing.T) {
 				{func() {}, "[]"},
 				{func() { failCheck(log, "a") }, "[sick- ready+ ready+]"},
 				{func() { log.Register("d", "pop3") }, "[]"},
-				{func() { log.SetState("b", v1.NodeState_NODE_STATE_DOWN) }, "[sick+ silent- ready+]"},
+				{func() { log.SetState("b", v1.NodeState_NODE_STATE_DOWN) }, "[sick- silent- ready+]"},
 			} {
 				step.do()
 				time.Sleep(time.Second)
