@@ -36,8 +36,9 @@ func QueueMayLeave(n *v1.Node, daemon string) bool {
 	return refusal == nil
 }
 
-// TakesQueueUnattended reports whether a maintenance may move a queue to a node. Nobody reads a warning
-// then, so the target must compare each message. With `move_queue`, the operator's command decides.
+// TakesQueueUnattended reports whether a maintenance may move a queue to a node. No operator is there to
+// accept a difference, so the target must be able to compare each message. That is not needed if the move
+// uses the operator's own command, `move_queue`.
 func TakesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, to *v1.Node) bool {
 	source := node.Daemon(from, daemon)
 	if !source.GetMovesQueue() || !maintenance.KnowsQueueChoice(from) {

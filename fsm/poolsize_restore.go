@@ -50,7 +50,8 @@ func runs(n *v1.Node, service string) bool {
 func hasJoined(n *v1.Node, pool *v1.Pool) (joined bool) {
 	for _, service := range pool.GetServices() {
 		a := node.Assignment(n, service)
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) && !node.StillRuns(n, service) { // the restored set ends a later drain
+		exists := runs(n, service) || node.StillRuns(n, service) // the restored set ends a later drain
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !exists {
 			return false
 		}
 		joined = joined || a.GetPool() == "" || a.GetStandIn() && a.GetPool() == pool.GetName()

@@ -68,7 +68,8 @@ func interrupted(n *v1.Node, service string, action v1.Action) (siblings []strin
 // action, it must be sure that the other ready nodes still serve these services.
 func Losses(n *v1.Node, service string, action v1.Action) []string {
 	var lost []string
-	if (action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP) && node.CountsForFloor(n, service) {
+	takesAway := action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP
+	if takesAway && node.CountsForFloor(n, service) {
 		lost = append(lost, service)
 	}
 	for _, sibling := range Restarts(n, service, action) {

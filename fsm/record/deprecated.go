@@ -390,5 +390,6 @@ func CertificateRefused(r *v1.ServiceReport) bool { return r.GetCertificate().Re
 // Deprecated: Roster judges a service by its grade.
 func MayWork(n *v1.Node, service string) bool {
 	verdict := node.Verdict(n, service)
-	return verdict == v1.Verdict_VERDICT_READY || verdict == v1.Verdict_VERDICT_SICK && node.WasReady(n, service)
+	becameSick := verdict == v1.Verdict_VERDICT_SICK && node.WasReady(n, service)
+	return verdict == v1.Verdict_VERDICT_READY || becameSick
 }

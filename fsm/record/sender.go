@@ -22,7 +22,9 @@ func SenderUnchecked(n *v1.Node, domains []string) bool {
 
 // SenderUnknown reports whether a node could send, and its agent cannot tell whether receivers accept that.
 func SenderUnknown(n *v1.Node, domains []string) bool {
-	return len(domains) > 0 && node.Claim(n, node.Outbound) != nil && (node.Sender(n) == nil || node.Sender(n).GetUnknown() != "")
+	isChecked := len(domains) > 0 && node.Claim(n, node.Outbound) != nil
+	hasResult := node.Sender(n) != nil && node.Sender(n).GetUnknown() == ""
+	return isChecked && !hasResult
 }
 
 // SendsAlthoughRefused returns a fault of a node that sends, or nil.

@@ -84,7 +84,7 @@ func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 	client := testmail.Hold(t, s.address(leaves, "imap"))
 	s.CLI("node", "drain", leaves, "--reason", "new disk").OK(t)
 	s.wanted(leaves, "imap", "draining")
-	cluster.Until(t, site.Bound, leaves+" lets nobody in", func() error { return testmail.Closed(s.address(leaves, "imap")) })
+	cluster.Until(t, site.Bound, leaves+" refuses connections", func() error { return testmail.Closed(s.address(leaves, "imap")) })
 
 	s.Watcher.Repair(false)
 	for _, m := range s.Members {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"roster/integration/rig/cluster"
-	"roster/integration/rig/platform"
 	"roster/internal/users/usergroup"
 )
 
@@ -64,7 +63,7 @@ func (p *fixture) tryEdits() {
 	h.Sh(`postconf -M 'lda/unix=lda unix - n n - - pipe user=vmail argv=/usr/lib/dovecot/dovecot-lda -d ${recipient}'
 		postconf 'transport_maps=inline:{old.test=lda}'`)
 	p.awaitNotice(usergroup.WarnDoubt)
-	cluster.Until(t, platform.Bound, "status is OK with a doubt", p.StatusOK)
+	cluster.Until(t, platform.Bound, "status is OK although the health is unknown", p.StatusOK)
 	_, err := agentCheck(h)
 	p.Must(err)
 	h.Sh("postconf virtual_transport=lda")

@@ -89,7 +89,8 @@ func (k *signal) isCheck() bool { return k.ifNeverPassed != v1.Grade_GRADE_UNSPE
 
 // isCheck reports whether an entry of a report is a check, or a part of one.
 func isCheck(s *v1.Signal) bool {
-	return node.IsPart(s) || slices.ContainsFunc(signals, func(k signal) bool { return k.name == s.GetName() && k.isCheck() })
+	isItsCheck := func(k signal) bool { return k.name == s.GetName() && k.isCheck() }
+	return node.IsPart(s) || slices.ContainsFunc(signals, isItsCheck)
 }
 
 func (k *signal) readFrom(s subject) reading {

@@ -98,7 +98,9 @@ func queueDetail(n *v1.Node, daemon string) string {
 		return "the node is down; this is its last report"
 	}
 	detail := cmp.Or(q.GetListError(), q.GetFlushError())
-	if m := n.GetQueueMove(); m.GetDaemon() == daemon && (node.RunningQueueMove(n) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
+	m := n.GetQueueMove()
+	leftMail := q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED
+	if m.GetDaemon() == daemon && (node.RunningQueueMove(n) != nil || leftMail) {
 		detail = QueueMove(n)
 	}
 	all := append([]string{detail}, reasons.Texts(record.QueueStays(n, q.GetUnconfirmed()))...)

@@ -98,7 +98,9 @@ func (v *Series) CertificateFiles(context.Context, admin.Client) (certificate, k
 		id, is := strings.CutSuffix(name, ".cert")
 		public, inFile := strings.CutPrefix(s[name], "%{file:")
 		private, keyInFile := strings.CutPrefix(s[id+".private-key"], "%{file:")
-		if is && inFile && keyInFile && strings.HasPrefix(id, "certificate.") && (certificate == "" || s[id+".default"] == "true") {
+		isCertificate := is && strings.HasPrefix(id, "certificate.")
+		preferred := certificate == "" || s[id+".default"] == "true"
+		if isCertificate && inFile && keyInFile && preferred {
 			certificate, key = strings.TrimSuffix(public, "}%"), strings.TrimSuffix(private, "}%")
 		}
 	}

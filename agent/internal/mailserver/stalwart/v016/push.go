@@ -255,7 +255,8 @@ func (v *Series) ObserveSenders(ctx context.Context, o *daemon.Observation) {
 	}
 	for _, sender := range v.push.shards {
 		seen, err := sender.Observe(ctx)
-		o.Unfinished = o.Unfinished || seen.Unfinished || seen.Running != (o.Running && v.sendsPush(want)) || v.push.roleIsDue()
+		shouldRun := o.Running && v.sendsPush(want)
+		o.Unfinished = o.Unfinished || seen.Unfinished || seen.Running != shouldRun || v.push.roleIsDue()
 		if err != nil {
 			why := diagnosis.Of(err)
 			seen.Detail, seen.Fix = why.Cause, why.Fix
