@@ -255,6 +255,3 @@ func (a *Agent) Held() (epoch, generation uint64) {
 func (a *Agent) figures(reports []*v1.ServiceReport) *v1.Figures {
 	return a.meters.Figures(reports, a.cfg.Figures)
 }
-
-// stateOf returns the state in which the worker last found a service.
-func (a *Agent) stateOf(service string) v1.ServiceState { return a.monitor.Service(service).State() }

@@ -54,7 +54,7 @@ func (a *Agent) openDaemon(d *filev1.DaemonConfig, table *gate.Table, host *work
 	a.watchers = append(a.watchers, list)
 
 	meter := measure.NewMeter(measure.MeterConfig{
-		Daemon: d, Spec: spec, Driver: driver, StateOf: a.stateOf, ProbeInterval: a.cfg.ProbeInterval, Ticks: a.ticks, Log: a.log,
+		Daemon: d, Spec: spec, Driver: driver, StateOf: a.monitor.StateOf, ProbeInterval: a.cfg.ProbeInterval, Ticks: a.ticks, Log: a.log,
 	})
 	a.meters.Add(meter)
 

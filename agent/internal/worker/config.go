@@ -77,6 +77,3 @@ type Claims interface {
 	ClaimMode(daemon string, mode v1.ChangeMode)
 	ClaimNoHeader(daemon string, lacks bool)
 }
-
-// stateOf returns the state in which a worker last found a service.
-func (h *Host) stateOf(service string) v1.ServiceState { return h.Monitor.Service(service).State() }

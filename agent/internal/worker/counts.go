@@ -67,4 +67,4 @@ func (w *Worker) askDriver(ctx context.Context) (daemon.Observation, error) {
 	return seen, err
 }
 
-func (w *Worker) rests() bool { return w.goal.Rests(w.spec.Names(), w.host.stateOf) }
+func (w *Worker) rests() bool { return w.goal.Rests(w.spec.Names(), w.host.Monitor.StateOf) }

@@ -143,7 +143,7 @@ func (c *Conn) featureWords() (all [][]string, _ error) {
 
 // OffersTLS reports whether the server would accept RequestTLS.
 func (c *Conn) OffersTLS() (bool, error) {
-	if !c.Speaks() {
+	if !c.KnowsProtocol() {
 		return false, nil
 	}
 	return c.Offers(c.protocol.startTLS)
@@ -157,7 +157,7 @@ func (c *Conn) RequestTLS() error {
 
 // SayGoodbye sends QUIT or LOGOUT, and waits for the answer. Some servers ban clients that only disconnect.
 func (c *Conn) SayGoodbye() {
-	if c.Speaks() {
+	if c.KnowsProtocol() {
 		_, _ = c.Ask(c.protocol.goodbye) // the caller has its result already
 	}
 }

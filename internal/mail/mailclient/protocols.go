@@ -58,8 +58,8 @@ func Speaks(service string) bool { return protocols[service].answer != nil }
 // IsSMTP reports whether the protocol of a service is SMTP. LMTP does not count.
 func IsSMTP(service string) bool { return protocols[service].features == smtp.features }
 
-// Speaks reports whether this package knows the connection's protocol.
-func (c *Conn) Speaks() bool { return c.protocol.answer != nil }
+// KnowsProtocol is like Speaks, for the service of the connection.
+func (c *Conn) KnowsProtocol() bool { return c.protocol.answer != nil }
 
 // readIMAP removes the tag from the last line.
 func readIMAP(c *Conn, command string) ([]string, error) {

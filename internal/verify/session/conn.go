@@ -134,7 +134,7 @@ func (c *conn) open() error {
 			return err
 		}
 	}
-	if !c.Speaks() {
+	if !c.KnowsProtocol() {
 		return nil
 	}
 	if err := c.step(stepGreeting, c.ReadGreeting); err != nil || c.Encrypted() {

@@ -75,6 +75,9 @@ func New(claims []*v1.ServiceClaim) *Monitor {
 // Service returns a service of the config, or nil.
 func (m *Monitor) Service(name string) *Service { return slice.Find(m.services, (*Service).name, name) }
 
+// StateOf returns the state in which a worker last found a service.
+func (m *Monitor) StateOf(service string) v1.ServiceState { return m.Service(service).State() }
+
 // Daemon returns a daemon of the config, or nil.
 func (m *Monitor) Daemon(name string) *Daemon {
 	return slice.Find(m.daemons, func(d *Daemon) string { return d.name }, name)
