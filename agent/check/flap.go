@@ -10,9 +10,10 @@ import (
 
 const (
 	// firstHold is how long a check must pass after its second failure, before the status is
-	// Works again. It doubles with each further failure, up to maxHold.
+	// Works again. It doubles with each further failure, up to maxHold. A longer hold
+	// would catch few further failures, and the peers carry the node's clients meanwhile.
 	firstHold = 10 * time.Second
-	maxHold   = 10 * time.Minute
+	maxHold   = 2 * time.Minute
 	// flapMemory is the time without a failure after which earlier failures no longer count.
 	flapMemory = 15 * time.Minute
 )

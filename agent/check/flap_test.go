@@ -99,7 +99,7 @@ func TestACheckThatFlapsWaitsLongerEachTime(t *testing.T) {
 		if s := a.flap(); s.Status != check.Works || s.Held {
 			t.Fatalf("after the first failure: %+v", s)
 		}
-		for i, seconds := range []time.Duration{10, 20, 40, 80, 160, 320, 600, 600} {
+		for i, seconds := range []time.Duration{10, 20, 40, 80, 120, 120} {
 			hold := seconds * time.Second
 			s := a.flap()
 			if !s.Held || s.Flaps != i+1 || s.Err == nil || time.Until(s.Until) != hold {
@@ -111,7 +111,7 @@ func TestACheckThatFlapsWaitsLongerEachTime(t *testing.T) {
 			expect(t, a.Check, hold-time.Millisecond, check.Fails)
 			expect(t, a.Check, time.Millisecond, check.Works)
 		}
-		expect(t, a.Check, 5*time.Minute, check.Works)
+		expect(t, a.Check, 13*time.Minute, check.Works)
 		if s := a.flap(); s.Status != check.Works || s.Flaps != 0 {
 			t.Errorf("after 15 minutes without a failure: %+v", s)
 		}

@@ -81,7 +81,7 @@ func (f *hold) note(fails, late bool) {
 		return
 	}
 	f.failing = true
-	f.wait = min(max(2*f.wait, 10*time.Second), 10*time.Minute)
+	f.wait = min(max(2*f.wait, 10*time.Second), 2*time.Minute)
 	if time.Since(f.passed) >= 15*time.Minute {
 		f.wait = 0
 	}
