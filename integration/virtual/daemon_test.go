@@ -301,7 +301,6 @@ func (d *mailDaemon) check(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if d.h.has(noResult("check")) && ctx.Err() == nil {
-		d.noteTrouble(true)
 		return errNoResult
 	}
 	if d.unchecked == "start" && ctx.Err() != nil && d.answered.After(d.assigned) {
@@ -323,7 +322,6 @@ func (d *mailDaemon) checked(late bool) {
 		d.noteFlaps(late)
 		d.refresh(judge.Fails)
 	}
-	d.noteTrouble(false)
 	if d.checkFailed {
 		d.checkFailedAt = time.Now()
 	} else {

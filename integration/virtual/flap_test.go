@@ -1,6 +1,10 @@
 package virtual
 
-import "time"
+import (
+	"time"
+
+	"roster/integration/virtual/judge"
+)
 
 // flapping says how long the manual lets a node stay sick after its check passes again. It repeats the
 // manual's numbers, and takes none from package check. The world cannot tell exactly when an agent learns
@@ -9,8 +13,6 @@ type flapping struct {
 	shortest, longest hold
 	// mayEndUntil is the last moment at which the agent may forget its failures.
 	mayEndUntil time.Time
-	// troubled is when the members may last have taken the check for failed or unclear.
-	troubled time.Time
 }
 
 // sharedFor is how long a peer's trouble may end a hold: a minute, and the time to notice its end.
@@ -33,24 +35,21 @@ func (f *flapping) mayHold() bool { return f.longest.lasts() }
 // noteFlaps takes the result of a check that has passed before.
 func (d *mailDaemon) noteFlaps(late bool) {
 	d.flaps.longest.note(d.checkFailed, late)
-	if time.Now().After(d.flaps.mayEndUntil) && !d.peerIsTroubled() {
+	if d.peerIsTroubled() {
+		d.flaps.mayEnd(sharedFor)
+	}
+	if time.Now().After(d.flaps.mayEndUntil) {
 		d.flaps.shortest.note(d.checkFailed, late)
-	} else {
-		d.flaps.shortest = hold{}
 	}
 }
 
-// noteTrouble follows each check. Its result is unclear if it has none.
-func (d *mailDaemon) noteTrouble(unclear bool) {
-	if unclear || d.checkFailed || d.flaps.mayHold() {
-		d.flaps.troubled = time.Now()
-	}
-}
-
+// peerIsTroubled reports whether the members may take another node of the store for sick or lost.
 func (d *mailDaemon) peerIsTroubled() bool {
 	for _, h := range d.h.w.hosts {
 		for _, other := range h.daemons {
-			if h != d.h && other.store() == d.store() && time.Since(other.flaps.troubled) < sharedFor {
+			isPeer := h != d.h && other.store() == d.store() && other.wants == judge.Serving
+			stoppedAnswering := other.worked && !other.answers
+			if isPeer && (!h.healthy() || stoppedAnswering || other.checkFailed || other.flaps.mayHold()) {
 				return true
 			}
 		}

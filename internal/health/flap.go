@@ -19,3 +19,12 @@ func OnlyHeld(r *v1.ServiceReport) bool {
 	otherPartFails := slices.ContainsFunc(r.GetSignals(), (*v1.Signal).GetPassedElsewhere)
 	return held && node.CheckFailed(r) && !otherPartFails
 }
+
+// needsHeld reports whether a service is only held, and so many peers are lost that it must take clients.
+// It would share them with those peers, so its hold must end. A node without lost peers stays held, since
+// that gets it a stand-in.
+func (p Peers) needsHeld(n *v1.Node, service string) bool {
+	t := p.of(n, service)
+	peerIsLost := t.lost > 1
+	return OnlyHeld(node.Report(n, service)) && peerIsLost && !p.halfReady(t)
+}

@@ -875,7 +875,7 @@ type HeartbeatAck struct {
 	// The node's services whose checks fail or give no result on most nodes of its
 	// store, and on at least two. Nodes recover from that at different times,
 	// so for the next minute the agent ends none of their sessions, and holds none
-	// of their checks.
+	// of their checks. A held service is listed too if its lost peers need it.
 	SharedFaults []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
 	// The node's services that are ready on no node of its store. The agent
 	// repeats a failed start of them without a growing backoff.
