@@ -42,9 +42,13 @@ func beginCommand(t *testing.T, from *netns.Host, to cluster.Node) (net.Conn, *b
 
 func awaitLine(t *testing.T, in *bufio.Reader, prefix string) {
 	t.Helper()
-	for line, err := "", error(nil); !strings.HasPrefix(line, prefix); {
-		if line, err = in.ReadString('\n'); err != nil {
+	for {
+		line, err := in.ReadString('\n')
+		if err != nil {
 			t.Fatalf("no line %q: %v", prefix, err)
+		}
+		if strings.HasPrefix(line, prefix) {
+			return
 		}
 	}
 }
