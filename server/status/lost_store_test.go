@@ -136,7 +136,8 @@ func TestASickStandInIsNotNamedAsARepair(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		advance(t, s.Log)
 		backoffs := slice.Filter(s.findings(), func(f *v1.Finding) bool { return f.GetCause().GetCode() == reasons.ServiceInBackoff })
-		if len(backoffs) != 1 || backoffs[0].GetCause().GetArgs()["service"] != "imap,jmap,webdav" {
+		// imap is below its floor, so it stays there.
+		if len(backoffs) != 1 || backoffs[0].GetCause().GetArgs()["service"] != "jmap,webdav" {
 			t.Errorf("the notes about the backoff are %v", backoffs)
 		}
 	})
