@@ -48,6 +48,8 @@ type host struct {
 	moveBegan time.Time
 	// retried is when the operator last ended its backoffs. Only settle uses it.
 	retried time.Time
+	// backlog is for how long it has lately had too much load.
+	backlog time.Duration
 	// fencedBy has the hosts whose fence of this one runs.
 	fencedBy []*host
 	// old is the last machine with its id that was given up without a drain.

@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"cmp"
+	"time"
 
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
@@ -10,8 +11,9 @@ import (
 const (
 	// overloaded makes the checks of a host fail. It still serves as many clients as it has the capacity for.
 	overloaded fault = "overloaded"
-	// checksFailAbove is the multiple of its capacity from which a host has that fault.
+	// checksFailAbove is the multiple of its capacity that gives a host this fault, after fullBacklog.
 	checksFailAbove = 1.5
+	fullBacklog     = 8 * time.Second
 )
 
 // usualLoad returns the total load without a step. The smallest pool with `scale` carries the default.
@@ -31,28 +33,38 @@ func (w *world) raiseLoad(s story.Step) {
 func (h *host) capacity() int { return cmp.Or(int(h.Capacity), story.Target) }
 
 // strain puts the load on the hosts, if the story has one. Each path has the same number of clients.
-// After the last step they stay away. The world is locked.
+// They come from the first step to the last. The world is locked.
 func (w *world) strain(look *judge.Observation) {
 	if w.story.Cluster.Load == 0 {
 		return
 	}
-	if !w.paths.closed {
+	if w.playing && !w.paths.closed {
 		look.Load = w.load
 	}
 	for _, h := range w.hosts {
 		load := look.ShareOf(h.ID, "imap") * float64(look.Load)
-		is := load > checksFailAbove*float64(h.capacity()) && h.daemon("imap").state() == judge.Works
-		if is == h.has(overloaded) {
-			continue
-		}
-		if is {
-			h.faults[overloaded] = 1
-			w.log.say("host", "%s is overloaded", h.ID)
-		} else {
-			h.faults[overloaded] = 0
-			w.log.say("host", "%s is no longer overloaded", h.ID)
-		}
-		h.disturb(0)
-		h.refresh()
+		h.carry(load > checksFailAbove*float64(h.capacity()) && h.daemon("imap").state() == judge.Works)
 	}
+}
+
+// carry lets the backlog of a host grow or shrink for one tick. Its checks fail from when that is full
+// until it is empty.
+func (h *host) carry(tooMuch bool) {
+	if tooMuch {
+		h.backlog = min(h.backlog+tick, fullBacklog)
+	} else {
+		h.backlog = max(h.backlog-tick, 0)
+	}
+	switch {
+	case h.backlog == fullBacklog && !h.has(overloaded):
+		h.faults[overloaded]++
+		h.w.log.say("host", "%s is overloaded", h.ID)
+	case h.backlog == 0 && h.has(overloaded):
+		h.faults[overloaded]--
+		h.w.log.say("host", "%s is no longer overloaded", h.ID)
+	default:
+		return
+	}
+	h.disturb(0)
+	h.refresh()
 }

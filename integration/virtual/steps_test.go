@@ -73,6 +73,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 
 // play runs all steps at their times, and waits until they are over.
 func (w *world) play() {
+	w.locked(func() { w.playing = true })
 	var running sync.WaitGroup
 	for _, s := range w.story.Steps {
 		running.Go(func() {

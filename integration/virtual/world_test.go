@@ -48,6 +48,8 @@ type world struct {
 	// while holding it.
 	mu  sync.Mutex
 	rng *rand.Rand
+	// playing is true from the first step on.
+	playing bool
 	// faults counts the faults that steps keep going.
 	faults int
 	// load is the total load of imap.

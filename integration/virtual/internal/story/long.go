@@ -19,12 +19,16 @@ func DrawLong(seed uint64) Story {
 	d := &drawing{rng: random(seed, 4)}
 	d.drawSmallCluster(seed)
 	at := d.seconds(2, 10)
-	for range pick(d, []int{2, 2, 2, 3}) {
+	for i := range pick(d, []int{2, 2, 2, 3}) {
 		lasts := d.seconds(70, 150)
 		if d.oneIn(10) {
 			lasts = d.seconds(320, 360) // longer than replace_after
 		}
-		pick(d, troubles)(d, at, lasts)
+		trouble := pick(d, troubles)
+		if i == 1 && !d.oneIn(3) {
+			trouble = (*drawing).survivorIsLost
+		}
+		trouble(d, at, lasts)
 		if d.oneIn(2) {
 			at += d.seconds(0, 40)
 		} else {
@@ -42,7 +46,7 @@ func (d *drawing) drawSmallCluster(seed uint64) {
 	}
 	d.Cluster.Combined = d.Cluster.Users == "" && !d.Cluster.IdleCheck && d.oneIn(3)
 	count := pick(d, []int{2, 3, 3, 3, 3, 4, 4, 4, 5, 5, 7})
-	twoStores, slow, unequal := count >= 4 && d.oneIn(3), d.oneIn(3), d.oneIn(4)
+	twoStores, slow, unequal := count >= 4 && d.oneIn(2), d.oneIn(3), d.oneIn(4)
 	for i := range count {
 		h := Host{ID: fmt.Sprint("mail-", i+1), Region: "a", Zone: fmt.Sprint("a", i+1), Store: "a"}
 		if twoStores && i%2 == 1 {
@@ -65,7 +69,7 @@ func (d *drawing) addPlainTopology() {
 	smallest, serving := len(d.Hosts), 0
 	for _, store := range d.Stores() {
 		hosts := len(d.hostsOf(store))
-		count := max(1, hosts-pick(d, []int{0, 1, 1, 1, 2, 2}))
+		count := min(hosts, pick(d, []int{1, 1, 2, 2, 2, 3, hosts}))
 		p := counted(store, []string{"imap"}, count)
 		p.Where = map[string]*v1.LabelValues{"store": {Values: []string{store}}}
 		if d.Cluster.Users != "" {
@@ -74,7 +78,7 @@ func (d *drawing) addPlainTopology() {
 		t.Pools = append(t.Pools, p)
 		smallest, serving = min(smallest, count), serving+count
 	}
-	if serving < len(d.Hosts) && d.oneIn(4) { // the other hosts are no spares, but may stand in
+	if serving < len(d.Hosts) && d.oneIn(3) { // the other hosts are no spares, but may stand in
 		d.Cluster.Services = append(d.Cluster.Services, "smtp-inbound")
 		t.Pools = append(t.Pools, &v1.Pool{Name: "rest", Services: []string{"smtp-inbound"}, Size: &v1.Pool_All{All: true}})
 	}
@@ -84,7 +88,7 @@ func (d *drawing) addPlainTopology() {
 	if d.oneIn(3) { // no schedule lasts as long as the default
 		t.Policy = &v1.Policy{SafeModeMax: durationpb.New(time.Minute)}
 	}
-	if d.Cluster.Users == "" && !d.oneIn(3) {
+	if d.Cluster.Users == "" && d.oneIn(2) {
 		d.Cluster.Load = uint32(smallest * Target * pick(d, []int{40, 60, 75, 90}) / 100)
 	}
 	d.Topologies = []Topology{{t.GetName(), topology.Format(t)}}

@@ -9,12 +9,12 @@ import (
 // troubles are what long stories consist of. Each adds the steps of one fault. A frequent one is listed
 // several times.
 var troubles = []func(d *drawing, at, lasts time.Duration){
-	(*drawing).hostDies, (*drawing).hostDies, (*drawing).hostDies, (*drawing).hostDies,
-	(*drawing).getsSick, (*drawing).getsSick, (*drawing).getsSick,
-	(*drawing).storeIsDown, (*drawing).storeIsDown,
+	(*drawing).hostDies, (*drawing).hostDies, (*drawing).hostDies,
+	(*drawing).getsSick, (*drawing).getsSick, (*drawing).getsSick, (*drawing).getsSick, (*drawing).getsSick,
+	(*drawing).storeIsDown, (*drawing).storeIsDown, (*drawing).storeIsDown, (*drawing).storeIsDown,
 	(*drawing).checkIsWrong, (*drawing).checkIsWrong,
 	(*drawing).flaps, (*drawing).flaps,
-	(*drawing).agentDies, (*drawing).agentDies,
+	(*drawing).agentDies,
 	(*drawing).startsFail,
 	(*drawing).membersAreCutOff,
 	(*drawing).loadRises,
@@ -26,6 +26,18 @@ func (d *drawing) hostDies(at, lasts time.Duration) {
 		count = len(d.Hosts)/2 + d.rng.IntN(2)
 	}
 	d.addLasting(pick(d, []Verb{PowerOff, PowerOff, KillHost, FreezeHost}), d.someHosts(count), at, lasts, nil)
+}
+
+// survivorIsLost takes the host on which the clients of the first trouble most likely depend, or its agent.
+// That is the first one of the store which that trouble has left alone.
+func (d *drawing) survivorIsLost(at, lasts time.Duration) {
+	hit, store := d.Steps[0].Targets, d.Hosts[0].Store
+	if len(hit) > 0 {
+		store = d.Hosts[slices.Index(d.hostIDs(), hit[0])].Store
+	}
+	hosts := d.hostsOf(store)
+	survivor := max(0, slices.IndexFunc(hosts, func(id string) bool { return !slices.Contains(hit, id) }))
+	d.addLasting(pick(d, []Verb{PowerOff, PowerOff, KillHost, KillAgent}), []string{hosts[survivor]}, at, lasts, nil)
 }
 
 func (d *drawing) getsSick(at, lasts time.Duration) {
@@ -85,7 +97,7 @@ func (d *drawing) loadRises(at, lasts time.Duration) {
 func (d *drawing) someHosts(count int) (chosen []string) {
 	left := d.hostIDs()
 	for range count {
-		i := min(d.rng.IntN(len(left)), d.rng.IntN(len(left)))
+		i := min(d.rng.IntN(len(left)), d.rng.IntN(len(left)), d.rng.IntN(len(left)))
 		chosen = append(chosen, left[i])
 		left = slices.Delete(left, i, i+1)
 	}
