@@ -1,7 +1,6 @@
 package virtual
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +22,7 @@ type mailDaemon struct {
 	service string
 	port    int
 	address string
-	// starts is how long it takes to start.
+	// starts is how long it usually takes to start.
 	starts time.Duration
 	// delivered is when its newest delivered message had arrived.
 	delivered time.Time
@@ -57,8 +56,6 @@ type mailDaemon struct {
 	answered, failedAt, started time.Time
 	// noticeWithin is how long its agent could take to notice the fault that began at failedAt.
 	noticeWithin time.Duration
-	// failing is when it last should serve and did not. givenUp is when Roster then took it away.
-	failing, givenUp time.Time
 	// assigned is when it was last asked to serve.
 	assigned time.Time
 	wants    judge.Want
@@ -87,7 +84,6 @@ type mailDaemon struct {
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
 	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
-	starts = cmp.Or(h.Start, starts)
 	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}, lacked: map[fault]bool{}, processes: map[string]*mailProcess{}}
 }
 
@@ -149,9 +145,6 @@ func (d *mailDaemon) assign(want judge.Want) {
 	if want == judge.Serving && d.wants != want {
 		d.assigned = time.Now()
 		d.h.holdsMayEnd()
-	}
-	if d.wants == judge.Serving && want != judge.Serving && time.Since(d.failing) <= recovers {
-		d.givenUp = time.Now()
 	}
 	d.wants, d.worked = want, d.worked && want != judge.Nothing || d.greets()
 }
@@ -221,6 +214,14 @@ func (d *mailDaemon) agentStarts() {
 	}
 }
 
+// startTakes returns how long a start needs. Those before the first step are never slow.
+func (d *mailDaemon) startTakes() time.Duration {
+	if d.h.Start > 0 && d.h.w.playing {
+		return d.h.Start
+	}
+	return d.starts
+}
+
 func (d *mailDaemon) start() {
 	d.number++
 	if other := d.runningSibling(); other != nil {
@@ -234,7 +235,7 @@ func (d *mailDaemon) start() {
 		d.up = true
 		d.refresh(judge.Fails)
 	}
-	d.after(d.starts, func() { d.up = true })
+	d.after(d.startTakes(), func() { d.up = true })
 }
 
 // after changes the daemon after a time, unless its process has ended by then.

@@ -18,6 +18,8 @@ type ledger struct {
 	maintenance, allowStop, removal bool
 	// deadline is the shortest one of its drains, or 0.
 	deadline time.Duration
+	// bake is the shortest one of its maintenances.
+	bake time.Duration
 	// offered is true if a script has asked for work since the host became empty.
 	offered bool
 }
@@ -49,7 +51,7 @@ func (w *world) observeOrders(seen *judge.Host, h *host) {
 
 	seen.Observes, seen.Deadline, seen.Removed = h.observes, ordered.deadline, n == nil && (ordered.removal || h.Late)
 	seen.Drain, seen.Cordoned, seen.Outage = drainer(n), n.GetSettings().GetCordoned(), outageAccepted(m, n)
-	seen.KeepsMail = mayKeepMail(m, h.ID)
+	seen.KeepsMail, seen.Bake = mayKeepMail(m, h.ID), ordered.bake
 	// A restore and an old schema both leave nodes drained on which no work was granted.
 	oldSchema := w.story.Cluster.Schema != 0
 	seen.Granted = granted(m, n) && (ordered.offered || oldSchema || len(w.learnt.restores) > 0)
@@ -80,6 +82,7 @@ func demands(t *v1.Topology, hosts []story.Host) judge.Topology {
 		Floors: map[judge.Part]int{}, DrainTimeouts: map[string]time.Duration{},
 		DrainDelay: policy.GetDrainDelay().AsDuration(), ReplaceAfter: policy.GetReplaceAfter().AsDuration(),
 		SafeModeMax:   policy.GetSafeModeMax().AsDuration(),
+		Bake:          policy.GetRollout().GetBake().AsDuration(),
 		SafeModeAbove: int(policy.GetSafeModeAbove().GetValue()),
 		Repair:        policy.GetRepair() != v1.Automation_AUTOMATION_AUTO,
 		Rebalance:     policy.GetRebalance() != v1.Automation_AUTOMATION_AUTO,

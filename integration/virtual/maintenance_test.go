@@ -128,6 +128,9 @@ func (w *world) maintain(s story.Step) {
 	w.locked(func() {
 		for _, id := range s.Targets {
 			ordered := &w.host(id).ordered
+			if bake := s.Options.Duration("bake"); !ordered.maintenance || bake < ordered.bake {
+				ordered.bake = bake
+			}
 			ordered.maintenance, ordered.allowStop = true, ordered.allowStop || settings.GetAllowStop()
 			ordered.limit(s.Options.Duration("deadline"))
 		}

@@ -121,7 +121,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Heard: w.heard(h), Reconnects: h.reconnects(), Silent: h.has(poweredOff, frozen, cutOff(story.Both), cutOff(story.Out)),
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Unconfirmed: n == nil || n.GetUnconfirmed(),
-		Busy: slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn), Move: w.moveOf(n.GetQueueMove()),
+		Move:        w.moveOf(n.GetQueueMove()),
 		FailsUnseen: h.has(failsUnseen) || h.brokenByWork(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
 	}
 	seen.LosesChecks, seen.Reserved = h.has(noResult("check")), slices.ContainsFunc(n.GetAssignments(), w.reserves)
@@ -146,19 +146,14 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || flaps) && !d.lacksStore(),
 		Hangs: d.suffers(hung), StoreHangs: d.store() != "" && d.h.has(storeHung),
 		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
-		GivenUp: d.givenUp, Unguarded: d.greets() && d.unfit(),
+		Unguarded: d.greets() && d.unfit(),
 	}
 	i.Fit, i.CheckLies = d.fit(), d.checkFails() && !d.lacksStore()
-	i.StartTakes, i.StartsMute = d.starts, d.mute || d.suffers(mute) && !d.running
+	i.StartTakes, i.StartsMute = d.startTakes(), d.mute || d.suffers(mute) && !d.running
 	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()
-	if d.wants != judge.Serving {
+	if d.wants != judge.Serving || d.answers {
 		return i
 	}
-	if d.answers {
-		d.givenUp = time.Time{}
-		return i
-	}
-	d.failing = time.Now()
 	if d.answered.Before(d.assigned) {
 		i.Starts = d.assigned
 	}
@@ -188,10 +183,6 @@ func (w *world) waitsForGroups(d *mailDaemon) bool {
 		return h.Store == d.h.Store && !w.heard(h) && !h.dovecot().Grouped && h.daemon(d.service).wants != judge.Nothing
 	}
 	return d.isDovecot() && !d.h.dovecot().Grouped && record.AsksForUsers(w.learnt.written) && slices.ContainsFunc(w.hosts, silent)
-}
-
-func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
-	return a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING || w.reserves(a)
 }
 
 // reserves reports whether the operator's file keeps the node of an assignment for its own pool.

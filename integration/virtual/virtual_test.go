@@ -108,12 +108,7 @@ func TestOnlyKnownStoriesNameFaults(t *testing.T) {
 
 func TestRandomSchedulesKeepEveryPromise(t *testing.T) { playSchedules(t, shortSchedules) }
 
-func TestLongSchedulesKeepEveryPromise(t *testing.T) {
-	if os.Getenv("ROSTER_SCHEDULES") == "" && os.Getenv("ROSTER_SIMULATION_TIME") == "" {
-		t.Skip("the long schedules are not in the gate yet: set ROSTER_SCHEDULES")
-	}
-	playSchedules(t, longSchedules)
-}
+func TestLongSchedulesKeepEveryPromise(t *testing.T) { playSchedules(t, longSchedules) }
 
 // playSchedules plays the fixed seeds of a family. ROSTER_SIMULATION_TIME plays new seeds for that
 // time. ROSTER_SEED is the first seed, and ROSTER_SCHEDULES the number of schedules. ROSTER_FIGURES names a

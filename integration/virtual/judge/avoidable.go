@@ -15,8 +15,8 @@ type ruling struct {
 	class Class
 	// excuse is empty for the classes Unavoidable and Late.
 	excuse Excuse
-	// needsStart is true if the nodes that work are not enough.
-	needsStart bool
+	// remedy is set for the class Late.
+	remedy remedy
 }
 
 // harmed names a harm from one observation to the next.
@@ -45,16 +45,42 @@ func (c *checker) avoidable(a Attempt) {
 		if share < negligible {
 			continue
 		}
+		c.tally.Cases[RuleClients]++
 		r := c.ruleOn(a, key, began)
-		cause := string(r.excuse)
-		if r.class == Late {
-			cause = c.look.nameOf(key)
-			if r.needsStart {
-				cause = "no-start/" + cause
-			}
+		if r.class != Late {
+			c.count(r.excuse)
+			c.lose(a.Client, r.class, string(r.excuse), share)
+			continue
 		}
-		c.lose(a.Client, r.class, cause, share)
+		cause := c.look.nameOf(key)
+		if r.remedy.needsStart {
+			cause = "no-start/" + cause
+		}
+		c.lose(a.Client, Late, cause, share)
+		c.breaks(RuleClients, c.signatureOf(a, key, r.remedy, cause), "%s: %.0f %% have failed for %s, although %s could serve them; they get %s",
+			a.Client, 100*share, c.now.Sub(began), r.remedy.node, c.look.Describe(a))
 	}
+}
+
+// signatureOf names what Roster seems to wait for. If a node works, it names the path that does not lead there.
+func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) string {
+	startsMute := func(_ string, host Host) bool {
+		i := host.Services[h.Service]
+		return i.State == NeverWorked && i.StartsMute
+	}
+	switch {
+	case r.needsStart && c.anyHost(h.Client, startsMute):
+		return "no-start/beside-a-mute-start"
+	case r.needsStart:
+		return cause
+	case h.kind == overloaded:
+		return "overload/beside-a-closed-node"
+	case h.kind == failingNode:
+		return c.whyFails(a, h.node)
+	case h.kind == noNode:
+		return "left-out/" + string(a.Path)
+	}
+	return cause
 }
 
 // outageOf is the condition that all clients of one kind fail.
@@ -129,7 +155,7 @@ func (c *checker) ruleOn(a Attempt, h harmed, began time.Time) ruling {
 	if acting := c.timeToAct(h, remedy, noticed); c.holdsNow(acting) {
 		return ruling{class: InTime, excuse: acting.excuse}
 	}
-	return ruling{class: Late, needsStart: remedy.needsStart}
+	return ruling{class: Late, remedy: remedy}
 }
 
 // noticed returns the ground that lasts longest among those for which Roster may not know of a harm yet.
@@ -138,6 +164,11 @@ func (c *checker) noticed(h harmed, began time.Time) ground {
 	if h.node == "" {
 		nodes = c.look.peers(h.Client)
 	}
+	// A wrong check or an overload of a healthy node is no news that could end the harm.
+	nodes = slices.DeleteFunc(nodes, func(node string) bool {
+		host := c.look.Hosts[node]
+		return host.Heard && host.Services[h.Service].Fit
+	})
 	return c.latest(c.timeToNotice(began, h.Service, nodes...)...)
 }
 
@@ -206,15 +237,14 @@ func (c *checker) noteTries() {
 func (c *checker) resultOf(t try, node, service string) ground {
 	i := c.look.Hosts[node].Services[service]
 	up := t.began.Add(i.StartTakes)
+	fails := ground{Notice, up}
 	switch {
 	case i.Fit:
 		return ground{Starting, up}
-	case i.StartsMute:
-		return ground{MuteStart, t.began}
-	}
-	fails := ground{Notice, up}
-	if i.StoreHangs {
+	case i.StoreHangs:
 		fails.excuse = HungStore
+	case i.StartsMute, i.Hangs:
+		fails.excuse = HungDaemon
 	}
 	return ground{BrokenSpare, c.end(fails)}
 }

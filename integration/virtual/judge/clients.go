@@ -7,11 +7,7 @@ import (
 	"strings"
 )
 
-// No client is sent to a failing node for longer than a stated time, while enough other nodes work.
-// Where a sick node stays open without a member's word, it has the lowest weight.
-
-// lowestWeight is the smallest weight that an agent can give a balancer, in percent.
-const lowestWeight = 1
+// This file has the rules for each attempt of a client.
 
 // clientOn is a kind of client on one node.
 type clientOn struct {
@@ -24,90 +20,42 @@ func (c *checker) clients() {
 		c.avoidable(a)
 		c.planned(a)
 		c.flapping(a)
-		if len(a.Targets) == 0 {
-			c.leftOut(a)
-		}
-		for _, node := range a.Targets {
-			if !c.look.works(a.Client, node) {
-				c.sentToFailing(a, node)
-				c.weightOfFailing(a, node)
-			}
-		}
+		c.weights(a)
+		c.ownStore(a)
+		c.staysOpen(a)
 	}
 }
 
-func (c *checker) sentToFailing(a Attempt, node string) {
-	type fails clientOn
-	c.tally.Cases[RuleClients]++
-	key, h := fails{a.Client, node}, c.look.Hosts[node]
-	sick := h.Services[a.Service].sick()
-	// An agent that runs knows by itself when its daemon is gone.
-	needsMembers := sick || a.Path != Agent || !h.AgentRuns
-	// A silent node gets clients while it passes the balancer's own check, which cannot see a missing guard.
-	unguardedAlone := h.Services[a.Service].Unguarded && !h.AgentRuns
-	passesOwnCheck := sick || unguardedAlone
-	grounds := slices.Concat(c.timeToNotice(c.since(key), a.Service, node), c.noBetterNode(a.Client, node), []ground{
-		c.members().only(needsMembers),
-		c.unheard(node).only(passesOwnCheck && !a.Path.followsMembers()),
-		c.while(InSafeMode, key, c.look.SafeMode && !h.Heard && a.Path.followsMembers()),
-		c.while(NoResult, key, sick && h.LosesResults),
-		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),
-		c.givenUp(a.Client),
-	})
-	if !c.excused(grounds...) {
-		c.breaks(RuleClients, c.whyFails(a, node), "%s has got %s for %s: %s", a.Client, node, c.lasted(key), c.look.Describe(a))
-	}
-}
-
-// noBetterNode returns the grounds for which the clients of a failing node have nowhere to go. One
-// other node is enough for those of a node that is gone. A sick one needs half of its peers, since
-// a wrong check or an overload must not close all nodes.
-func (c *checker) noBetterNode(client Client, node string) []ground {
-	key, h, peers := clientOn{client, node}, c.look.Hosts[node], c.look.count(client)
-	if !h.serves(client) {
-		return nil // its users would see other mailboxes
-	}
-	needed := 1
-	if h.Services[client.Service].sick() && h.placed(client.Service) {
-		needed = max(1, (peers.all+1)/2)
-	}
-	return []ground{
-		c.while(FewWork, key, peers.working < needed),
-		c.while(Doubt, key, peers.ready < needed),
-		c.lacksHeader(client),
-	}
-}
-
-// weightOfFailing judges what the agent of a sick node tells balancers while no member answers it.
-func (c *checker) weightOfFailing(a Attempt, node string) {
-	type heavy clientOn
-	h := c.look.Hosts[node]
-	i := h.Services[a.Service]
-	knowsAlone := h.AgentRuns && !h.Heard && i.State == Sick && i.Told
-	if a.Path != Agent || !knowsAlone || a.Weights[node] <= lowestWeight {
+// staysOpen judges a path that has just lost its last node. If all nodes are healthy, only Roster has
+// closed the service. A wrong check, an overload or a cut from the members must never do that.
+func (c *checker) staysOpen(a Attempt) {
+	before, _ := c.before.attempt(a.Client)
+	if len(a.Targets) > 0 || len(before.Targets) == 0 {
 		return
 	}
-	key := heavy{a.Client, node}
-	if !c.excused(ground{Notice, c.since(key)}, c.while(FewWork, key, c.look.count(a.Client).working == 0)) {
-		c.breaks(RuleClients, "unheard-and-sick/full-weight", "%s: %s is sick, and has the weight %d", a.Client, node, a.Weights[node])
+	c.tally.Cases[RuleClients]++
+	hasCause := func(node string) bool {
+		h := c.look.Hosts[node]
+		i := h.Services[a.Service]
+		runs := i.State == Works || i.State == Refused && i.Fit
+		justRecovered := !c.before.Hosts[node].Services[a.Service].Fit
+		return !runs || justRecovered || i.Wants != Serving || i.Expired || h.Claim == "proxy" || !h.AgentRuns && a.Path == Agent
+	}
+	if slices.ContainsFunc(slices.Concat(before.Targets, c.look.peers(a.Client)), hasCause) {
+		return
+	}
+	if !c.excused(c.given(AcceptedOutage, c.accepted(before)), c.oldSchema.only(a.NoName)) {
+		c.breaks(RuleClients, "whole-service-closed/"+string(a.Path), "%s: clients get no node, although all of %v work", a.Client, before.Targets)
 	}
 }
 
-// leftOut judges a path that offers no node.
-func (c *checker) leftOut(a Attempt) {
-	type empty Client
-	key := empty(a.Client)
-	heard := func(node string, h Host) bool { return c.look.offers(a.Client, node) && h.Heard }
-	if !c.excused(
-		ground{Notice, c.since(key)},
-		c.while(FewWork, key, c.look.count(a.Client).working == 0),
-		c.while(Unheard, key, !c.anyHost(a.Client, heard)),
-		c.lacksHeader(a.Client),
-		c.oldSchema.only(a.NoName),
-		c.members(),
-		c.recentFault(c.look.peers(a.Client)...),
-	) {
-		c.breaks(RuleClients, c.whyNoTarget(a), "%s: clients get no node, although one works", a.Client)
+// ownStore judges the nodes that would show a client other mailboxes. That is wrong even if no other one works.
+func (c *checker) ownStore(a Attempt) {
+	type strange clientOn
+	for _, node := range a.Targets {
+		if !c.look.Hosts[node].serves(a.Client) && !c.excused(ground{Notice, c.since(strange{a.Client, node})}, c.members(), c.givenUp(a.Client)) {
+			c.breaks(RuleClients, "other-store", "%s gets %s", a.Client, c.look.Describe(a))
+		}
 	}
 }
 
@@ -119,7 +67,7 @@ func (c *checker) flapping(a Attempt) {
 			continue
 		}
 		key, peers := early{a.Client, node}, c.look.count(a.Client)
-		if !c.excused(ground{Notice, c.since(key)}, c.while(Doubt, key, 2*peers.ready < peers.all), c.unheard(node)) {
+		if 2*peers.ready >= peers.all && !c.excused(ground{Notice, c.since(key)}, c.unheard(node)) {
 			c.breaks(RuleClients, "flapping-node", "%s: the check of %s flaps, and it gets clients before its wait has ended", a.Client, node)
 		}
 	}

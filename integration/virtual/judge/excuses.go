@@ -1,6 +1,9 @@
 package judge
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Excuse names a situation in which a harm breaks no rule. The judge has no excuses but those of
 // the table Excuses.
@@ -18,12 +21,12 @@ const (
 	NoLeader    Excuse = "no-leader"
 	InFlight    Excuse = "in-flight"
 	Figures     Excuse = "figures"
+	WarmUp      Excuse = "warm-up"
 	Rounds      Excuse = "rounds"
 
 	DownAfter   Excuse = "down-after"
 	Starting    Excuse = "starting"
 	BrokenSpare Excuse = "broken-spare"
-	MuteStart   Excuse = "mute-start"
 	Handover    Excuse = "handover"
 
 	MostFail    Excuse = "most-fail"
@@ -32,11 +35,8 @@ const (
 	OpenMailbox Excuse = "open-mailbox"
 	SafeModeMax Excuse = "safe-mode-max"
 
-	FewWork    Excuse = "few-work"
-	Doubt      Excuse = "doubt"
 	Unheard    Excuse = "unheard"
 	NoResult   Excuse = "no-result"
-	InSafeMode Excuse = "safe-mode"
 	LostPlace  Excuse = "lost-place"
 	FaultyHost Excuse = "faulty-host"
 	WrongClock Excuse = "wrong-clock"
@@ -55,11 +55,10 @@ const (
 	NewFloor       Excuse = "new-floor"
 	LeftPlace      Excuse = "left-place"
 
-	FailedCheck Excuse = "failed-check"
-	FailedStart Excuse = "failed-start"
-	Backoff     Excuse = "backoff"
-	UnfitSpare  Excuse = "unfit-spare"
-	Shortage    Excuse = "shortage"
+	MuteStart  Excuse = "mute-start"
+	MayRecover Excuse = "may-recover"
+	Flaps      Excuse = "flaps"
+	Shortage   Excuse = "shortage"
 )
 
 // Excuses has the limit of each excuse, and what it counts from. An excuse with "while" holds as
@@ -80,32 +79,29 @@ var Excuses = map[Excuse]struct {
 	NoLeader:    {16 * time.Second, "while no majority has a leader; a new one waits for down_after"},
 	InFlight:    {500 * time.Millisecond, "from an order that is still on its way to the agent"},
 	Figures:     {31 * time.Second, "from a change of the load, and while figures are wrong or missing"},
+	WarmUp:      {45 * time.Second, "from when a node is ready, for a weight below its capacity"},
 	Rounds:      {35 * time.Second, "from a fault that no check sees, and while no verifier can report: two rounds"},
 
 	// A repair needs time.
 	DownAfter:   {10 * time.Second, "from the time to notice: the policy's wait before a repair"},
 	Starting:    {arrives, "from the moment when a daemon that was started can answer"},
 	BrokenSpare: {10 * time.Second, "from the time to notice that a start has failed; once for each node and fault"},
-	MuteStart:   {65 * time.Second, "from a start that never answers, and may only be slow; once for each node and fault"},
 	Handover:    {20 * time.Second, "from the time to start: a fence, and new routes on all hosts"},
 
-	// Roster cannot know better, or cannot do better.
-	MostFail:    {0, "while most nodes that are up fail their checks, and too few others could start"},
+	// Roster cannot know better, or cannot do better. While clients fail, status must show it.
+	MostFail:    {0, "while most nodes that accept clients fail their checks, and too few others could start"},
 	WrongCheck:  {0, "while the check of a node that works fails too, or its certificate has expired"},
 	UnknownLoad: {0, "while nodes are overloaded, although their pool has its size"},
-	OpenMailbox: {0, "while a host may have mailboxes open, and no fence can or may end that"},
-	FewWork:     {arrives, "while no other node works; for a sick node, fewer than half"},
-	Doubt:       {arrives, "while a working node reaches no member, has an expired certificate, or fails its check"},
+	OpenMailbox: {arrives, "while a host may have mailboxes open, and no fence can or may end that"},
 	Unheard:     {arrives, "while an agent gets no word from the members"},
-	NoResult:    {arrives, "while the commands of a host end without a result"},
-	InSafeMode:  {arrives, "while safe mode lasts; its beginning and its end are judged"},
+	NoResult:    {arrives, "while the checks of a host end without a result"},
 	LostPlace:   {arrives, "while the lost nodes are a whole zone or region"},
 	FaultyHost:  {15 * time.Second, "while a host that is needed has a fault"},
 	WrongClock:  {10 * time.Minute, "while a member's clock is wrong"},
 	SecondCopy:  {0, "one copy, if a fault ends a daemon before a message is confirmed"},
 
 	// The operator has chosen it.
-	SafeModeMax:    {0, "while safe mode has lasted less than safe_mode_max"},
+	SafeModeMax:    {arrives, "while safe mode has lasted less than safe_mode_max"},
 	AcceptedOutage: {slowestPath, "while --allow-stop, `floor: 0` or a topology gives a service up"},
 	Forced:         {arrives, "while the hosts with that mail or those users were all removed with --force"},
 	KeptMail:       {4 * time.Second, "while `--queue keep` covers the host, or its agent cannot learn that this has ended"},
@@ -119,12 +115,11 @@ var Excuses = map[Excuse]struct {
 	NewFloor:       {0, "while a floor has not been reached"},
 	LeftPlace:      {0, "when a service leaves a place, for a floor with `per`"},
 
-	// A broken floor waits. Status must not be fine meanwhile.
-	FailedCheck: {65 * time.Second, "from a failed check, since the whole store may be lost"},
-	FailedStart: {arrives, "while a start of the service has never worked"},
-	Backoff:     {time.Hour, "from a failure of the service on the spare, until it works there"},
-	UnfitSpare:  {arrives, "while the spare may not send, waits for users, drains or stands in"},
-	Shortage:    {0, "while status names the lack of nodes for that pool or service"},
+	// A broken floor waits. Status must not be fine meanwhile, and none of these excuses a client that fails.
+	MuteStart:  {65 * time.Second, "from a start that does not answer, and may only be slow"},
+	MayRecover: {65 * time.Second, "from a failed check, which may pass again before a repair is worth its moves"},
+	Flaps:      {arrives, "while the check of the idle node has failed again and again"},
+	Shortage:   {0, "while status names the lack of nodes for that pool or service"},
 }
 
 const (
@@ -178,15 +173,25 @@ func (c *checker) holdsNow(g ground) bool {
 // excused reports whether one of the grounds is within its limit. It counts this second for the
 // first such one, so a rule calls it only after it has found a harm.
 func (c *checker) excused(grounds ...ground) bool {
-	for _, g := range grounds {
-		if !c.holdsNow(g) {
-			continue
-		}
-		if second := c.now.Truncate(time.Second); !second.Equal(c.lastUsed[g.excuse]) {
-			c.lastUsed[g.excuse] = second
-			c.tally.Excused[g.excuse]++
-		}
-		return true
+	excuse := c.firstHolding(grounds...)
+	if excuse != "" {
+		c.count(excuse)
 	}
-	return false
+	return excuse != ""
+}
+
+// firstHolding returns the excuse of the first ground that holds, or nothing.
+func (c *checker) firstHolding(grounds ...ground) Excuse {
+	if i := slices.IndexFunc(grounds, c.holdsNow); i >= 0 {
+		return grounds[i].excuse
+	}
+	return ""
+}
+
+// count notes that an excuse is needed in this second.
+func (c *checker) count(e Excuse) {
+	if second := c.now.Truncate(time.Second); !second.Equal(c.lastUsed[e]) {
+		c.lastUsed[e] = second
+		c.tally.Excused[e]++
+	}
 }

@@ -98,7 +98,7 @@ func (c *checker) keepsFloors(taken Start, left []Start, cause string) bool {
 		}
 		if c.excused(
 			c.given(NewFloor, working >= c.inForce[part]),
-			c.given(Doubt, c.doubted(taken)),
+			c.given(WrongCheck, c.doubted(taken)),
 			c.given(Heartbeats, believed >= c.inForce[part] || !c.instances[taken].certain(c.now)),
 			c.given(LeftPlace, part.Per && believed == 0),
 		) {
@@ -123,7 +123,7 @@ func (c *checker) keepsStore(taken Start, left []Start, cause string, accepted b
 	removed := !c.topology.places(taken.Service) || c.added[taken.Service].Equal(c.now)
 	if !c.excused(
 		c.given(AcceptedOutage, accepted || givenUp || removed || c.outage(taken.Service, []string{store})),
-		c.given(Doubt, c.doubted(taken)),
+		c.given(WrongCheck, c.doubted(taken)),
 		c.given(Heartbeats, believed > 0 || !c.instances[taken].certain(c.now)),
 	) {
 		c.breaks(RuleFloor, "last-of-store/"+cause, "%s is taken from %s; store %s has no other node", taken.Service, taken.Node, store)

@@ -67,7 +67,7 @@ func (c *checker) harms(a Attempt) (all []harm) {
 			c.addFailedLogins(logins, a.Store, node, share)
 		case !c.look.works(a.Client, node):
 			all = append(all, harm{failingNode, node, share})
-		default:
+		case a.Region == "": // the load of one region is not known
 			surplus += max(0, share-c.look.carries(a.Client, node))
 		}
 	}
@@ -82,7 +82,7 @@ func (c *checker) harms(a Attempt) (all []harm) {
 
 // carries returns the share of a client's load for which a node has the capacity.
 func (o *Observation) carries(c Client, node string) float64 {
-	if o.Load == 0 || c.Service != "imap" || c.Region != "" {
+	if o.Load == 0 || c.Service != "imap" {
 		return 1
 	}
 	return float64(o.Hosts[node].Capacity) / float64(o.Load)
@@ -114,6 +114,9 @@ func (c *checker) addFailedLogins(shares map[string]float64, store, entry string
 		lacked := stop.Node
 		if owner, known := c.owners[account{u.Store, u.Name}]; known && c.look.works(Client{Service: "imap"}, lacked) {
 			lacked = owner // the route ends at a node that works, since the user has no owner now
+		}
+		if !c.look.Hosts[entry].Heard {
+			lacked = entry // it cannot get new routes
 		}
 		shares[lacked] += share / float64(users)
 	}

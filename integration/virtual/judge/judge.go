@@ -133,6 +133,7 @@ type checker struct {
 	setState
 	mailState
 	workState
+	bakeState
 	replacementState
 	consentState
 	progressState
@@ -155,6 +156,7 @@ func newChecker(h History) *checker {
 		setState:     setState{sets: map[string][]Fact{}, held: map[string][]Fact{}},
 		mailState:    mailState{messages: map[int]*message{}},
 		workState:    workState{ended: map[uint64]bool{}, drainedAt: times()},
+		bakeState:    bakeState{servesFrom: map[Start]time.Time{}, workedOn: times()},
 		consentState: consentState{ordered: map[string]bool{}},
 		loadState:    loadState{lastClaims: map[claimed]time.Time{}, restoredPools: map[string]*restoredPool{}},
 		userState:    userState{owners: map[account]string{}},
@@ -216,11 +218,13 @@ func (c *checker) looked(look *Observation) {
 	c.noteRemedies()
 	c.incidents()
 	c.noteEmptiedStores()
+	c.noteWholeStores()
 	c.floors()
 	c.repair()
 	c.clients()
 	c.paths()
 	c.work()
+	c.bakes()
 	c.elects()
 	c.maintenance()
 	c.moves()

@@ -182,13 +182,12 @@ func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
 	const noStart = "repair/no-start"
 	broken(35).breaks(t)
 	broken(36).breaks(t, noStart)
-	starts := imap("n1", func(i *Instance) { i.Starts = time.Unix(20, 0) })
+	starts := imap("n1", func(i *Instance) { i.Starts, i.StartsMute = time.Unix(20, 0), true })
 	for what, excuse := range map[string]func(*Observation){
-		"the spare has a fault":  host("n2", func(h *Host) { h.Faulty = true }),
-		"the spare is cordoned":  host("n2", func(h *Host) { h.Cordoned = true }),
-		"it failed on the spare": imap("n2", func(i *Instance) { i.GivenUp = time.Unix(5, 0) }),
-		"a start is under way":   starts,
-		"no member leads":        func(l *Observation) { l.Leader = false },
+		"the spare has a fault": host("n2", func(h *Host) { h.Faulty = true }),
+		"the spare is cordoned": host("n2", func(h *Host) { h.Cordoned = true }),
+		"a start is under way":  starts,
+		"no member leads":       func(l *Observation) { l.Leader = false },
 	} {
 		t.Run(what, func(t *testing.T) { broken(60, excuse).breaks(t) })
 	}

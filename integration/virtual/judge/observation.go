@@ -83,6 +83,8 @@ type Host struct {
 	Reserved bool
 	// Deadline is the shortest time that the operator has given one of its drains, or 0.
 	Deadline time.Duration
+	// Bake is the shortest time that the operator has given one of its bakes.
+	Bake time.Duration
 	// Outage is true while it is away, if the operator has accepted that its users have no other node.
 	Outage bool
 	// Granted is true from the grant of a maintenance until the node is undrained.
@@ -96,9 +98,7 @@ type Host struct {
 	Down bool
 	// Unconfirmed is true if it has had no set since a restore.
 	Unconfirmed bool
-	// Busy is true if its set has a drain, a stand-in, or a pool with `stand_in: false`.
-	Busy bool
-	Move Move
+	Move        Move
 }
 
 // placed reports whether a host belongs to a service's nodes. One that only observes needs a pool.
@@ -169,8 +169,6 @@ type Instance struct {
 	// Starts is when its start began, and CheckFails when its check could first fail. Both are zero
 	// while it works, or need not serve.
 	Starts, CheckFails time.Time
-	// GivenUp is when it was taken from the node while it failed, unless it has worked since.
-	GivenUp time.Time
 }
 
 func (i Instance) sick() bool { return i.State == Sick || i.State == Refused }
@@ -214,6 +212,8 @@ const (
 
 // followsMembers reports whether a path knows only what the members say, and has no check of its own.
 func (p Path) followsMembers() bool { return p == DNS || p == List }
+
+func (p Path) hasWeights() bool { return p == Agent || p == HAProxy || p == Nginx }
 
 // Client is one kind of client.
 type Client struct {

@@ -7,7 +7,8 @@ import "slices"
 func (c *checker) paths() {
 	for _, a := range c.look.Attempts {
 		list, tried := c.look.attempt(Client{Service: a.Service, Store: a.Store, Path: List})
-		if !tried || a.Region != "" {
+		keepsItsName := a.Path == DNS && len(list.Targets) == 0 // a name is never empty
+		if !tried || a.Region != "" || keepsItsName {
 			continue
 		}
 		for _, node := range c.look.peers(a.Client) {
@@ -28,8 +29,7 @@ func (c *checker) pathDiffers(a, list Attempt, node string) {
 		c.recentFault(node),
 		c.while(ProxyHeader, key, h.Claim == "proxy" || a.Path == Nginx && c.claims("proxy") > 1),
 		c.lacksHeader(a.Client),
-		c.while(Doubt, key, a.Path == DNS && len(list.Targets) == 0), // a name is never empty
-		c.while(Doubt, key, c.guesses(list)),
+		c.while(Unheard, key, c.guesses(list)),
 		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),
 		c.oldSchema.only(a.NoName),
 	) {

@@ -37,7 +37,7 @@ func (c *checker) planned(a Attempt) {
 	}
 	if !c.excused(
 		fault,
-		c.given(Doubt, doubted && c.look.count(a.Client).ready > 0),
+		c.given(WrongCheck, doubted && c.look.count(a.Client).ready > 0),
 		accepted,
 		ground{AcceptedOutage, c.removed[a.Service]},
 		ground{ShortDelay, c.taken[a.Service]}.only(c.topology.DrainDelay < slowestPath),

@@ -85,7 +85,7 @@ func soonestFirst(a, b remedy) int {
 
 // neededRemedies returns how many nodes must work before the clients of a harm can leave their node. One
 // is enough if that node is gone. A sick one may only have a wrong check or too much load, and nobody can
-// tell that while most of the nodes that are up fail too.
+// tell that while most of the nodes that accept clients fail too.
 func (c *checker) neededRemedies(h harmed) int {
 	if !c.onlySeemsToFail(h) {
 		return 1
@@ -95,8 +95,8 @@ func (c *checker) neededRemedies(h harmed) int {
 		peer := c.look.Hosts[node]
 		i := peer.Services[h.Service]
 		isUp := c.holdsNow(ground{Silence, c.heardAt[node]})
-		fails := !c.look.works(h.Client, node) && i.State != Refused || i.CheckLies || !i.Fit
-		if isUp && fails && i.Wants == Serving && i.State != NeverWorked && peer.placed(h.Service) {
+		fails := i.State == Sick || i.State == Refused && !i.Fit || i.CheckLies && (i.State == Works || i.State == Refused)
+		if isUp && fails && i.Wants == Serving && peer.placed(h.Service) {
 			failing++
 		}
 	}
@@ -116,17 +116,22 @@ func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 	// A balancer's own check sees neither a lost store nor a missing guard.
 	passesOwnCheck := i.sick() || i.Unguarded && !host.AgentRuns
 	isSent := h.kind == failingNode
+	mayBeAway := func(node string, _ Host) bool { return c.mayBeAway(node, h.Service) }
+	// A restored cluster does not know which users such a host has open.
+	unknown := func(_ string, other Host) bool { return c.restored && other.Joined && other.Unconfirmed }
 	return c.firstHolding(
 		c.given(NoLeader, !c.look.Leader && c.needsMembers(h)),
 		c.given(Unheard, isSent && !host.Heard && passesOwnCheck && !h.Path.followsMembers()),
+		c.given(Unheard, h.kind == failedLogin && !host.Heard && host.Dovecot.Answers),
 		c.withinSafeModeMax().only(isSent && !host.Heard && h.Path.followsMembers()),
 		c.given(NoResult, i.sick() && host.LosesChecks),
 		c.given(OperatorHolds, isSent && host.Observes && h.Path == Gate),
-		c.given(AcceptedOutage, c.accepted(a) && !isSent),
+		c.given(AcceptedOutage, c.look.count(h.Client).working == 0 && (c.accepted(a) || c.anyHost(h.Client, mayBeAway))),
 		c.lacksHeader(h.Client).only(h.kind == noNode || host.serves(h.Client)),
 		c.givenUp(h.Client),
 		c.oldSchema.only(a.NoName),
 		c.mayStillBeOpen(h.node).only(h.kind == failedLogin),
+		c.given(OpenMailbox, h.kind == failedLogin && c.anyHost(h.Client, unknown)),
 	)
 }
 
@@ -150,7 +155,7 @@ func (c *checker) mayStillBeOpen(node string) ground {
 	hasMember := slices.ContainsFunc(c.look.Members, func(m Member) bool { return m.Host == node && m.Works })
 	memberFails := slices.ContainsFunc(c.look.Members, func(m Member) bool { return !m.Works })
 	forbidden := c.topology.Repair != Auto || h.Observes || c.holdsNow(c.mayBeFrozen(Start{node, "imap"}))
-	unsafe := h.Dovecot.Answers || c.look.SafeMode && silent > 1 || hasMember && memberFails
+	unsafe := c.look.SafeMode && silent > 1 || hasMember && memberFails
 	return c.given(OpenMailbox, !h.Dovecot.HasFence || forbidden || unsafe)
 }
 
@@ -201,12 +206,4 @@ func (o *Observation) lacksWorkers(c Client) bool {
 	return slices.ContainsFunc(o.Pools, func(p Pool) bool {
 		return slices.Contains(p.Services, c.Service) && cmp.Or(p.Store, c.Store) == c.Store && o.working(p) < p.Size
 	})
-}
-
-// firstHolding returns the excuse of the first ground that holds, or nothing.
-func (c *checker) firstHolding(grounds ...ground) Excuse {
-	if i := slices.IndexFunc(grounds, c.holdsNow); i >= 0 {
-		return grounds[i].excuse
-	}
-	return ""
 }

@@ -28,7 +28,7 @@ func (c *checker) belowFloor(part Part, text string) {
 	waits := c.repairWaits(part, assigned)
 	for _, node := range sortedKeys(c.look.Hosts) {
 		h := c.look.Hosts[node]
-		if !part.has(h) || h.Faulty || !h.Heard || !c.lostInStore(h, part.Service) {
+		if !part.has(h) || h.Faulty || !h.Heard || h.Services[part.Service].MayNotSend || !c.lostInStore(h, part.Service) {
 			continue
 		}
 		if cause := unused(h, part.Service); cause != "" && !c.excused(slices.Concat(c.keptFrom(node, part), waits)...) {
@@ -60,15 +60,15 @@ func (c *checker) repairWaits(part Part, assigned []string) []ground {
 		c.recentFault(assigned...),
 		{Notice, c.orderedAt},
 		c.members(),
+		c.starts(Client{Service: part.Service}),
 	}
 	for _, node := range assigned {
 		h := c.look.Hosts[node]
 		i := h.Services[part.Service]
 		grounds = append(grounds,
-			ground{MuteStart, i.Starts},
-			ground{FailedCheck, i.CheckFails},
-			c.while(FailedStart, part, i.State == NeverWorked),
-			c.while(NoResult, part, h.LosesResults),
+			ground{MuteStart, i.Starts}.only(i.StartsMute || i.Hangs),
+			ground{MayRecover, i.CheckFails},
+			c.while(NoResult, part, h.LosesChecks),
 			c.mayBeFrozen(Start{node, part.Service}),
 		)
 	}
@@ -85,13 +85,12 @@ func (c *checker) keptFrom(node string, part Part) []ground {
 	i := h.Services[part.Service]
 	spare := unused(h, part.Service) == "no-start"
 	return []ground{
-		c.while(OperatorHolds, key, h.Drain == ByOperator || h.Granted || h.Observes || spare && h.Cordoned),
+		c.while(OperatorHolds, key, h.Drain == ByOperator || h.Granted || h.Observes || spare && (h.Cordoned || h.Reserved)),
 		c.mayBeFrozen(Start{node, part.Service}),
 		{Notice, c.since(key)},
-		c.while(UnfitSpare, key, spare && (i.MayNotSend || i.AwaitsUsers || h.Busy)),
-		c.while(Doubt, key, i.MayBeHeld),
-		c.while(InSafeMode, key, c.look.SafeMode && !spare),
-		{Backoff, i.GivenUp},
+		c.while(OpenMailbox, key, spare && i.AwaitsUsers),
+		c.while(Flaps, key, i.MayBeHeld),
+		c.while(SafeModeMax, key, c.holdsNow(c.withinSafeModeMax()) && !spare),
 		c.wrongClock.only(c.restored),
 	}
 }

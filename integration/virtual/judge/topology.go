@@ -15,6 +15,8 @@ type Topology struct {
 	DrainTimeouts            map[string]time.Duration
 	DrainDelay, ReplaceAfter time.Duration
 	SafeModeMax              time.Duration
+	// Bake is that of a canary.
+	Bake time.Duration
 	// SafeModeAbove is in percent.
 	SafeModeAbove     int
 	Repair, Rebalance Automation

@@ -74,7 +74,7 @@ func (c *checker) cut(f Fact) {
 	c.tally.Cases[RuleWork]++
 	c.tally.Measure.CutSessions += f.Sessions
 	h, s := c.look.Hosts[f.Node], c.instance(f.Node, f.Service)
-	doubt := c.given(Doubt, f.WrongCheck)
+	doubt := c.given(WrongCheck, f.WrongCheck)
 	if !f.Closed && !s.stopping {
 		if !c.excused(doubt) {
 			c.breaks(RuleClients, "healthy-session-cut", "%s ends sessions of %s, although it works", f.Node, f.Service)

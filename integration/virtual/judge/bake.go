@@ -1,0 +1,81 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// A changed node serves for the whole bake that the operator has ordered, before the work goes on.
+
+type bakeState struct {
+	// servesFrom has when each service first answered since it was last assigned.
+	servesFrom map[Start]time.Time
+	// workedOn has when work was last granted on each node.
+	workedOn map[string]time.Time
+}
+
+func (c *checker) bakes() {
+	for node, h := range c.look.Hosts {
+		if h.Work || slices.Contains(c.look.Maintenance.Away, node) {
+			c.workedOn[node] = c.now
+		}
+		for service, i := range h.Services {
+			key := Start{node, service}
+			if i.Wants != Serving {
+				delete(c.servesFrom, key)
+			} else if c.servesFrom[key].IsZero() && (i.State == Works || i.sick()) {
+				c.servesFrom[key] = c.now
+			}
+		}
+	}
+	if c.restored { // a snapshot may be from the middle of a bake
+		return
+	}
+	c.bakeOfMaintenance()
+	c.bakeOfCanary()
+}
+
+// bakeOfMaintenance judges the nodes that count as done since the last observation.
+func (c *checker) bakeOfMaintenance() {
+	is, was := c.look.Maintenance, c.before.Maintenance
+	for _, node := range is.Done {
+		if is.ID != was.ID || !slices.Contains(slices.Concat(was.Away, was.Back), node) {
+			continue
+		}
+		began := later(c.workedOn[node], c.firstToServe(c.workedOn[node], func(s Start) bool { return s.Node == node }))
+		c.mustHaveBaked("maintenance", node, began, c.look.Hosts[node].Bake)
+	}
+}
+
+// bakeOfCanary judges a canary that has ended since the last observation, unless another topology has ended it.
+func (c *checker) bakeOfCanary() {
+	if !c.before.Canary || c.look.Canary || len(c.changes) == 0 {
+		return
+	}
+	applied := c.changes[len(c.changes)-1]
+	isOfRollout := func(s Start) bool {
+		sets := c.sets[s.Node]
+		standsIn := len(sets) > 0 && slices.Contains(sets[len(sets)-1].StandIns, s.Service)
+		return !standsIn && !c.tries[s].began.Before(applied) && !slices.Contains(c.before.Maintenance.Back, s.Node)
+	}
+	if began := c.firstToServe(applied, isOfRollout); !began.IsZero() && c.now.Sub(applied) > Tick {
+		c.mustHaveBaked("canary", "the canary", began, c.topology.Bake)
+	}
+}
+
+// firstToServe returns when the first of some services began to answer after a time, or the zero time.
+func (c *checker) firstToServe(after time.Time, counts func(Start) bool) (first time.Time) {
+	for s, from := range c.servesFrom {
+		if counts(s) && from.After(after) && (first.IsZero() || from.Before(first)) {
+			first = from
+		}
+	}
+	return first
+}
+
+func (c *checker) mustHaveBaked(cause, who string, began time.Time, bake time.Duration) {
+	c.tally.Cases[RuleWork]++
+	if lasted := c.now.Sub(began); lasted+Tick < bake && !c.excused(c.wrongClock) {
+		c.breaks(RuleWork, "short-bake/"+cause, "%s has served for %s, and the operator has ordered a bake of %s", who, lasted, bake)
+	}
+}
