@@ -10,7 +10,8 @@ host mail-3 region=a zone=a1
 121s lose-store mail-1 mail-2 mail-3 for=15s
 150s power-off mail-2 for=90s
 expect event safe_mode.entered
-expect always working imap 3 from=145s until=149s
+expect never event node.notice
+expect always status ok from=145s until=149s
 expect never reason SAFE_MODE_ON from=145s
 expect event fence.done mail-2 from=150s until=175s
 expect never logins fail from=180s until=235s
