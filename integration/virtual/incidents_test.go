@@ -8,10 +8,14 @@ import (
 
 	"roster/integration/virtual/judge"
 	"roster/internal/explain"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
+
+// promptEvents is how many events of an incident are written without a pause, as the manual says.
+const promptEvents = 8
 
 // readIncidents asks for the incidents of the whole run, as an operator does on the next morning.
 // zero is the time from which steps count.
@@ -38,7 +42,13 @@ func (w *world) readIncidents(zero time.Time) {
 		}
 		for _, step := range one.GetSteps() {
 			w.checkTexts(step.GetMessage())
+			if step.GetMessage().GetCode() == reasons.IncidentRecovery {
+				w.log.happens("recovery", step.GetMessage().GetArgs()["count"])
+			}
 			w.log.say("morning", "  %s %s", step.GetTime().AsTime().Format(time.TimeOnly), reasons.Text(step.GetMessage()))
+		}
+		for _, p := range slice.Map(i.GetPeriods(), periodOf) {
+			w.log.say("morning", "  from %.0fs, for %.0fs: %s", p.Start.Sub(zero).Seconds(), p.Length.Seconds(), p.Text)
 		}
 		if i.GetKind() != v1.IncidentKind_INCIDENT_KIND_PLANNED {
 			w.log.noteIncident(i, zero)
@@ -50,7 +60,8 @@ func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
 	told := judge.Incident{
 		Start:   i.GetStartTime().AsTime(),
 		Unknown: i.GetKind() == v1.IncidentKind_INCIDENT_KIND_UNKNOWN,
-		Harm:    explain.Harm(i.GetEffect()) >= explain.HarmOfCode(reasons.EffectMayFail),
+		Periods: slice.Map(i.GetPeriods(), periodOf),
+		Lags:    i.GetEndTime() == nil && i.GetVersion() >= promptEvents,
 		Text:    reasons.Text(i.GetCauses()[0]),
 	}
 	if i.GetEndTime() != nil {
@@ -60,4 +71,13 @@ func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.history.Incidents = append(j.history.Incidents, told)
+}
+
+func periodOf(p *v1.IncidentPeriod) judge.Period {
+	told := judge.Period{Start: p.GetStartTime().AsTime(), Effect: effectOf(p.GetEffect())}
+	told.Length, _ = explain.Length(p, time.Now())
+	if p.GetEndTime() != nil {
+		told.End = p.GetEndTime().AsTime()
+	}
+	return told
 }

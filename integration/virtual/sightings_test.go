@@ -141,6 +141,9 @@ func sightsOfStatus(status *v1.Status) sights {
 	}
 	s.add("status", state)
 	s.addReasons(status.GetSentences()...)
+	for _, effect := range effectsIn(status) {
+		s.add("effect", effect.GetCode())
+	}
 	for _, n := range status.GetMaintenance().GetNodes() {
 		s.addReasons(n.GetWaiting(), n.GetFailure())
 	}

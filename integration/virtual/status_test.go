@@ -8,6 +8,8 @@ import (
 
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/explain"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -93,6 +95,8 @@ func statusOf(s *v1.Status) *judge.Status {
 	said.FailsFromOutside = slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool {
 		return r.GetCode() == reasons.VerifyFails || r.GetCode() == reasons.BalancerCannotUse
 	})
+	said.Degraded = s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED
+	said.Effects = slice.Map(effectsIn(s), effectOf)
 	if s.GetPlannedWork() {
 		said.Fine = "planned-work"
 	} else if s.GetState() == v1.StatusState_STATUS_STATE_OK {
@@ -112,6 +116,23 @@ func statusOf(s *v1.Status) *judge.Status {
 		}
 	}
 	return said
+}
+
+func effectsIn(s *v1.Status) []*v1.Reason {
+	return slices.Concat(slice.Map(s.GetFindings(), (*v1.Finding).GetEffects)...)
+}
+
+// harms has what each effect claims. The others say that no client fails.
+var harms = map[string]judge.Harm{
+	reasons.EffectUnknown:  judge.CannotTell,
+	reasons.EffectMayFail:  judge.SomeFail,
+	reasons.MailboxesAway:  judge.AllFail,
+	reasons.UsersOffline:   judge.AllFail,
+	reasons.EffectUnserved: judge.AllFail,
+}
+
+func effectOf(r *v1.Reason) judge.Effect {
+	return judge.Effect{Harm: harms[r.GetCode()], Services: explain.Services(r), Text: reasons.Text(r)}
 }
 
 func startsOf(p *v1.Plan) (starts []judge.Start) {

@@ -42,6 +42,9 @@ const (
 	WrongClock Excuse = "wrong-clock"
 	SecondCopy Excuse = "second-copy"
 
+	Blind  Excuse = "blind"
+	Misled Excuse = "misled"
+
 	AcceptedOutage Excuse = "accepted-outage"
 	Forced         Excuse = "forced"
 	KeptMail       Excuse = "kept-mail"
@@ -99,6 +102,10 @@ var Excuses = map[Excuse]struct {
 	FaultyHost:  {15 * time.Second, "while a host that is needed has a fault"},
 	WrongClock:  {10 * time.Minute, "while a member's clock is wrong"},
 	SecondCopy:  {0, "one copy, if a fault ends a daemon before a message is confirmed"},
+
+	// Status cannot know what users notice.
+	Blind:  {arrives, "it may say `unknown` while a host or a member is not heard, or a check has no result"},
+	Misled: {arrives, "it may overstate while a check fails or has no result, or a host is cut off"},
 
 	// The operator has chosen it.
 	SafeModeMax:    {arrives, "while safe mode has lasted less than safe_mode_max"},

@@ -12,8 +12,11 @@ import (
 type Incident struct {
 	// End is zero if it is not over.
 	Start, End time.Time
-	// Unknown means that it is a time without a leader. Harm means that it says that clients failed.
-	Unknown, Harm bool
+	// Unknown means that it is a time without a leader.
+	Unknown bool
+	Periods []Period
+	// Lags is true if it is not over, and has changed so often that its last period may be minutes old.
+	Lags bool
 	// BeforeSteps means that it was over before the first step of the story.
 	BeforeSteps bool
 	Text        string
@@ -42,6 +45,7 @@ func (c *checker) mustRecord(f failure, more []ground) {
 }
 
 type incidentState struct {
+	effectState
 	// hasFailed is true once any client has failed.
 	hasFailed   bool
 	noIncidents ground
@@ -64,14 +68,14 @@ func (c *checker) incidents() {
 	}
 }
 
-// invented judges the incidents of a run in which nothing has failed, and those before its first step.
+// invented judges the incidents that were over before the first step, and the gaps of a run without faults.
 func (c *checker) invented() {
 	wasCalm := !c.hasFailed && !c.restored && len(c.faultAt) == 0
 	for _, i := range c.h.Incidents {
 		hadLeader := i.Unknown && c.leaderlessAt.Before(i.Start)
-		invented := wasCalm && (i.Harm || hadLeader)
-		if invented || i.BeforeSteps {
+		if wasCalm && hadLeader || i.BeforeSteps {
 			c.breaks(RuleIncidents, "false-alarm", "nothing has failed, and there is the incident %s", i.Text)
 		}
 	}
+	c.lengths()
 }

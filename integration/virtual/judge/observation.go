@@ -268,6 +268,9 @@ type Status struct {
 	Asked time.Time
 	// Fine is "ok" or "planned-work" if status says that nothing has failed. Otherwise it is empty.
 	Fine string
+	// Degraded is true if that is its state. Effects are those of its findings.
+	Degraded bool
+	Effects  []Effect
 	// FailsFromOutside is true if it says that a verifier or a balancer cannot use a node.
 	FailsFromOutside bool
 	// Settled and RolloutDone are as in status.

@@ -34,6 +34,8 @@ func (c *checker) status() {
 	for _, p := range c.look.Pools {
 		c.statusOfLoad(p)
 	}
+	c.effects()
+	c.stateOfOutage()
 }
 
 // mustShow judges the newest status and the incidents beside a failure.
@@ -51,7 +53,29 @@ func (c *checker) mustShow(f failure, more ...ground) {
 }
 
 func (c *checker) saysFine() bool {
-	return c.said != nil && c.said.Fine != "" && c.now.Sub(c.said.Asked) <= statusLasts
+	return c.hasStatus() && c.said.Fine != ""
+}
+
+// stateOfOutage judges the state while a fault leaves the users of a store without a node.
+func (c *checker) stateOfOutage() {
+	type mild Client
+	for _, a := range c.look.Attempts {
+		peers := c.look.peers(a.Client)
+		hasFailed := func(node string) bool {
+			i := c.look.Hosts[node].Services[a.Service]
+			return i.Wants == Serving && i.State != Closed && i.State != NeverWorked && !i.NeverPassed
+		}
+		isOutage := a.Path == List && c.sufferedBy(a) == AllFail && slices.ContainsFunc(peers, hasFailed)
+		hasFloor := c.topology.Floors[Part{Service: a.Service}] > 0
+		if !isOutage || !hasFloor || !c.hasStatus() || !c.said.Degraded {
+			continue
+		}
+		isUnknown := slices.ContainsFunc(c.said.Effects, func(e Effect) bool { return e.Harm == CannotTell })
+		grounds := []ground{c.members(), c.blind.only(isUnknown), c.givenUp(a.Client)}
+		if !c.excused(append(c.timeToNotice(c.since(mild(a.Client)), a.Service, peers...), grounds...)...) {
+			c.breaks(RuleStatus, "only-degraded", "%s has got %s for %s, and status is only degraded", a.Client, c.look.Describe(a), c.lasted(mild(a.Client)))
+		}
+	}
 }
 
 func (c *checker) statusOfClients(a Attempt) {

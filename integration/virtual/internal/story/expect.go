@@ -117,6 +117,8 @@ func (s *Story) subjects() map[string][][]string {
 
 		"incidents": {nil},
 		"cause":     {nil},
+		"recovery":  {nil},
+		"effect":    {nil},
 		"incident":  {{"fault", "planned", "unknown"}, nil, nil, nil},
 	}
 }

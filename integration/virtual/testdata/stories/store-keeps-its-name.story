@@ -7,6 +7,7 @@ host mail-3 region=a zone=z3 store=b
 expect event node.removed mail-3 until=8s
 expect always clients mail-1 imap haproxy
 expect always clients mail-1 imap nginx
+expect always status floor-broken from=5s until=20s
 -- t1 --
 name: t1
 pools:
