@@ -105,6 +105,14 @@ func (t *sources) shortage(r *v1.Reason) *problem {
 	p := fault(r)
 	p.Effects = present(reasons.New(reasons.EffectNone))
 	p.Planned = t.f.drainsAreHarmless && !t.f.shortUndrained
+	if outages := t.abandonedStores(r.GetArgs()["pool"]); len(outages) > 0 {
+		p.Effects, p.Planned = outages, false
+		if slices.ContainsFunc(outages, t.cutsUsersOff) {
+			p.Severity = problems.FloorBroken
+		}
+		t.askForNodes(p)
+		return p
+	}
 	if explain.Has(r, lossCodes...) && len(t.losses) > 0 {
 		return p.Follows(worstLoss)
 	}
@@ -124,6 +132,23 @@ func (t *sources) shortage(r *v1.Reason) *problem {
 		}
 	}
 	return p
+}
+
+// abandonedStores returns the effects for the stores of a pool that has no node, if no registered node reaches
+// them any more. It leaves out the services for which a floor says so.
+func (t *sources) abandonedStores(pool string) (all []*v1.Reason) {
+	if slices.ContainsFunc(t.s.GetNodes(), func(row *v1.NodeStatus) bool { return slices.Contains(row.GetPools(), pool) }) {
+		return nil
+	}
+	for _, left := range t.in.State.FormerPlaces() {
+		g := health.GroupAt(left.GetNode(), left.GetService(), left.GetStore())
+		reaches := func(n *v1.Node) bool { return node.Claim(n, g.Service) != nil && g.MayBeOn(n) }
+		isOfPool := left.GetPool() == pool && slices.Contains(t.f.pools[pool], g.Service)
+		if isOfPool && t.working(g.Service) > 0 && !t.isTask(g.Service) && !slices.ContainsFunc(t.f.nodes, reaches) {
+			all = append(all, reasons.New(reasons.EffectUnserved, "services", g.Service, "stores", g.Store))
+		}
+	}
+	return all
 }
 
 // describePool completes the problem of a pool that lacks nodes although none has failed.

@@ -106,6 +106,18 @@ func TestASilenceHarmedNobodyIfOnlyTheAgentRestarted(t *testing.T) {
 	}
 }
 
+func TestARestartOfAnAgentDoesNotExcuseAnEarlierFailure(t *testing.T) {
+	n := newNight()
+	lost := finding(reasons.NodeDown, "a,b", reasons.EffectUnserved)
+	n.pass(20*time.Second, lost)
+	n.pass(time.Second, finding(reasons.NodeDown, "b", reasons.EffectUnserved))
+	n.goSilent("a", 0)
+	n.pass(time.Second, lost)
+	n.comeBack("a", func(back *v1.Node) { back.Process = "second" })
+	n.pass(time.Minute)
+	n.expectLength(t, reasons.EffectUnserved, 22*time.Second)
+}
+
 func TestASilenceWithClosedPortsIsNoRestartOfTheAgent(t *testing.T) {
 	n := newNight()
 	n.goSilent("a", 0)

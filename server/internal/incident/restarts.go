@@ -30,13 +30,14 @@ func (s *silence) overlaps(p *v1.IncidentPeriod) bool {
 	return !isLater && (s.ended.IsZero() || p.GetStartTime().AsTime().Before(s.ended))
 }
 
-// noteSilences remembers the nodes of an incident that have gone silent.
+// noteSilences remembers the nodes of an incident that have gone silent, and whether it has any other cause.
 func (i *tracked) noteSilences() {
 	lasts := map[string]bool{}
 	for _, s := range i.silences {
 		lasts[s.record.GetId()] = s.ended.IsZero()
 	}
 	for _, f := range i.faults {
+		i.hadOtherCause = i.hadOtherCause || isOtherThanSilence(f.cause)
 		if isSilence(f.cause) && f.record != nil && !lasts[f.node] {
 			lasts[f.node], i.silences = true, append(i.silences, &silence{onset: f.onset, isReal: hasClosedPorts(f.record)})
 		}
@@ -76,12 +77,13 @@ func (s *silence) judge(n *v1.Node) {
 }
 
 func (i *tracked) correctPeriods() {
-	hasOtherCause := slices.ContainsFunc(i.GetCauses(), func(cause *v1.Reason) bool { return weight(cause) > 0 && !isSilence(cause) })
+	hasOtherCause := i.hadOtherCause || slices.ContainsFunc(i.GetCauses(), isOtherThanSilence)
 	for _, p := range i.GetPeriods() {
 		overlapping := slice.Filter(i.silences, func(s *silence) bool { return s.overlaps(p) })
 		mayBeReal := slices.ContainsFunc(overlapping, func(s *silence) bool { return !s.isRestart })
+		beganInSilence := slices.ContainsFunc(overlapping, func(s *silence) bool { return !p.GetStartTime().AsTime().Before(s.began) })
 		switch {
-		case len(overlapping) == 0, mayBeReal, p.GetMerged():
+		case !beganInSilence, mayBeReal, p.GetMerged():
 		case !hasOtherCause:
 			replaceEffect(p, reasons.EffectNone)
 		case p.GetEffect().GetArgs()[unlessAgent] != "":
@@ -90,6 +92,8 @@ func (i *tracked) correctPeriods() {
 	}
 	findWorst(i.Incident)
 }
+
+func isOtherThanSilence(cause *v1.Reason) bool { return weight(cause) > 0 && !isSilence(cause) }
 
 func replaceEffect(p *v1.IncidentPeriod, code string) {
 	p.Effect = reasons.New(code, recovery, p.GetEffect().GetArgs()[recovery])
@@ -108,7 +112,8 @@ func hasClosedPorts(n *v1.Node) bool {
 // hasOnlyANewAgent reports whether a node has a new agent process, and has not booted. If the same agent returns,
 // its host may have been frozen, or cut off from the clients too.
 func hasOnlyANewAgent(before, after *v1.Node) bool {
-	return after.GetProcess() != before.GetProcess() && after.GetBootId() == before.GetBootId()
+	isSameBoot := before.GetBootId() != "" && after.GetBootId() == before.GetBootId()
+	return isSameBoot && after.GetProcess() != before.GetProcess()
 }
 
 // servesAsBefore reports whether the same processes have the services of a node.

@@ -30,6 +30,8 @@ type tracked struct {
 	signatures map[string]bool
 	// silences has those of its nodes that may still turn out to be restarts of agents.
 	silences []*silence
+	// hadOtherCause stays true when a silence takes the place of that cause among the stored ones.
+	hadOtherCause bool
 }
 
 func newTracked(i *v1.Incident) *tracked {
