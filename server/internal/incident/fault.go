@@ -104,11 +104,20 @@ func (o *origin) patience() time.Duration {
 func faultsIn(s *v1.Status, nodes Nodes) (all []fault) {
 	for _, f := range s.GetFindings() {
 		needsOperator := f.GetSeverity() >= problems.Degraded || f.GetCause().GetCode() == reasons.MaintenanceStopped
-		if needsOperator && len(f.GetEffects()) > 0 && !f.GetPlanned() {
+		if needsOperator && len(f.GetEffects()) > 0 && !f.GetPlanned() && !onlyStarts(f) {
 			all = append(all, faultsOf(s, f, nodes)...)
 		}
 	}
 	return append(all, plannedWork(s)...)
+}
+
+// onlyStarts reports whether a finding says only that a first start has not ended. One that fails has another cause.
+func onlyStarts(f *v1.Finding) bool {
+	worst := explain.WorstEffect(f.GetEffects()...)
+	if explain.Is(f.GetCause(), reasons.UsersWithoutNode) {
+		return explain.Is(worst, reasons.EffectNotStarted)
+	}
+	return explain.Is(f.GetCause(), reasons.FloorNotReached) && !explain.FailsClients(worst)
 }
 
 func faultsOf(s *v1.Status, f *v1.Finding, nodes Nodes) (all []fault) {

@@ -5,7 +5,7 @@ host mail-1 region=a zone=a1
 2s apply t2
 expect effect EFFECT_NOT_STARTED
 expect never effect EFFECT_UNSERVED
-expect never incident fault * EFFECT_UNSERVED
+expect incidents 0
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]
