@@ -1,7 +1,7 @@
 package explain
 
 import (
-	"net"
+	"net/netip"
 
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/agenttext"
@@ -11,8 +11,8 @@ import (
 // Fault returns what is equal in the messages of all nodes with the same fault. n may be nil.
 func Fault(n *v1.Node, message diagnosis.Text) string {
 	own := []string{n.GetId()}
-	if host, _, err := net.SplitHostPort(n.GetAddress()); err == nil {
-		own = append(own, host)
+	if address, err := netip.ParseAddrPort(n.GetAddress()); err == nil {
+		own = append(own, address.Addr().String())
 	}
 	for _, c := range n.GetClaims().GetServices() {
 		for _, e := range c.GetEndpoints() {
