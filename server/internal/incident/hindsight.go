@@ -28,6 +28,14 @@ type onset struct {
 	record *v1.Node
 	// inDoubt is true until Roster knows the effect.
 	inDoubt bool
+	// wentMute means that its node stopped answering, and did not close its session as an ending agent does.
+	wentMute bool
+}
+
+// lastWord says when a silent node was last heard. wentMute is as in onset.
+type lastWord struct {
+	at       time.Time
+	wentMute bool
 }
 
 // learnSilence notes when a node that goes silent was last heard.
@@ -42,14 +50,15 @@ func (t *Tracker) learnSilence(e *v1.Event) {
 			heard = heard.Add(-silence)
 		}
 	}
+	wentMute := heard.Before(e.GetTime().AsTime())
 	// A new leader counts a silence from the start of its term. The host has probably failed with the old leader.
 	if heard.Sub(t.election.until).Abs() < 2*time.Second {
 		heard = t.election.from
 	}
 	if t.lastHeard == nil {
-		t.lastHeard = map[string]time.Time{}
+		t.lastHeard = map[string]lastWord{}
 	}
-	t.lastHeard[e.GetNode()] = heard
+	t.lastHeard[e.GetNode()] = lastWord{heard, wentMute}
 }
 
 // onsetOf returns the onset of a fault that is seen for the first time.
@@ -57,7 +66,7 @@ func (t *Tracker) onsetOf(f fault, now time.Time) onset {
 	o := onset{seen: now, began: now, record: t.nodes(f.node), inDoubt: isSilence(f.cause) || f.isDoubt()}
 	var signs []time.Time
 	if isSilence(f.cause) && o.record.GetState() != v1.NodeState_NODE_STATE_UP {
-		signs = append(signs, t.lastHeard[f.node])
+		signs, o.wentMute = append(signs, t.lastHeard[f.node].at), t.lastHeard[f.node].wentMute
 	}
 	// During a hold, a service is not ready although it works.
 	if explain.Is(f.cause, reasons.DaemonFails, reasons.UserHostFails) && !t.held[f.key] {

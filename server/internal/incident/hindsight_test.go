@@ -106,6 +106,16 @@ func TestASilenceHarmedNobodyIfOnlyTheAgentRestarted(t *testing.T) {
 	}
 }
 
+func TestAHostThatWentMuteIsNotExcusedByANewAgent(t *testing.T) {
+	n := newNight()
+	n.goSilent("a", 4*time.Second)
+	n.pass(6*time.Second, suspect("a"))
+	n.pass(10*time.Second, down("a"))
+	n.comeBack("a", func(back *v1.Node) { back.Process = "second" })
+	n.pass(time.Minute)
+	n.expect(t, "a NODE_DOWN EFFECT_MAY_FAIL 1 20s")
+}
+
 func TestARestartOfAnAgentDoesNotExcuseAnEarlierFailure(t *testing.T) {
 	n := newNight()
 	lost := finding(reasons.NodeDown, "a,b", reasons.EffectUnserved)

@@ -39,7 +39,7 @@ func (i *tracked) noteSilences() {
 	for _, f := range i.faults {
 		i.hadOtherCause = i.hadOtherCause || isOtherThanSilence(f.cause)
 		if isSilence(f.cause) && f.record != nil && !lasts[f.node] {
-			lasts[f.node], i.silences = true, append(i.silences, &silence{onset: f.onset, isReal: hasClosedPorts(f.record)})
+			lasts[f.node], i.silences = true, append(i.silences, &silence{onset: f.onset, isReal: f.wentMute || hasClosedPorts(f.record)})
 		}
 	}
 }

@@ -31,7 +31,7 @@ type Tracker struct {
 	waiting []*sighting
 	lastID  uint32
 	// lastHeard says when each node was last heard before its newest silence.
-	lastHeard map[string]time.Time
+	lastHeard map[string]lastWord
 	// election is the last time without a leader, if that was too short for an incident.
 	election struct{ from, until time.Time }
 	// held has the keys of the faults that were only holds in the last status.
@@ -120,7 +120,7 @@ func (t *Tracker) forget(now time.Time) {
 		isWritten := i.GetEndTime() != nil && i.event.GetIncident().GetEndTime() != nil
 		return isWritten && now.Sub(i.GetEndTime().AsTime()) > returnsWithin
 	})
-	maps.DeleteFunc(t.lastHeard, func(_ string, at time.Time) bool { return now.Sub(at) > together })
+	maps.DeleteFunc(t.lastHeard, func(_ string, last lastWord) bool { return now.Sub(last.at) > together })
 }
 
 // sort gives each present fault to the incident that it continues. The others wait for an incident.
