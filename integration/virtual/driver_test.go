@@ -115,6 +115,9 @@ func (d *mailDaemon) run() error {
 		return errExits
 	default:
 		d.start()
+		if d.service == story.Task { // no probe follows, so the start tells the agent that it works
+			d.told = false
+		}
 	}
 	return nil
 }
