@@ -99,7 +99,8 @@ func (u UserServer) relapsed(a *v1.Assignment) bool {
 		return false
 	}
 	agentJustReturned := r.GetChangeTime().AsTime().Equal(u.node.GetReturnTime().AsTime())
-	return node.Fails(r) || !agentJustReturned
+	stillRuns := agentJustReturned && u.Guarded() // after a boot, the guard is not proven yet
+	return node.Fails(r) || !stillRuns
 }
 
 // Confirmed is Peers.Confirmed for all its services.
