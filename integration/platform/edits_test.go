@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
 	"roster/internal/users/usergroup"
 )
 
