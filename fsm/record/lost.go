@@ -19,8 +19,7 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within node.StartDeadline,
-// or stopped being ready down_after ago. A failed check has at least 60 s while the clients of a service
-// that was ready are kept away. A service that ended together with its agent is lost at once.
+// or stopped being ready down_after ago. A failed check has down_after too. A service that ended together with its agent is lost at once.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || node.HasDrain(n) {
 		return true
@@ -40,12 +39,12 @@ func LostAt(n *v1.Node, service string, policy *v1.Policy, now time.Time) time.T
 	return since.Add(limit)
 }
 
-// failure is like node.Failure, but a failed check has only down_after while clients still reach the service.
-// The longer wait of that rule saves moves, and clients must not pay for it.
+// failure is like node.Failure, but a failed check has only down_after. Clients would pay for a longer wait,
+// and a stand-in takes nothing away.
 func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (since time.Time, limit time.Duration, failed bool) {
 	since, limit, failed = node.Failure(n, a, policy, now)
 	r := node.Report(n, a.GetService())
-	if !failed || !health.FailsClients(r) {
+	if !failed || !health.AnswersSick(r) {
 		return since, limit, failed
 	}
 	began := since

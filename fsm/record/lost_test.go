@@ -52,12 +52,6 @@ func TestAServiceIsLost(t *testing.T) {
 			n.Reports[0].CheckFailed, n.Reports[0].CheckFailedLong, n.Reports[0].RefusesClients = true, long, true
 		}
 	}
-	failsClients := func(since time.Duration) func(n *v1.Node) {
-		return func(n *v1.Node) {
-			checkFailed(since, false)(n)
-			n.Reports[0].RefusesClients = false
-		}
-	}
 	for name, row := range map[string]struct {
 		change     func(n *v1.Node)
 		lost, gone bool
@@ -73,10 +67,8 @@ func TestAServiceIsLost(t *testing.T) {
 		"it fails on":                       {asked(time.Hour, failing, 10*time.Second), true, false},
 		"it fails for long":                 {asked(time.Hour, failing, 299*time.Second), true, false},
 		"it fails for too long":             {asked(time.Hour, failing, 300*time.Second), true, true},
-		"its check fails":                   {checkFailed(59*time.Second, false), false, false},
-		"its check fails on":                {checkFailed(60*time.Second, false), true, false},
-		"its clients fail":                  {failsClients(9 * time.Second), false, false},
-		"its clients fail on":               {failsClients(10 * time.Second), true, false},
+		"its check fails":                   {checkFailed(9*time.Second, false), false, false},
+		"its check fails on":                {checkFailed(10*time.Second, false), true, false},
 		"a long failure is just heard":      {checkFailed(9*time.Second, true), false, false},
 		"a long failure was heard late":     {checkFailed(10*time.Second, true), true, false},
 		"it crashed":                        {relapsed(starting, 9*time.Second, 0, 0), false, false},

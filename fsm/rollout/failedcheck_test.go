@@ -28,7 +28,7 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 		if len(serving) > 0 {
 			n := serving[0]
 			serving = serving[1:]
-			node.Report(n, "imap").CheckFailed, node.Report(n, "imap").RefusesClients = true, true
+			node.Report(n, "imap").CheckFailed = true
 			node.Assignment(n, "imap").UnreadyTime = stamp(c.now)
 		}
 		c.updateFloors()

@@ -153,7 +153,8 @@ func (c *cluster) checkRestraints(v View, step Step) {
 	}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
-			if a.Wanted == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(n, a.Service) && c.now.Before(a.ChangeTime.AsTime().Add(StartDeadline)) && n.State != v1.NodeState_NODE_STATE_DOWN {
+			starts := a.Wanted == v1.Wanted_WANTED_SERVING && !node.CountsForFloor(n, a.Service) && !node.Report(n, a.Service).GetCheckFailed()
+			if starts && c.now.Before(a.ChangeTime.AsTime().Add(30*time.Second)) && n.State != v1.NodeState_NODE_STATE_DOWN {
 				c.expectReady(coming, n, a.Service)
 			}
 		}

@@ -125,6 +125,3 @@ func (p Peers) SharedFaults(n *v1.Node) (services []string) {
 func lostItsResult(s *v1.Signal) bool {
 	return node.OfWorks(s) && s.GetPassed() && s.GetValue() == NoResult
 }
-
-// FailsClients reports whether the check of a service fails, and its agent does not keep the clients away.
-func FailsClients(r *v1.ServiceReport) bool { return node.CheckFailed(r) && !r.GetRefusesClients() }

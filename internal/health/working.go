@@ -47,3 +47,6 @@ func StartsSlowly(n *v1.Node, service string, now time.Time) bool {
 	neverReady := a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.WasReady(n, service)
 	return neverReady && now.Sub(a.GetChangeTime().AsTime()) >= slowStart
 }
+
+// AnswersSick reports whether a service answers, and only its check fails.
+func AnswersSick(r *v1.ServiceReport) bool { return node.CheckFailed(r) }
