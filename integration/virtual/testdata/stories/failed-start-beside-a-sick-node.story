@@ -6,7 +6,7 @@ host mail-3 region=a zone=z3
 host mail-4 region=a zone=z4
 1s lose-store mail-2 for=1m25s
 1s break-starts mail-3 mail-4 service=imap for=1m25s
-20s apply t2
+5s apply t2
 expect always host mail-3 imap never-worked from=27s until=85s
 expect always host mail-4 imap never-worked from=27s until=85s
 expect always host mail-2 imap refused from=10s until=85s
