@@ -21,10 +21,9 @@ func IsPart(s *v1.Signal) bool { return strings.HasPrefix(s.GetName(), PartPrefi
 // OfWorks reports whether an entry is the operator's check, or a part of a default check.
 func OfWorks(s *v1.Signal) bool { return s.GetName() == Works || IsPart(s) }
 
-// checkPatience is the minimum time before a service with a failed check counts as lost.
+// checkPatience is the minimum time before a failed check costs a slot, or fails a canary or a bake.
 // When a shared database fails, each agent notices it at its next check. After this time
-// all agents have noticed it, so safe mode begins before any service is moved. The API fixes
-// the same time for ServiceReport.check_failed_long.
+// all agents have noticed it. The API fixes the same time for ServiceReport.check_failed_long.
 const checkPatience = 60 * time.Second
 
 // patienceFor returns how long a failed check must last until its service counts as lost.
