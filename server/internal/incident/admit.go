@@ -18,7 +18,10 @@ func (t *Tracker) admit(now time.Time) {
 	again := t.withTheSameNodes(earlier)
 	// A silent member is the first sign of its lost host, so that incident begins with it.
 	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
-	due := slice.Filter(t.waiting, func(s *sighting) bool { return s.counts() || hostIsLost && isOfMembers(s.cause) })
+	due := slice.Filter(t.waiting, func(s *sighting) bool {
+		isFirstSign := hostIsLost && isOfMembers(s.cause)
+		return s.counts() || isFirstSign
+	})
 	hasGathered := func(s *sighting) bool { return len(earlier[s.key]) == 0 || now.Sub(s.first) >= gather }
 
 	// Returns come first, so that the faults that come with them find their incident.
@@ -111,7 +114,8 @@ func (t *Tracker) beganWith(s *sighting) *tracked {
 			return false
 		}
 		// A fault that flaps returns all the time, so a return takes no new cause on other nodes.
-		isRelated := s.node == "" || i.knows(s.fault) && len(i.GetNodes()) > 0 || slices.Contains(i.GetNodes(), s.node)
+		isKnownFromNodes := i.knows(s.fault) && len(i.GetNodes()) > 0
+		isRelated := s.node == "" || isKnownFromNodes || slices.Contains(i.GetNodes(), s.node)
 		return s.first.Sub(i.GetStartTime().AsTime()) < together || isRelated && s.first.Sub(i.returned) < together
 	})
 }

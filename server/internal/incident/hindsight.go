@@ -15,9 +15,9 @@ import (
 )
 
 // Status says what Roster knows at one moment. This file corrects that by what Roster learns later: when a
-// fault began, and whether a doubt was a failure.
+// fault began, and whether clients failed while the effect was unknown.
 
-// longestDoubt is how long a doubt may have lasted that a later failure explains.
+// longestDoubt limits the time of unknown effect that a later failure can explain.
 const longestDoubt = 2 * time.Minute
 
 // onset is what was known when a fault was first seen.
