@@ -123,7 +123,7 @@ func (i *tracked) noteRecovery(now time.Time) {
 	}
 }
 
-// resume ends a recovery, if there is one. Stand-ins and holds that outlasted the fault do not hide it.
+// resume ends a recovery, if there is one. Stand-ins that outlasted the fault do not hide it.
 func (i *tracked) resume(now time.Time) {
 	if !i.recovered.IsZero() {
 		takeBack(i.Incident, i.recovered)
@@ -233,6 +233,8 @@ const (
 	promptEvents = 8
 	// longestPause is the longest time for which a change of an incident is not written.
 	longestPause = 10 * time.Minute
+	// quietAfter is how long after the end of a fault its last event may still say that it lasts.
+	quietAfter = 15 * time.Second
 )
 
 // Due returns the commands that bring the events up to date. Events before keptSince are deleted.
@@ -254,6 +256,12 @@ func (i *tracked) hasWorsened() bool {
 	return explain.Harm(i.GetEffect()) > explain.Harm(i.event.GetIncident().GetEffect())
 }
 
+// hasBeenQuiet reports whether the last period ended at least quietAfter ago.
+func (i *tracked) hasBeenQuiet(now time.Time) bool {
+	end := lastPeriod(i.Incident).GetEndTime()
+	return end != nil && now.Sub(end.AsTime()) >= quietAfter
+}
+
 // isDue reports whether an incident needs an event. Its beginning, its end and a worse effect never wait.
 func (i *tracked) isDue(now, keptSince time.Time) bool {
 	written, at := i.event.GetIncident(), i.event.GetTime().AsTime()
@@ -264,7 +272,7 @@ func (i *tracked) isDue(now, keptSince time.Time) bool {
 		return true
 	case proto.Equal(written, i.Incident):
 		return false
-	case written.GetVersion() < promptEvents:
+	case written.GetVersion() < promptEvents, isActive(written) && i.hasBeenQuiet(now):
 		return true
 	}
 	return now.Sub(at) >= doubled(5*time.Second, int(written.GetVersion())-promptEvents, longestPause)
