@@ -73,7 +73,6 @@ type member struct {
 	failure *timestamppb.Timestamp
 	drained bool
 	refused []*v1.RefusedService
-	shared  []string
 	// refuse, if set, is the answer to a Hello.
 	refuse error
 	// silent stops acknowledgements. leaderless means that the member knows no
@@ -147,7 +146,6 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 		m.mu.Lock()
 		m.heartbeats = append(m.heartbeats, r.GetHeartbeat())
 		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused, FailureTime: m.failure, Drained: m.drained}
-		ack.SharedFaults = m.shared
 		if len(m.revoked) > 0 {
 			ack.Members, ack.RevokedMembers = m.members, m.revoked
 		}

@@ -18,7 +18,6 @@ import (
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/health/report"
 	"roster/agent/probe"
-	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -147,17 +146,18 @@ func TestSessionsEndOnlyWhileANewCheckFails(t *testing.T) {
 		if h.becomes("imap", isReadyNow); left() != 300 {
 			t.Fatalf("%d sessions are left without a new check", left())
 		}
-		// The store returns while sessions end. The check has flapped, so the service stays sick.
+		// The store returns while sessions end.
 		sicken()
 		h.refuse(true)
 		h.waitFor("sessions end", func() bool { return left() < 250 })
 		h.checks("imap", nil)
 		before := left()
-		h.stays("imap", 5*time.Second, sickRefusing)
-		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == health.WarnFlaps }) {
+		h.becomes("imap", isReadyNow)
+		if advance(5 * time.Second); left() != before {
 			t.Fatalf("%d of %d sessions are left; %v", left(), before, h.report("imap"))
 		}
-		h.checks("imap", check.ErrUnhealthy)
+		sicken()
+		h.refuse(true)
 		if advance(check.DefaultInterval + decide.EndWithin); left() != 0 {
 			t.Fatalf("%d sessions are left", left())
 		}

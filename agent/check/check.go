@@ -98,7 +98,7 @@ const (
 	Works
 	// Fails means that the check has passed before, and that the last two
 	// checks failed, or that the last one did not end in time. It outlives a
-	// restart of the agent. A watched path that hangs causes it too. See also State.Held.
+	// restart of the agent. A watched path that hangs causes it too.
 	Fails
 	// Misconfigured means that the check has never passed since its config
 	// changed, or that the daemon refuses the login. The daemon itself may be
@@ -114,16 +114,20 @@ func (s Status) String() string {
 type State struct {
 	Status Status
 	// Err is the error of the last check. It is nil if the check passed, or if
-	// none has ended. If Held is true, it says why and until when.
+	// none has ended.
 	Err error
 	// Began is when the check began that gave this state. It is zero if no check has given a
 	// result since New.
 	Began time.Time
-	// Held is true if the check no longer fails, but the status stays Fails because it flaps.
+	// Held is always false.
+	//
+	// Deprecated: a check that passes again has the status Works at once.
 	Held bool
 	// Flaps counts how often the check failed again soon after a failure had ended.
 	Flaps int
-	// Until is the end of the hold. It is zero unless Held is true.
+	// Until is always zero.
+	//
+	// Deprecated: see Held.
 	Until time.Time
 	// SlowerThan is not zero if the status is Works, but several recent checks took longer than this.
 	SlowerThan time.Duration
@@ -136,8 +140,8 @@ type Check struct {
 
 	// waitsSince is when the first check since the last result began, or nil.
 	waitsSince atomic.Pointer[time.Time]
-	// endsHold and endsRefusal are true from a call of EndHold or Retry until Run has followed it.
-	endsHold, endsRefusal atomic.Bool
+	// endsRefusal is true from a call of Retry until Run has followed it.
+	endsRefusal atomic.Bool
 
 	mu    sync.Mutex
 	state State
@@ -213,10 +217,9 @@ func (c *Check) Changed() <-chan struct{} { return c.changed }
 // Hurry ends the pause before the next check.
 func (c *Check) Hurry() { signal(c.hurry) }
 
-// Retry ends every wait of the check: its pause, a hold, and the wait after a refused login.
+// Retry ends every wait of the check: its pause, and the wait after a refused login.
 func (c *Check) Retry() {
 	c.endsRefusal.Store(true)
-	c.EndHold()
 	c.Hurry()
 }
 
@@ -324,21 +327,15 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 		c.passed = true
 	}
 	c.history = c.history.after(state.Status, state.Err, now)
-	if c.endsHold.Swap(false) {
-		c.history.Flaps, c.history.Ended = 0, time.Time{}
-	}
 	if err := c.save(); err != nil {
 		state.Err = errors.Join(state.Err, err)
 	}
-	state = c.history.applyTo(state, now)
+	state.Flaps = c.history.Flaps
 	state.SlowerThan = c.slowerThan(state.Status, now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state = state
 	signal(c.changed)
-	if state.Held {
-		return min(c.cfg.Interval, state.Until.Sub(now))
-	}
 	return c.cfg.Interval
 }
 

@@ -30,7 +30,7 @@ func (c *Check) loadFailures() {
 	if was.Cause != "" {
 		c.state = State{Status: Fails, Err: was.err()}
 	}
-	c.state = was.applyTo(c.state, now)
+	c.state.Flaps = was.Flaps
 }
 
 // save stores that the check has passed, and its failures, where the files are behind.

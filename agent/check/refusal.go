@@ -108,3 +108,6 @@ func EndWait(record string) error {
 	}
 	return nil
 }
+
+// clock formats a time for an error.
+func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

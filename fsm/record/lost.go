@@ -19,7 +19,8 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within node.StartDeadline,
-// or stopped being ready down_after ago. A failed check has down_after too. A service that ended together with its agent is lost at once.
+// or stopped being ready down_after ago. It is lost at once if it has ended together with its agent, or
+// if its check flaps.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || node.HasDrain(n) {
 		return true
@@ -46,6 +47,9 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 	r := node.Report(n, a.GetService())
 	if !failed || !health.AnswersSick(r) {
 		return since, limit, failed
+	}
+	if health.Flaps(r) {
+		return since, 0, true // each of its failures may be shorter than down_after
 	}
 	began := since
 	if answered := r.GetChangeTime().AsTime(); a.GetUnreadyTime() == nil && answered.After(since) && !answered.After(now) {

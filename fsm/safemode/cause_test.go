@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -43,14 +42,4 @@ func TestManySilentHostsStayTheCauseWhileSomeReturn(t *testing.T) {
 		}
 	}
 	mustEnd(t, during(mode, withSilent(failing(0), "node-5")), "")
-}
-
-func TestAHeldNodeDoesNotCount(t *testing.T) {
-	nodes := failing(4)
-	mode := Decide(withSilent(nodes)).GetSafeMode()
-	for _, n := range nodes[:4] {
-		n.Reports[0].Notices = []*v1.Notice{{Code: health.WarnFlaps}}
-	}
-	mustBegin(t, withSilent(nodes), false)
-	mustEnd(t, during(mode, withSilent(nodes)), reasons.AllNodesHeard)
 }

@@ -1,14 +1,12 @@
 package users
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
-	"roster/internal/health"
 )
 
 // renameTable breaks or repairs the user database of all hosts.
@@ -28,7 +26,7 @@ func (s *fixture) repairDatabase() {
 	s.await("safe mode ends", func(st status) bool { return st.SafeMode == nil })
 }
 
-func TestSharedFaultsLeaveNoHoldAndBarNoFence(t *testing.T) {
+func TestSharedFaultsBarNoFence(t *testing.T) {
 	require.Slow(t)
 	require.Systemd(t)
 	s := newFixture(t, smallDemand)
@@ -53,9 +51,6 @@ func TestSharedFaultsLeaveNoHoldAndBarNoFence(t *testing.T) {
 			t.Logf("status was OK %v after the repair", since(repaired))
 		}
 	})
-	if events := s.CLI("event", "list", "--limit", "1000", "-o", "json").OK(t).Stdout; strings.Contains(events, health.WarnFlaps) {
-		t.Errorf("a check was held:\n%s", s.CLI("event", "list", "--limit", "1000"))
-	}
 	s.everyUserWorks(s.nodes...)
 
 	cutPower := func(h *host) (users []string, cut time.Time) {

@@ -66,7 +66,6 @@ type mailDaemon struct {
 	checkFailedAt             time.Time
 	// unchecked names what has started since the last check ended.
 	unchecked string
-	flaps     flapping
 	// lacked has the records that were missing at the last query of its agent.
 	lacked map[fault]bool
 
@@ -144,7 +143,6 @@ func (d *mailDaemon) state() judge.State {
 func (d *mailDaemon) assign(want judge.Want) {
 	if want == judge.Serving && d.wants != want {
 		d.assigned = time.Now()
-		d.h.holdsMayEnd()
 	}
 	d.wants, d.worked = want, d.worked && want != judge.Nothing || d.greets()
 }
@@ -157,10 +155,10 @@ const (
 )
 
 // refresh notes whether the service has begun or ceased to answer. how is the kind of fact for the
-// second case. No move may rely on a service whose check has begun to fail or flaps, even if it works.
+// second case. No move may rely on a service whose check has begun to fail, even if it works.
 func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
-	doubted := d.passed && d.checkFails() || d.flaps.holds()
+	doubted := d.passed && d.checkFails()
 	answers := d.greets() && !d.unfit() && !d.lacksStore() && !doubted
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
 	hidden := d.hidesAFault()
@@ -189,7 +187,7 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 
 // hidesAFault reports whether a hang has just ended, and no check has told the agent of a fault that began meanwhile.
 func (d *mailDaemon) hidesAFault() bool {
-	return d.failed && d.greets() && !d.greeted && d.unchecked == "" && !d.checkFailed && !d.flaps.holds()
+	return d.failed && d.greets() && !d.greeted && d.unchecked == "" && !d.checkFailed
 }
 
 // unnoticed returns how long the agent may take to notice that the service does not work.
@@ -308,7 +306,7 @@ func (d *mailDaemon) check(ctx context.Context) error {
 		d.h.disturb(0) // it came back with a hung store, and only this check shows that it is sick
 	}
 	for _, s := range d.siblings() {
-		s.checked(ctx.Err() != nil)
+		s.checked()
 	}
 	if d.checkFailed {
 		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
@@ -316,11 +314,10 @@ func (d *mailDaemon) check(ctx context.Context) error {
 	return nil
 }
 
-// checked notes the end of a check. late is true if it has reached its time limit.
-func (d *mailDaemon) checked(late bool) {
+// checked notes the end of a check.
+func (d *mailDaemon) checked() {
 	d.unchecked, d.checkFailed = "", d.checkFails()
 	if d.passed {
-		d.noteFlaps(late)
 		d.refresh(judge.Fails)
 	}
 	if d.checkFailed {

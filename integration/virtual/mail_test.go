@@ -127,7 +127,7 @@ func (h *host) wipe(forced bool) {
 			}
 		}
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
-		d.flaps, d.grouping, d.watchdog = flapping{}, 0, watchdog{}
+		d.grouping, d.watchdog = 0, watchdog{}
 		clear(d.lacked)
 		d.assign(judge.Nothing)
 	}

@@ -139,16 +139,15 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 }
 
 func (d *mailDaemon) observe(pool string) judge.Instance {
-	flaps := d.flaps.mayHold()
 	i := judge.Instance{
 		State: d.state(), Store: d.store(), Wants: d.wants, Pool: pool, Standby: d.standby,
-		Told: d.told || d.checkFailed || flaps, WasTold: time.Since(d.checkFailedAt) <= tick, Flaps: d.flaps.holds(), MayBeHeld: flaps,
-		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || flaps) && !d.lacksStore(),
+		Told: d.told || d.checkFailed, WasTold: time.Since(d.checkFailedAt) <= tick,
+		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: d.checkFails() && !d.lacksStore(),
 		Hangs: d.suffers(hung), StoreHangs: d.store() != "" && d.h.has(storeHung),
 		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		Unguarded: d.greets() && d.unfit(),
 	}
-	i.Fit, i.CheckLies = d.fit(), d.checkFails() && !d.lacksStore()
+	i.Fit = d.fit()
 	i.StartTakes, i.StartsMute = d.startTakes(), d.mute || d.suffers(mute) && !d.running
 	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()
 	if d.wants != judge.Serving || d.answers {
@@ -161,7 +160,7 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 	if d.running && d.answered.Before(d.started) && d.started.After(i.Starts) {
 		i.Starts = d.started
 	}
-	if (d.checkFailed || d.flaps.holds()) && d.listens() {
+	if d.checkFailed && d.listens() {
 		i.CheckFails = d.failedAt.Add(max(d.noticeWithin, d.unnoticed()))
 	}
 	return i

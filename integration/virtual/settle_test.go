@@ -33,7 +33,7 @@ func (w *world) settle(zero time.Time) {
 	if w.story.Cluster.Patient {
 		limit = settlesAloneWithin
 	}
-	if limit += w.longestHold(); w.story.Cluster.Users != "" {
+	if w.story.Cluster.Users != "" {
 		limit += usersReturnWithin
 	}
 	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
@@ -109,7 +109,6 @@ func (w *world) followNode(h *host, row *v1.NodeStatus, mayUndrain bool) {
 	}
 	if len(n.GetBackoffs()) > 0 && !w.story.Cluster.Patient && time.Since(h.retried) >= retriesEvery {
 		h.retried = time.Now()
-		w.locked(h.holdsMayEnd)
 		give(w, patience, w.nodes().RetryNode, &v1.RetryNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
 	}
 }

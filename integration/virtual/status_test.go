@@ -132,7 +132,11 @@ var harms = map[string]judge.Harm{
 }
 
 func effectOf(r *v1.Reason) judge.Effect {
-	return judge.Effect{Harm: harms[r.GetCode()], Services: explain.Services(r), Text: reasons.Text(r)}
+	harm := harms[r.GetCode()]
+	if r.GetArgs()["maybe"] != "" {
+		harm = judge.CannotTell
+	}
+	return judge.Effect{Harm: harm, Services: explain.Services(r), Text: reasons.Text(r)}
 }
 
 func startsOf(p *v1.Plan) (starts []judge.Start) {

@@ -109,12 +109,11 @@ func (p Peers) FailedChecks(n *v1.Node) (count uint32, last *timestamppb.Timesta
 
 // SharedFaults returns the services of a node whose checks have stopped passing on most peers, as in an
 // outage of their store. If that store is silent, they have no result at first, and fail at different times.
-// It also returns those that are only held, and are needed. The agent ends a hold in both cases.
 func (p Peers) SharedFaults(n *v1.Node) (services []string) {
 	for _, a := range n.GetAssignments() {
 		t := p.of(n, a.GetService())
 		affected, passing := t.failedChecks+t.unclear, t.ready-t.unclear
-		if affected > max(passing, 1) || p.needsHeld(n, a.GetService()) {
+		if affected > max(passing, 1) {
 			services = append(services, a.GetService())
 		}
 	}

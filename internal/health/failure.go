@@ -12,15 +12,14 @@ import (
 // This file has the rules for failed checks that may have one cause on many nodes, such as a lost store.
 
 // ChecksFailSince reports whether a service that should serve on a live node answers, and is sick.
-// [Complete] marks that for every signal. A service that is only held does not fail. since is when the last
-// of these services began to fail.
+// [Complete] marks that for every signal. since is when the last of these services began to fail.
 func ChecksFailSince(n *v1.Node) (since time.Time, fails bool) {
 	if !node.Live(n) {
 		return time.Time{}, false
 	}
 	for _, a := range n.GetAssignments() {
 		r := node.Report(n, a.GetService())
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !node.CheckFailed(r) || OnlyHeld(r) {
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !node.CheckFailed(r) {
 			continue
 		}
 		if at := node.CheckFailedAt(a); !fails || at.After(since) {

@@ -82,15 +82,6 @@ func (u UserServer) Fails() bool {
 	return slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return Of(u.node, a.GetService()).Sick })
 }
 
-// FailsLogins is like Fails, but false if its services are only held.
-func (u UserServer) FailsLogins() bool {
-	notHeld := slice.Filter(u.Assignments, func(a *v1.Assignment) bool { return !OnlyHeld(u.report(a)) })
-	if len(notHeld) == len(u.Assignments) {
-		return u.Fails()
-	}
-	return slices.ContainsFunc(notHeld, u.relapsed)
-}
-
 // relapsed reports whether a service was ready, and is not now. The failed start of one more service
 // harms no user.
 func (u UserServer) relapsed(a *v1.Assignment) bool {

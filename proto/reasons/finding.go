@@ -39,7 +39,7 @@ var findingTexts = map[string]string{
 	EffectTaskWaits:  `the work of {{list .services}} waits`,
 	EffectNotStarted: `none yet; the first start of {{list .services}} has not ended`,
 
-	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .held}}passes again, but has failed often{{else if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
+	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,

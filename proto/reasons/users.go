@@ -41,7 +41,7 @@ const (
 var userTexts = map[string]string{
 	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user; ` +
 		"fix: give its pool `users: by-name`, or, if your own proxy prevents that, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
-	UsersOffline: userShare + ` are offline`,
+	UsersOffline: userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
 	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
 	UsersArrive:  `other nodes are taking these users over`,
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +

@@ -9,44 +9,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// This file says what clients find. That differs from "ready", which also has Roster's own caution.
+// This file says whether a service has clients, and a node for them.
 
-// worksWhileHeld reports whether a service is not ready only because its check has failed often, and does its
-// work all the same.
-func (t *sources) worksWhileHeld(n *v1.Node, service string) bool {
-	isUsed := node.Claim(n, service).GetTask() || t.f.traffic.GetsClients(n, service)
-	return node.Live(n) && health.OnlyHeld(node.Report(n, service)) && isUsed
-}
+func (t *sources) ready(service string) uint32 { return t.s.GetServices()[service].GetReady() }
 
-// workers returns the nodes that work for the clients of a service.
-func (t *sources) workers(service string) []string {
-	if _, known := t.f.workers[service]; !known {
-		ids := slices.Clone(t.s.GetServices()[service].GetNodes())
-		t.f.workers[service] = append(ids, t.heldWorkers(service)...)
-	}
-	return t.f.workers[service]
-}
-
-func (t *sources) heldWorkers(service string) (ids []string) {
-	for _, x := range t.f.failing {
-		if x.service == service && t.worksWhileHeld(t.in.State.Node(x.node), service) {
-			ids = append(ids, x.node)
-		}
-	}
-	return ids
-}
-
-// working returns the number of workers. As in the table, a server that several nodes claim counts once.
-func (t *sources) working(service string) uint32 {
-	row := t.s.GetServices()[service]
-	held := len(t.workers(service)) - len(row.GetNodes())
-	return row.GetReady() + uint32(held)
-}
-
-// hasNode reports whether a worker may reach some mailboxes. Those of a local disk are empty here.
+// hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.
 func (t *sources) hasNode(g health.Group) bool {
 	if _, known := t.f.served[g]; !known {
-		t.f.served[g] = slices.ContainsFunc(t.workers(g.Service), func(id string) bool {
+		t.f.served[g] = slices.ContainsFunc(t.s.GetServices()[g.Service].GetNodes(), func(id string) bool {
 			return g.Node != "" || g.MayBeOn(t.in.State.Node(id))
 		})
 	}

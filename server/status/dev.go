@@ -18,9 +18,6 @@ func (t *sources) devStep(l *loss) *v1.Reason {
 	if killed := slice.Filter(l.nodes(), isKilled); len(killed) > 0 {
 		return runDev("revive", killed)
 	}
-	if slices.ContainsFunc(l.failures, serviceFailure.isHeld) { // its store may be back already
-		return run(watchStatus)
-	}
 	if slices.ContainsFunc(l.failures, serviceFailure.failsCheck) {
 		return runDev("fix", l.nodes())
 	}

@@ -43,7 +43,8 @@ func offlineShares(outages []*v1.Reason) (all []*v1.Reason) {
 	}
 	for _, store := range slices.SortedFunc(maps.Keys(byStore), placement.Compare) {
 		percent := min(sum(byStore[store], "percent"), 100)
-		all = append(all, reasons.New(reasons.UsersOffline, "store", store, "percent", reasons.Number(percent)))
+		isCertain := slices.ContainsFunc(byStore[store], func(r *v1.Reason) bool { return r.GetArgs()["maybe"] == "" })
+		all = append(all, reasons.New(reasons.UsersOffline, "store", store, "percent", reasons.Number(percent), "maybe", reasons.Flag(!isCertain)))
 	}
 	return all
 }
@@ -63,7 +64,7 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 			}
 			if effect == reasons.MailboxesAway {
 				local = append(local, id)
-			} else if effect == reasons.EffectUnserved && t.working(service) > 0 {
+			} else if effect == reasons.EffectUnserved && t.ready(service) > 0 {
 				stores = append(stores, node.Store(n, service))
 			}
 		}
@@ -92,15 +93,13 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 	switch {
 	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0:
 		return reasons.EffectUnknown
-	case t.worksWhileHeld(n, service):
-		return reasons.EffectNone
 	case record.HasMailboxes(n, service):
 		return reasons.MailboxesAway
 	case !t.hasNode(group):
 		return t.effectOfNoNode(group)
 	case up && !node.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
 		return reasons.EffectMayFail
-	case t.working(service) < row.GetFloorInForce():
+	case row.GetReady() < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
 	case row.GetReady() < row.GetSlots() && t.limitOf(node.Assignment(n, service).GetPool()) != nil:
 		return reasons.EffectMayBeSlow

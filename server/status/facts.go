@@ -41,9 +41,8 @@ type facts struct {
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
 	failing []serviceFailure
-	// served and workers cache the results of hasNode and workers.
-	served  map[health.Group]bool
-	workers map[string][]string
+	// served caches the results of hasNode.
+	served map[health.Group]bool
 	// waiting lists why the next step waits, except for reasons that have another source or are
 	// left to the operator. impossible explains why the placement failed.
 	waiting    []*v1.Reason

@@ -26,9 +26,6 @@ func (x serviceFailure) failsCheck() bool {
 	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(x.report).Sick
 }
 
-// isHeld reports whether the service is not ready only because its check has failed often.
-func (x serviceFailure) isHeld() bool { return health.OnlyHeld(x.report) }
-
 // hasFailed reports whether the service was tried and is sick. Otherwise its start has not ended.
 func (x serviceFailure) hasFailed() bool {
 	return x.report.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || x.failsCheck()
@@ -58,14 +55,14 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 // count as failing for the same cause.
 func (t *sources) failingDaemons() []*loss {
 	type key struct {
-		check, held         bool
+		check               bool
 		node, daemon, fault string
 	}
 	var groups [][]serviceFailure
 	groupOf := map[key]int{}
 	for _, x := range t.f.failing {
-		byDaemon := key{check: x.failsCheck(), held: x.isHeld(), node: x.node, daemon: t.daemonOf(x)}
-		byFault := key{check: x.failsCheck(), held: x.isHeld(), fault: t.faultOfService(x)}
+		byDaemon := key{check: x.failsCheck(), node: x.node, daemon: t.daemonOf(x)}
+		byFault := key{check: x.failsCheck(), fault: t.faultOfService(x)}
 		i, known := groupOf[byDaemon]
 		if !known {
 			i, known = groupOf[byFault]
@@ -89,7 +86,7 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 	message := diagnosis.Detail(first.report)
 	message.Cause = reasons.CheckMessage(message.Cause)
 	l.Cause = reasons.With(reasons.New(reasons.DaemonFails, "daemons", sortedList(slice.Map(failures, t.daemonOf)),
-		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()), "held", reasons.Flag(first.isHeld()),
+		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()),
 		"agent_gone", reasons.Flag(health.EndedWithAgent(first.report))), message.Quote())
 	l.Actions = t.nextAttempts(first)
 	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}

@@ -42,18 +42,18 @@ func (t *sources) floorOf(service string) *problem {
 	row := t.s.GetServices()[service]
 	p := &problem{Priority: late, Fix: problems.Fix{Command: run(watchStatus), Checks: true}}
 	switch ready := reasons.Number(row.GetReady()); {
-	case t.working(service) < row.GetFloorInForce():
+	case row.GetReady() < row.GetFloorInForce():
 		p.Severity = problems.FloorBroken
 		p.Cause = reasons.New(reasons.FloorBroken, "service", service, "ready", ready, "floor", reasons.Number(row.GetFloorInForce()))
 		reasons.With(p.Cause, t.f.floorShort[service])
-	case t.working(service) < row.GetFloor():
+	case row.GetReady() < row.GetFloor():
 		p.Severity = problems.Degraded
 		p.Cause = reasons.New(reasons.FloorNotReached, "service", service, "ready", ready, "floor", reasons.Number(row.GetFloor()))
 	default:
 		return nil
 	}
 	effect := reasons.EffectBelowFloor
-	if t.working(service) == 0 {
+	if t.ready(service) == 0 {
 		effect = t.effectOfNoNode(health.Group{Service: service})
 	}
 	p.Effects = present(reasons.New(effect, "services", service))
@@ -144,7 +144,7 @@ func (t *sources) abandonedStores(pool string) (all []*v1.Reason) {
 		g := health.GroupAt(left.GetNode(), left.GetService(), left.GetStore())
 		reaches := func(n *v1.Node) bool { return node.Claim(n, g.Service) != nil && g.MayBeOn(n) }
 		isOfPool := left.GetPool() == pool && slices.Contains(t.f.pools[pool], g.Service)
-		if isOfPool && t.working(g.Service) > 0 && !t.isTask(g.Service) && !slices.ContainsFunc(t.f.nodes, reaches) {
+		if isOfPool && t.ready(g.Service) > 0 && !t.isTask(g.Service) && !slices.ContainsFunc(t.f.nodes, reaches) {
 			all = append(all, reasons.New(reasons.EffectUnserved, "services", g.Service, "stores", g.Store))
 		}
 	}

@@ -91,7 +91,6 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		workInProgress: workInProgress(s.GetMaintenance(), nodes),
 		away:           map[string]bool{},
 		served:         map[health.Group]bool{},
-		workers:        map[string][]string{},
 	}
 	f.drainsAreHarmless = f.workInProgress && !belowFloorOfPlace(in, nodes)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {

@@ -130,6 +130,9 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	words := cmp.Or(effectWords[effect.GetCode()], reasons.Text(effect))
 	if effect.GetCode() == reasons.UsersOffline {
 		words = effect.GetArgs()["percent"] + " % offline"
+		if effect.GetArgs()["maybe"] != "" {
+			words = "maybe " + words
+		}
 	}
 	if isHarmless(effect) {
 		return words

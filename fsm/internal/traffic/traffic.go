@@ -84,7 +84,7 @@ func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
 	if !r.Schema.Since(schema.Fifth) || r.Peers.AnyReady(n, service) {
 		return false
 	}
-	if r.keepsClients(n, service) || health.OnlyHeld(node.Report(n, service)) {
+	if r.keepsClients(n, service) {
 		return false
 	}
 	return r.Peers.SickBeforeSilence(n, service)

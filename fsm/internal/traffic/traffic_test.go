@@ -287,12 +287,3 @@ func TestASickNodeThatStaysOpenHasTheLowestWeight(t *testing.T) {
 		}
 	}
 }
-
-func TestANodeThatIsOnlyHeldKeepsItsWeightWhileItStaysOpen(t *testing.T) {
-	nodes := nodesOf("sick sick ready")
-	nodes[0].Reports[0].Notices = []*v1.Notice{{Code: health.WarnFlaps}}
-	rule := New(Cluster{Nodes: nodes})
-	if held, sick := rule.Weight(nodes[0], "imap", 0), rule.Weight(nodes[1], "imap", 0); held != 100 || sick != 1 {
-		t.Errorf("the held node has the weight %d, and the sick one %d", held, sick)
-	}
-}

@@ -75,11 +75,10 @@ func (s *shares) lowered(weight uint64) uint64 {
 // Weight returns the share of new clients of a service on a node, in percent of that of the largest
 // node with the same service and store. load is the percent to which the node's sessions lower it,
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
-// A sick service that stays open beside a ready or silent one has the lowest weight. One that is only
-// held keeps its weight: in an overload, the first node to end its hold would get all clients.
+// A sick service that stays open beside a ready or silent one has the lowest weight.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 	s := r.shares[health.GroupOf(n, service)]
-	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && !health.OnlyHeld(node.Report(n, service))
+	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK
 	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)
 	switch {
 	case s == nil:

@@ -35,7 +35,7 @@ func (c Cluster) Findings() (f Findings) {
 		outages := t.outages()
 		for _, o := range outages {
 			f.Offline += o.groups.Len()
-			f.Outages = append(f.Outages, reasons.With(t.share(reasons.UsersOffline, o.groups), o.why))
+			f.Outages = append(f.Outages, t.describe(o))
 		}
 		f.Faults = slices.Concat(f.Faults, t.faults(outages), t.failedTests())
 		f.Notes = append(f.Notes, t.untestedFences()...)
@@ -72,6 +72,15 @@ func (t *table) share(code string, groups set) *v1.Reason {
 	return reasons.New(code, "store", t.GetStore(), "percent", reasons.Number(usergroup.Percent(groups.Len())))
 }
 
+func (t *table) describe(o outage) *v1.Reason {
+	offline := t.share(reasons.UsersOffline, o.groups)
+	// The Dovecot of such a host answers. Its agent may have finished a move, and not have reported that.
+	if o.why.GetCode() == reasons.UserHostSilent {
+		offline.Args["maybe"] = reasons.Flag(true)
+	}
+	return reasons.With(offline, o.why)
+}
+
 func (t *table) staysOn() *v1.Reason {
 	return reasons.New(reasons.UsersStayOn, "store", t.GetStore(), "grouping", strings.ReplaceAll(enum.Word(t.GetGrouping()), "_", "-"))
 }
@@ -81,12 +90,15 @@ func (t *table) staysOn() *v1.Reason {
 func (t *table) faults(outages []outage) (all []*v1.Reason) {
 	for _, h := range t.hosts {
 		fault := t.fault(h, max(t.GetGrouping(), t.wanted()))
+		isHeard := !h.GetSilent()
+		servesWhileDown := h.GetSilent() && !node.Live(h.node) && !t.works(h).Empty()
+		hasOutage := h.fails() || t.cutOff(h) && !h.owned.Empty()
 		switch {
-		case !h.GetSilent() && fault != nil:
+		case isHeard && fault != nil:
 			all = append(all, t.withRisk(fault, h.node))
-		case h.GetSilent() && !node.Live(h.node) && !t.works(h).Empty():
+		case servesWhileDown:
 			all = append(all, t.unheard(h))
-		case !h.GetSilent() && !h.failsLogins() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
+		case isHeard && !hasOutage:
 			all = append(all, t.brokenLinks(h)...)
 		}
 	}

@@ -64,7 +64,7 @@ func (t *table) holds(h *host) *v1.Reason {
 func (t *table) givesUp(h *host, leaves bool) bool {
 	server := h.server()
 	switch {
-	case !server.FailsLogins():
+	case !server.Fails():
 		return t.cutOff(h)
 	case !server.Confirmed(t.clients().Peers):
 		return false
@@ -89,8 +89,6 @@ func (h *host) server() health.UserServer { return health.UserServerOf(h.node) }
 func (h *host) assignments() []*v1.Assignment { return h.server().Assignments }
 
 func (h *host) fails() bool { return h.server().Fails() }
-
-func (h *host) failsLogins() bool { return h.server().FailsLogins() }
 
 func (h *host) standsInWithoutUsers() bool {
 	return h.routed.Empty() && slices.ContainsFunc(h.assignments(), (*v1.Assignment).GetStandIn)

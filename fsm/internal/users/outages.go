@@ -49,7 +49,7 @@ func (t *table) outages() (all []outage) {
 	}
 	for _, h := range t.hosts {
 		closing := h.open.Without(h.owned)
-		stuck := h.failsLogins() || !closing.And(usergroup.From(t.GetMoving())).Empty()
+		stuck := h.fails() || !closing.And(usergroup.From(t.GetMoving())).Empty()
 		add(closing, reasons.New(reasons.UsersStillOpen, "node", h.GetNode(), "stuck", reasons.Flag(stuck && !t.hasJustFailed(h))))
 	}
 	add(left, reasons.New(reasons.UsersArrive))
@@ -79,7 +79,7 @@ func (t *table) failure(h *host) (set, *v1.Reason) {
 	case h.GetSilent() && node.Live(h.node) && !t.works(h).Empty(): // its agent may only restart, and the logins of a move wait
 	case h.GetSilent():
 		return h.open, t.silence(h)
-	case h.failsLogins():
+	case h.fails():
 		return h.owned, reasons.With(reasons.New(reasons.UserHostFails, "node", h.GetNode()), t.holds(h))
 	case t.cutOff(h):
 		return h.owned, t.brokenLinks(h)[0]
@@ -89,7 +89,7 @@ func (t *table) failure(h *host) (set, *v1.Reason) {
 
 // works returns the groups whose users can log in at a host.
 func (t *table) works(h *host) set {
-	works := !h.failsLogins() && !t.cutOff(h)
+	works := !h.fails() && !t.cutOff(h)
 	if h.GetSilent() {
 		answers, tested := t.answers(h)
 		works = !h.GetWasLost() && (answers || !tested && node.Live(h.node))

@@ -138,7 +138,7 @@ func TestTheRestartOfAnAgentInAMoveIsNoOutageUntilItsNodeIsDown(t *testing.T) {
 	s.step()
 	wantReasons(t, s.Findings().Outages)
 	s.lose(0)
-	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=6 store=nfs (USER_HOST_SILENT nodes=n0")
+	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE maybe=true percent=6 store=nfs (USER_HOST_SILENT nodes=n0")
 }
 
 func TestAStoppedDovecotCausesNoOutageWhileTheGroupsEnd(t *testing.T) {
@@ -353,7 +353,7 @@ func TestWhatStatusSaysAboutOneOddNode(t *testing.T) {
 		{func(s *site) { cut(s, 1) }, []string{"PEER_UNREACHED address=n0 nodes=n1"}},
 		{func(s *site) { cut(s, 1, 2, 3); s.SafeMode = &v1.SafeMode{} }, []string{offline + reasons.PeerUnreached}},
 		{func(s *site) { s.report(1).Guard.Untrusted = []string{"n0"} }, []string{reasons.PeerUntrusted}},
-		{func(s *site) { s.lose(0); s.answers, s.report(1).Answers["n0"] = true, true }, []string{offline + reasons.UserHostSilent}}, // it may have booted
+		{func(s *site) { s.lose(0); s.answers, s.report(1).Answers["n0"] = true, true }, []string{"USERS_OFFLINE maybe=true percent=25 store=nfs (USER_HOST_SILENT"}}, // it may have booted
 		{func(s *site) {
 			s.Nodes = append(s.Nodes, &v1.Node{Id: "old", Claims: s.Nodes[0].GetClaims(), Reports: s.Nodes[0].GetReports()})
 		}, []string{"NO_USER_GUARD nodes=old"}},

@@ -19,7 +19,6 @@ func (c *checker) clients() {
 	for _, a := range c.look.Attempts {
 		c.avoidable(a)
 		c.planned(a)
-		c.flapping(a)
 		c.weights(a)
 		c.ownStore(a)
 		c.staysOpen(a)
@@ -55,20 +54,6 @@ func (c *checker) ownStore(a Attempt) {
 	for _, node := range a.Targets {
 		if !c.look.Hosts[node].serves(a.Client) && !c.excused(ground{Notice, c.since(strange{a.Client, node})}, c.members(), c.givenUp(a.Client)) {
 			c.breaks(RuleClients, "other-store", "%s gets %s", a.Client, c.look.Describe(a))
-		}
-	}
-}
-
-// flapping judges the answers of agents whose check flaps. Such a node will soon fail its clients again.
-func (c *checker) flapping(a Attempt) {
-	type early clientOn
-	for _, node := range a.Targets {
-		if a.Path != Agent || !c.look.offers(a.Client, node) || !c.look.Hosts[node].Services[a.Service].Flaps {
-			continue
-		}
-		key, peers := early{a.Client, node}, c.look.count(a.Client)
-		if 2*peers.ready >= peers.all && !c.excused(ground{Notice, c.since(key)}, c.unheard(node)) {
-			c.breaks(RuleClients, "flapping-node", "%s: the check of %s flaps, and it gets clients before its wait has ended", a.Client, node)
 		}
 	}
 }

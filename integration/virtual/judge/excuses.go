@@ -60,7 +60,6 @@ const (
 
 	MuteStart  Excuse = "mute-start"
 	MayRecover Excuse = "may-recover"
-	Flaps      Excuse = "flaps"
 	Shortage   Excuse = "shortage"
 )
 
@@ -125,7 +124,6 @@ var Excuses = map[Excuse]struct {
 	// A broken floor waits. Status must not be fine meanwhile, and none of these excuses a client that fails.
 	MuteStart:  {65 * time.Second, "from a start that does not answer, and may only be slow"},
 	MayRecover: {65 * time.Second, "from a failed check, which may pass again before a repair is worth its moves"},
-	Flaps:      {arrives, "while the check of the idle node has failed again and again"},
 	Shortage:   {0, "while status names the lack of nodes for that pool or service"},
 }
 

@@ -102,7 +102,7 @@ func (c *checker) committed(sets []Fact) {
 	}
 }
 
-// noteDrains notes the services that a set takes from a node that works. If its check has flapped,
+// noteDrains notes the services that a set takes from a node that works. If its check is wrong,
 // that node counts for no floor, but may have clients.
 func (c *checker) noteDrains(set Fact) {
 	for service, was := range c.wants[set.Node] {
@@ -121,7 +121,7 @@ func (c *checker) noteDrains(set Fact) {
 	}
 }
 
-// doubted reports whether an instance works although its check fails or flaps.
+// doubted reports whether an instance works although its check fails.
 func (c *checker) doubted(i Start) bool {
 	s, seen := c.instance(i.Node, i.Service), c.look.Hosts[i.Node].Services[i.Service]
 	return !s.answers && !s.stopping && seen.State == Works && seen.WrongCheck

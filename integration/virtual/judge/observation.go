@@ -136,8 +136,6 @@ type Instance struct {
 	// StartTakes is how long its daemon needs to start. StartsMute is true if a new one never answers.
 	StartTakes time.Duration
 	StartsMute bool
-	// CheckLies is true while each of its checks fails, although its users can work.
-	CheckLies bool
 	// Wants and Pool are from its newest set.
 	Wants Want
 	Pool  string
@@ -153,9 +151,6 @@ type Instance struct {
 	Hangs, StoreHangs bool
 	// Unguarded is true for a Dovecot that greets, but must get no clients without its guard or its files.
 	Unguarded bool
-	// Flaps is true while it must stay sick because its check has failed again and again.
-	// MayBeHeld is also true if a shared fault or an order may have ended that wait.
-	Flaps, MayBeHeld bool
 	// Standby is true for a task that could work, and is switched off.
 	Standby bool
 	// Expired is true if clients that check its certificate fail. State is what the others find.

@@ -95,7 +95,7 @@ func (c *checker) neededRemedies(h harmed) int {
 		peer := c.look.Hosts[node]
 		i := peer.Services[h.Service]
 		isUp := c.holdsNow(ground{Silence, c.heardAt[node]})
-		fails := i.State == Sick || i.State == Refused && !i.Fit || i.CheckLies && (i.State == Works || i.State == Refused)
+		fails := i.State == Sick || i.State == Refused && !i.Fit || i.WrongCheck && (i.State == Works || i.State == Refused)
 		if isUp && fails && i.Wants == Serving && peer.placed(h.Service) {
 			failing++
 		}
@@ -167,7 +167,7 @@ func (c *checker) keepsFrom(a Attempt, h harmed, r remedy) Excuse {
 	grounds := []ground{
 		c.given(OperatorHolds, host.Drain == ByOperator || host.Granted || !host.placed(h.Service)),
 		c.given(Unheard, !host.Heard && !c.isWorthTrying(a, r)),
-		c.given(WrongCheck, i.CheckLies && (c.onlySeemsToFail(h) || h.kind == overloaded || h.kind == failedLogin)),
+		c.given(WrongCheck, i.WrongCheck && (c.onlySeemsToFail(h) || h.kind == overloaded || h.kind == failedLogin)),
 		c.given(WrongCheck, i.Expired),
 		c.given(UnknownLoad, h.kind == overloaded && (isTarget || r.needsStart && !c.look.lacksWorkers(h.Client))),
 	}

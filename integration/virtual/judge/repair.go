@@ -89,7 +89,6 @@ func (c *checker) keptFrom(node string, part Part) []ground {
 		c.mayBeFrozen(Start{node, part.Service}),
 		{Notice, c.since(key)},
 		c.while(OpenMailbox, key, spare && i.AwaitsUsers),
-		c.while(Flaps, key, i.MayBeHeld),
 		c.while(SafeModeMax, key, c.holdsNow(c.withinSafeModeMax()) && !spare),
 		c.wrongClock.only(c.restored),
 	}

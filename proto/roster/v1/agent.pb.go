@@ -9,13 +9,14 @@
 package rosterv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -874,8 +875,7 @@ type HeartbeatAck struct {
 	RepairRefusal string `protobuf:"bytes,84,opt,name=repair_refusal,json=repairRefusal,proto3" json:"repair_refusal,omitempty"`
 	// The node's services whose checks fail or give no result on most nodes of its
 	// store, and on at least two. Nodes recover from that at different times,
-	// so for the next minute the agent ends none of their sessions, and holds none
-	// of their checks. A held service is listed too if its lost peers need it.
+	// so for the next minute the agent ends none of their sessions.
 	SharedFaults []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
 	// The node's services that are ready on no node of its store. The agent
 	// repeats a failed start of them without a growing backoff.

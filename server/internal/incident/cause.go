@@ -44,7 +44,7 @@ func signatureOf(cause *v1.Reason, nodes Nodes) string {
 // isFailedCheck reports whether the message of a cause says what has failed. That of a daemon that does not
 // answer only says how far its next start is.
 func isFailedCheck(cause *v1.Reason) bool {
-	return explain.Is(cause, reasons.DaemonFails) && cause.GetArgs()["check"] != "" && !isHold(cause)
+	return explain.Is(cause, reasons.DaemonFails) && cause.GetArgs()["check"] != ""
 }
 
 // addCause records a cause, unless a known one explains it.

@@ -64,15 +64,10 @@ func isSilence(cause *v1.Reason) bool {
 // lacksAgent reports whether a daemon has ended together with its agent. Its node is about to be down.
 func lacksAgent(cause *v1.Reason) bool { return cause.GetArgs()["agent_gone"] != "" }
 
-// isHold reports whether a check passes again, and its agent still keeps the service from being ready.
-func isHold(cause *v1.Reason) bool {
-	return explain.Is(cause, reasons.DaemonFails) && cause.GetArgs()["held"] != ""
-}
-
 // weight is greater for a cause that explains more.
 func weight(cause *v1.Reason) int {
 	switch {
-	case explain.Is(cause, consequences...), isHold(cause):
+	case explain.Is(cause, consequences...):
 		return 0
 	case explain.Is(cause, symptoms...), lacksAgent(cause):
 		return 1
@@ -160,7 +155,7 @@ func startsFirst(s *v1.Status) bool {
 
 func isDrained(row *v1.NodeStatus) bool { return row.GetDrained() || row.GetBeingDrained() }
 
-// flapsOf returns the warnings of agents that keep a service closed because its check flaps.
+// flapsOf returns the warnings of agents whose check flaps.
 func flapsOf(s *v1.Status, nodes []string) (all []*v1.Reason) {
 	for _, cause := range slice.Map(s.GetProblems(), (*v1.Problem).GetCause) {
 		if explain.Flaps(cause) && slices.Contains(nodes, cause.GetArgs()["node"]) {

@@ -68,8 +68,7 @@ func (t *Tracker) onsetOf(f fault, now time.Time) onset {
 	if isSilence(f.cause) && o.record.GetState() != v1.NodeState_NODE_STATE_UP {
 		signs, o.wentMute = append(signs, t.lastHeard[f.node].at), t.lastHeard[f.node].wentMute
 	}
-	// During a hold, a service is not ready although it works.
-	if explain.Is(f.cause, reasons.DaemonFails, reasons.UserHostFails) && !t.held[f.key] {
+	if explain.Is(f.cause, reasons.DaemonFails, reasons.UserHostFails) {
 		for _, a := range o.record.GetAssignments() {
 			signs = append(signs, a.GetUnreadyTime().AsTime())
 		}

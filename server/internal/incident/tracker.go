@@ -34,8 +34,6 @@ type Tracker struct {
 	lastHeard map[string]lastWord
 	// election is the last time without a leader, if that was too short for an incident.
 	election struct{ from, until time.Time }
-	// held has the keys of the faults that were only holds in the last status.
-	held map[string]bool
 	// nodes has the records that go with the newest status.
 	nodes Nodes
 }
@@ -97,10 +95,6 @@ func (t *Tracker) Observe(s *v1.Status, nodes Nodes, now time.Time) {
 	faults := faultsIn(s, nodes)
 	t.sort(faults, now)
 	t.admit(now)
-	t.held = map[string]bool{}
-	for _, f := range faults {
-		t.held[f.key] = t.held[f.key] || isHold(f.cause)
-	}
 
 	// All findings about a service have its effect. It belongs to the incident that began last.
 	var taken []*v1.Reason
@@ -206,15 +200,13 @@ func (f fault) phase() phase { return phase{f.key, isSilence(f.cause)} }
 func (t *Tracker) onsets() map[phase]onset {
 	all := map[phase]onset{}
 	for _, s := range t.waiting {
-		if s.ended.IsZero() && !isHold(s.cause) {
+		if s.ended.IsZero() {
 			all[s.phase()] = s.onset
 		}
 	}
 	for _, i := range t.recent {
 		for _, f := range slices.Backward(i.faults) {
-			if !isHold(f.cause) { // a failure after a hold is a new one
-				all[f.phase()] = f.onset
-			}
+			all[f.phase()] = f.onset
 		}
 	}
 	return all

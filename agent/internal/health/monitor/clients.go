@@ -81,7 +81,7 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 // weight returns the weight of a service that takes clients. That of the last acknowledgement counts,
 // however old it is.
 func (s *Service) weight() uint32 {
-	if fails := s.standing().Impaired() && !health.OnlyHeld(s.report); fails || s.stalled() {
+	if s.standing().Impaired() || s.stalled() {
 		return 1 // if all nodes have this fault, their shares stay equal
 	}
 	// Only members know whether a check that has only failed here passes elsewhere.

@@ -59,7 +59,7 @@ func (m *Monitor) Begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 			m.update(s)
 		}
 	}
-	m.endWaits(set)
+	m.followRetries(set)
 	m.unknown = nil
 	for _, a := range set.GetAssignments() {
 		if m.Service(a.GetService()) == nil {
@@ -97,9 +97,6 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	for _, s := range m.services {
 		if slices.Contains(ack.GetSharedFaults(), s.name()) {
 			s.lastShared = m.acked
-		}
-		if s.standing().SharesFault(m.acked) {
-			s.endHolds()
 		}
 		switch {
 		case s.refusal() != nil:

@@ -98,7 +98,7 @@ func (s *Service) FailsAgain(ctx context.Context, ordered time.Time) bool {
 		updated, is := s.m.updated, s.checkState(time.Now())
 		s.m.mu.Unlock()
 		if ctx.Err() != nil || !is.Began.Before(asked) {
-			return report.ValueOf(is) == health.False && !is.Held && !is.Began.Before(ordered)
+			return report.ValueOf(is) == health.False && !is.Began.Before(ordered)
 		}
 		select {
 		case <-updated:

@@ -119,7 +119,7 @@ func (c Checks) State(now time.Time) check.State {
 	if c.Missing != "" {
 		return check.State{Status: check.Fails, Err: fmt.Errorf("it needs daemon %s, which does not run", c.Missing), Began: now}
 	}
-	var worst, held check.State
+	var worst check.State
 	oldest := now
 	for _, p := range c.Parts {
 		s := p.State
@@ -135,9 +135,7 @@ func (c Checks) State(now time.Time) check.State {
 		if s.Err != nil {
 			s.Err = fmt.Errorf("%s%w", p.prefix(), s.Err)
 		}
-		if s.Held {
-			held = s
-		} else if s.Status == check.Fails {
+		if s.Status == check.Fails {
 			return s
 		}
 		if worst.Err == nil || health.WorseValue(ValueOf(s), ValueOf(worst)) {
@@ -147,9 +145,6 @@ func (c Checks) State(now time.Time) check.State {
 		if s.Began.Before(oldest) {
 			oldest = s.Began
 		}
-	}
-	if held.Held {
-		return held
 	}
 	worst.Began = oldest
 	return worst

@@ -31,6 +31,9 @@ const (
 // may be no leader meanwhile.
 const longFailure = time.Minute
 
+// flapsFrom is the number of failures in a short time from which a check is said to flap.
+const flapsFrom = 3
+
 // Facts are all that the report of one service depends on.
 type Facts struct {
 	// Probed is what the worker found. If Recalled is true, it is from the last agent process.
@@ -97,14 +100,15 @@ func addCheck(r *v1.ServiceReport, is check.State, awaits bool) {
 	case awaits:
 		r.State = starting
 		decide.AddDetail(r, diagnosis.Plain("it answers, and waits for its first check"))
-	case is.Held:
-		text := diagnosis.Sprintf("check: %v; fix: find out why its store or its check keeps failing", is.Err)
-		r.CheckFailed, r.Notices = true, append(r.Notices, text.Warning(health.WarnFlaps))
 	case is.Err != nil:
 		decide.AddDetail(r, diagnosis.Sprintf("check: %s", textOf(is.Err)))
 		r.CheckFailed = is.Status == check.Fails
 		if is.Status != check.Fails && is.Status != check.Works {
 			r.Notices = append(r.Notices, UnknownHealth(is.Err))
+		}
+		if failures := is.Flaps + 1; r.GetCheckFailed() && failures >= flapsFrom {
+			text := diagnosis.Sprintf("its check has failed %d times in a short time; fix: find out why its store or its check keeps failing", failures)
+			r.Notices = append(r.Notices, text.Warning(health.WarnFlaps))
 		}
 	case is.SlowerThan > 0:
 		text := diagnosis.Sprintf("checks are slow: several took more than %s lately, so clients wait too; fix: look at the load of the store and of this host", is.SlowerThan)

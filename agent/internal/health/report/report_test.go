@@ -86,23 +86,22 @@ func TestAReportHasTheFixOfACheckApartFromWhatTheDaemonSaid(t *testing.T) {
 	}
 }
 
-func TestAHoldDoesNotHideTheFailureOfAnotherPart(t *testing.T) {
+func TestACheckFlapsFromItsThirdFailureAndOnlyWhileItFails(t *testing.T) {
 	failed := Result{Passed: true}.After(health.False, check.ErrUnhealthy, now)
-	var (
-		passes = Part{Name: "a", State: check.State{Status: check.Works, Began: now}, Result: Result{}.After(health.True, nil, now)}
-		held   = Part{Name: "b", State: check.State{Status: check.Fails, Held: true, Err: errors.New("held"), Began: now}, Result: failed}
-		fails  = Part{Name: "c", State: check.State{Status: check.Fails, Err: check.ErrUnhealthy, Began: now}, Result: failed}
-	)
+	fails := func(flaps int) Part {
+		return Part{State: check.State{Status: check.Fails, Err: check.ErrUnhealthy, Began: now, Flaps: flaps}, Result: failed}
+	}
+	passes := Part{State: check.State{Status: check.Works, Began: now, Flaps: 5}, Result: failed.After(health.True, nil, now)}
 	for name, c := range map[string]struct {
-		parts    []Part
-		onlyHeld bool
+		part  Part
+		flaps bool
 	}{
-		"the other passes":  {[]Part{held, passes}, true},
-		"a later one fails": {[]Part{held, fails}, false},
-		"the first fails":   {[]Part{fails, held}, false},
+		"the second failure": {fails(1), false},
+		"the third failure":  {fails(2), true},
+		"a pass after six":   {passes, false},
 	} {
-		r := Of(Facts{Probed: &v1.ServiceReport{State: serving}, Checks: Checks{Parts: c.parts}}, nil, now)
-		if !r.GetCheckFailed() || health.OnlyHeld(r) != c.onlyHeld {
+		r := Of(Facts{Probed: &v1.ServiceReport{State: serving}, Checks: Checks{Parts: []Part{c.part}}}, nil, now)
+		if warns := len(r.GetNotices()) > 0; health.Flaps(r) != c.flaps || warns != c.flaps {
 			t.Errorf("%s: %v", name, r)
 		}
 	}

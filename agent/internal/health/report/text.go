@@ -9,6 +9,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/internal/decide"
 	"roster/internal/diagnosis"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -48,7 +49,9 @@ func finishTexts(r *v1.ServiceReport) {
 	fails := r.GetCheckFailed() || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
 	for _, n := range r.GetNotices() {
 		n.Text, n.Diagnosis = diagnosis.OfNotice(n).Stored()
-		if fails && n.GetAdvice() {
+		// The count of a check's failures would make each of them look like another cause.
+		countsFailures := n.GetCode() == health.WarnFlaps
+		if fails && n.GetAdvice() || countsFailures {
 			continue
 		}
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {

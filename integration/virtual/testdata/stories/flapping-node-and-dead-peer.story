@@ -1,4 +1,4 @@
-# A node is held because its check has flapped. Its only peer dies, which ends the hold.
+# The check of a node has flapped. Then its only peer dies, and it serves all clients.
 cluster imap seed=1 patient=yes
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
@@ -9,7 +9,6 @@ host mail-2 region=a zone=a1
 49s lose-store mail-1 for=6s
 61s lose-store mail-1 for=6s
 70s power-off mail-2 for=100s
-expect always host mail-1 imap refused from=40s until=70s
 expect never failures imap dns from=95s until=165s
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true}], services: [{name: imap, floor: 1}], dns: {zone: cluster.test, ttl: 5s}}

@@ -1,14 +1,14 @@
-# A node works again, but its check has flapped, so it is replaced. With drain_delay 0, the operator accepts that DNS is late.
+# A node works, but its check fails, so it is replaced. With drain_delay 0, the operator accepts that DNS is late.
 cluster imap smtp-inbound round-trip=200 seed=1439
 host mail-1 region=a store=a zone=a2
 host mail-2 region=a store=b zone=a1
 host mail-3 region=a store=a zone=a2
 host mail-4 region=a store=b zone=a2
 23s maintain mail-1 bake=7s deadline=28s how=restart max=3 takes=6s
-36s flap-store mail-3 for=50s
-expect always reason SERVICE_CHECK_FAILS mail-3 from=92s until=104s
-expect always host mail-3 imap refused from=93s until=104s
-expect event assignment.drain mail-3 imap from=100s
+36s fail-check mail-3 for=90s
+expect always reason SERVICE_CHECK_FAILS mail-3 from=60s until=90s
+expect always host mail-3 imap refused from=60s until=90s
+expect event assignment.drain mail-3 imap from=95s
 expect clients mail-1 imap from=100s
 -- t1 --
 name: t1

@@ -93,43 +93,28 @@ func TestAChangedConfigForgetsAFailure(t *testing.T) {
 	})
 }
 
-func TestACheckThatFlapsWaitsLongerEachTime(t *testing.T) {
+func TestRepeatedFailuresAreCountedAndEachPassCountsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startAgent(t)
-		if s := a.flap(); s.Status != check.Works || s.Held {
-			t.Fatalf("after the first failure: %+v", s)
-		}
-		for i, seconds := range []time.Duration{10, 20, 40, 80, 120, 120} {
-			hold := seconds * time.Second
-			s := a.flap()
-			if !s.Held || s.Flaps != i+1 || s.Err == nil || time.Until(s.Until) != hold {
-				t.Fatalf("want a hold of %s: %+v", hold, s)
+		for flaps := range 4 {
+			if s := a.flap(); s.Status != check.Works || s.Flaps != flaps {
+				t.Fatalf("after %d earlier failures: %+v", flaps, s)
 			}
-			if now := a.restart(); now.Status != check.Fails || !now.Held || !now.Until.Equal(s.Until) {
-				t.Fatalf("after a restart in the hold: %+v", now)
+			if s := a.restart(); s.Flaps != flaps {
+				t.Fatalf("a restart has forgotten %d earlier failures: %+v", flaps, s)
 			}
-			expect(t, a.Check, hold-time.Millisecond, check.Fails)
-			expect(t, a.Check, time.Millisecond, check.Works)
+			expect(t, a.Check, time.Second, check.Works)
 		}
-		expect(t, a.Check, 13*time.Minute, check.Works)
-		if s := a.flap(); s.Status != check.Works || s.Flaps != 0 {
+		expect(t, a.Check, 15*time.Minute, check.Works)
+		if s := a.flap(); s.Flaps != 0 {
 			t.Errorf("after 15 minutes without a failure: %+v", s)
 		}
 	})
 }
 
-func TestARetryEndsAHoldAndAllowsOneLogin(t *testing.T) {
+func TestARetryAllowsOneLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startAgent(t)
-		if a.flap(); !a.flap().Held {
-			t.Fatal("there is no hold")
-		}
-		a.Retry()
-		expect(t, a.Check, time.Millisecond, check.Works)
-		if s := a.restart(); s.Held {
-			t.Errorf("after a restart: %+v", s)
-		}
-
 		a.says(check.ErrLogin)
 		expect(t, a.Check, time.Minute, check.Misconfigured)
 		a.Retry()

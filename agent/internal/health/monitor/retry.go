@@ -1,0 +1,33 @@
+package monitor
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// followRetries ends the waits of the checks for which a set has a new `node retry`.
+func (m *Monitor) followRetries(set *v1.AssignmentSet) {
+	last := m.set
+	m.set = set
+	if last == nil { // the last agent process has followed this set
+		return
+	}
+	for _, is := range set.GetAssignments() {
+		s := m.Service(is.GetService())
+		if s == nil || is.GetWanted() != v1.Wanted_WANTED_SERVING {
+			continue
+		}
+		was := slice.Find(last.GetAssignments(), (*v1.Assignment).GetService, s.name())
+		if is.GetRetryTime() != nil && !proto.Equal(is.GetRetryTime(), was.GetRetryTime()) {
+			s.retryChecks()
+		}
+	}
+}
+
+func (s *Service) retryChecks() {
+	for _, c := range s.checks() {
+		c.cfg.Check.Retry()
+	}
+}
