@@ -114,7 +114,7 @@ func TestAStandInBeginsWithoutASlotAndIsARepair(t *testing.T) {
 	}
 }
 
-func TestAStandInGoesBackOnlyWhenTheTargetLetsGoAndTheNodeThatReturnedHasSettled(t *testing.T) {
+func TestAStandInGoesBackOnlyWhenTheTargetLetsGo(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
 	c.stepToward(withStandIn, "start imap node-3")
@@ -123,13 +123,6 @@ func TestAStandInGoesBackOnlyWhenTheTargetLetsGoAndTheNodeThatReturnedHasSettled
 	// The target still has the stand-in, so it stays, even after a long time.
 	c.now = c.now.Add(time.Hour)
 	c.stepToward(withStandIn, "")
-	c.fail("node-1")
-	c.comeBack("node-1")
-	c.comeBack("node-1") // second return within the hour
-	mustWaitFor(t, c.stepToward(whole, ""), "SERVICE_STAYS node=node-3 service=imap (NODE_CAME_BACK failures=3 node=node-1 until=2030-01-01T13:04:00Z)")
-	c.now = c.now.Add(4*time.Minute - 1)
-	c.stepToward(whole, "")
-	c.now = c.now.Add(1)
 	mustCause(t, c.stepToward(whole, "drain imap node-3"), rebalance)
 	c.finish()
 	c.stepToward(whole, "stop imap node-3")
@@ -150,17 +143,8 @@ func TestAStandInGoesBackOnlyWhenAsManyAreReadyWithoutIt(t *testing.T) {
 	mustWaitFor(t, c.stepToward(whole, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-3 ready=2 service=imap")
 	c.report(c.node("node-1"), "imap", v1.ServiceState_SERVICE_STATE_SERVING)
 	c.updateFloors()
-	// imap must stay ready for some time. Otherwise a service that keeps crashing
-	// would start and stop its stand-in each time.
-	mustWaitFor(t, c.stepToward(whole, ""), "SERVICE_STAYS node=node-3 service=imap (SERVICE_READY_RECENTLY node=node-1 service=imap")
-	c.now = c.now.Add(time.Minute - 1)
-	c.stepToward(whole, "")
-	node.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(time.Hour)) // the agent's clock is ahead
 	c.stepToward(whole, "drain imap node-3")
 	c.stepToward(withStandIn, "undrain imap node-3")
-	c.finish()
-	node.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(-time.Minute))
-	c.stepToward(whole, "drain imap node-3")
 }
 
 func TestAServiceThatCrashesAgainAndAgainBringsOneStandIn(t *testing.T) {
@@ -176,17 +160,13 @@ func TestAServiceThatCrashesAgainAndAgainBringsOneStandIn(t *testing.T) {
 		}
 		c.now = c.now.Add(time.Second)
 		c.updateFloors()
-		target := whole
-		if record.Lost(c.node("node-1"), "imap", c.top.Policy, c.now) {
-			target = withStandIn
-		}
-		for _, m := range c.stepTo(c.viewOf(target)).Moves {
+		for _, m := range c.step().Moves {
 			if m.Action != v1.Action_ACTION_START {
 				t.Fatalf("%v after %d s", m, s)
 			}
 			starts++
 		}
-		for _, r := range c.node("node-3").Reports {
+		for _, r := range c.node("node-4").Reports {
 			r.State = v1.ServiceState_SERVICE_STATE_SERVING
 		}
 		c.updateFloors()
@@ -266,11 +246,8 @@ func TestAStandInBecomesTheMemberWithoutBeingTouched(t *testing.T) {
 	if a := node.Assignment(c.node("node-1"), "imap"); !a.StandIn || a.Pool != "mail" {
 		t.Errorf("%v", a)
 	}
-	// The node comes back and keeps serving imap. It is drained after it has been
-	// stable for long enough.
+	// The node comes back, and still serves imap. It is drained when the target lets it go.
 	c.comeBack("node-1")
-	mustWaitFor(t, c.stepToward(moved, ""), "SERVICE_STAYS node=node-1 service=imap (NODE_CAME_BACK failures=1 node=node-1")
-	c.now = c.now.Add(time.Minute)
 	c.stepToward(moved, "drain imap node-1")
 }
 

@@ -10,7 +10,6 @@ var conditions = []func(*wave) rule[change]{
 	lastWave,
 	stateless(notHeard),
 	stateless(openSessions),
-	recentReturn,
 	mayNotSend,
 	opensEveryUser,
 	stateless(belowFloor),
