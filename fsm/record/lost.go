@@ -8,11 +8,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// After a failure, a service is not placed on the same node again for backoffWait. The
-// time doubles with each further failure, up to longestWait. A node that came back from
-// being down has a similar backoff, which begins at return_after.
 const (
+	// backoffWait is how long a service is not placed again on a node where it has failed.
 	backoffWait = 5 * time.Minute
+	// longestWait limits the wait for a node that returns again and again.
 	longestWait = time.Hour
 )
 
@@ -86,7 +85,7 @@ func ReadyRecently(n *v1.Node, service string, policy *v1.Policy, now time.Time)
 func BackoffUntil(n *v1.Node, service string, now time.Time) (until time.Time, barred bool) {
 	for _, t := range n.GetBackoffs() {
 		if t.GetService() == service {
-			until = t.GetLastFailureTime().AsTime().Add(Doubled(backoffWait, t.GetFailures()))
+			until = t.GetLastFailureTime().AsTime().Add(backoffWait)
 			return until, now.Before(until)
 		}
 	}

@@ -167,9 +167,10 @@ func TestANodeThatCameBackIsReliedOnAfterAWhileThatDoubles(t *testing.T) {
 	}
 }
 
-func TestAServiceThatFailedIsBarredForAWhileThatDoubles(t *testing.T) {
+func TestAServiceThatFailedIsBarredForFiveMinutes(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-	for failures, want := range map[uint32]time.Duration{0: 5 * time.Minute, 1: 5 * time.Minute, 2: 10 * time.Minute, 4: 40 * time.Minute, 5: time.Hour, 99: time.Hour} {
+	const want = 5 * time.Minute
+	for _, failures := range []uint32{0, 1, 99} {
 		n := upNode()
 		n.Backoffs = []*v1.Backoff{{Service: "imap", Failures: failures, LastFailureTime: timestamppb.New(now)}}
 		until, before := BackoffUntil(n, "imap", now.Add(want-1))

@@ -142,8 +142,8 @@ func TestABackoffIsReportedUntilItEnds(t *testing.T) {
 	n := handMade("node-3", "imap", false)
 	n.Backoffs = []*v1.Backoff{{Service: "imap", Failures: 2, LastFailureTime: minutes(0), Reason: reasons.Quote("no greeting")}}
 	for after, want := range map[int]string{
-		4:  "SERVICE_IN_BACKOFF failures=2 left=6m node=node-3 service=imap until=2026-05-04T12:10:00Z (QUOTED text=no greeting)",
-		10: "",
+		4: "SERVICE_IN_BACKOFF failures=2 left=1m node=node-3 service=imap until=2026-05-04T12:05:00Z (QUOTED text=no greeting)",
+		5: "",
 	} {
 		w := &sources{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: facts{nodes: []*v1.Node{n}}}
 		sentences := slice.Map(w.backoffs(), func(p *problem) *v1.Reason { return p.Cause })
