@@ -107,6 +107,7 @@ func TestACheckThatNeverPassedFollowsARefusal(t *testing.T) {
 			t.Fatalf("members do not hear of the closed gate: %v", h.report("imap"))
 		}
 		h.restart(func() {})
+		h.becomes("imap", refusing)
 		h.stays("imap", 20*time.Second, refusing)
 		h.driver.change("imap", func(s *fakeService) { s.sessions = 30 })
 		h.refuse(true)

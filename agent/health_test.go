@@ -62,7 +62,8 @@ func TestHealthOutlivesARestartOfTheAgent(t *testing.T) {
 				h.refuse(false)
 				h.becomes("imap", c.want)
 				h.restart(func() { h.checks("imap", errHangs) })
-				h.stays("imap", 20*time.Second, c.want)
+				advance(5 * time.Second) // a member must confirm a refusal again
+				h.stays("imap", 15*time.Second, c.want)
 				h.with(func() { h.results["imap"], h.probeErr = nil, nil })
 				h.becomes("imap", isReadyNow)
 			})
@@ -104,7 +105,6 @@ func TestAStartedServiceIsNotReadyBeforeItsFirstCheck(t *testing.T) {
 		h.restart(func() { h.checks("imap", errHangs); h.driver.pid.Add(1) })
 		h.becomes("imap", awaitsCheck)
 		h.checks("imap", check.ErrUnhealthy)
-		h.becomes("imap", sickRefusing)
 		h.becomes("imap", sickAndOpen) // no member confirms it
 	})
 }

@@ -29,8 +29,7 @@ const (
 const (
 	// ConfirmedFor is how long a member's confirmation lasts.
 	ConfirmedFor = 10 * time.Second
-	// handover is how long a closed gate waits for the next reason to stay closed: a member's answer
-	// to a new report, or the set with a drain.
+	// handover is how long members may take to act on a report, with a refusal or a drain.
 	handover = 5 * time.Second
 	// recoversWithin is how much later than its peers a service may recover from a fault that they shared.
 	// Each of its dead connections to the store may first have to time out.
@@ -44,17 +43,14 @@ type Standing struct {
 	// Refusal is from a member's last acknowledgement, or nil. Confirmed is when that arrived.
 	Refusal   *v1.RefusedService
 	Confirmed time.Time
-	// Closed is when an answer last closed its gate. ClosedAlone is the same for the answers that
-	// needed no member. Both are zero if the service has been ready since.
-	Closed, ClosedAlone time.Time
+	// Closed is when an answer last closed its gate. It is zero if the service has been ready since.
+	Closed time.Time
 	// LastRefused is when the last acknowledgement with a leader arrived. It is zero if that had no refusal.
 	LastRefused time.Time
 	// LastFault is when its own report last showed a fault for which it may lose its clients.
 	LastFault time.Time
 	// LastShared is when a member last named it in HeartbeatAck.shared_faults.
 	LastShared time.Time
-	// FailsInDelay means that its check has begun to fail during a drain_delay.
-	FailsInDelay bool
 }
 
 // Answer is the decision about the new clients of a service.
@@ -68,16 +64,16 @@ type Answer struct {
 // follow this answer.
 func Clients(g Goal, s Standing, now time.Time) Answer {
 	asked := g.Services[s.Claim.GetName()]
-	sickFor := max(s.confirmedFor(now), s.ClosedAlone.Add(handover).Sub(now))
+	sickFor := s.confirmedFor(now)
 	a := Answer{Admission: admit(g.Known, asked, s, sickFor > 0)}
 	switch {
 	case asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop():
 	case a.Admission == Refused:
 		a.Gate = sickFor
-	case a.Admission == Gone, a.Admission == Leaves && (now.Sub(s.Closed) < handover || s.FailsInDelay): // drain_delay opens no gate
+	case a.Admission == Gone, a.Admission == Leaves && now.Sub(s.Closed) < handover: // drain_delay opens no gate
 		a.Gate = ConfirmedFor
 	case a.Admission == Leaves && s.sick():
-		a.Gate = max(0, s.confirmedFor(now))
+		a.Gate = max(0, sickFor)
 	}
 	return a
 }

@@ -20,9 +20,7 @@ type clients struct {
 	// the result is known.
 	refuses, closing bool
 	// These are the times of decide.Standing.
-	closed, closedAlone, lastRefused, lastFault, lastShared time.Time
-	// passedInDelay is true if its checks have passed during the present drain_delay, or when that began.
-	passedInDelay bool
+	closed, lastRefused, lastFault, lastShared time.Time
 	// wasUnready is true if the service was not ready at its last announced report.
 	wasUnready bool
 	// readySince is when it last became ready. It is zero if it was at its first report.
@@ -40,8 +38,8 @@ func (s *Service) refusal() *v1.RefusedService {
 func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
-		Closed: s.closed, ClosedAlone: s.closedAlone, LastRefused: s.lastRefused, LastFault: s.lastFault,
-		LastShared: s.lastShared, FailsInDelay: s.passedInDelay && s.checkFails(),
+		Closed: s.closed, LastRefused: s.lastRefused, LastFault: s.lastFault,
+		LastShared: s.lastShared,
 	}
 }
 
@@ -58,9 +56,6 @@ func (s *Service) admit(goal decide.Goal) decide.Answer {
 	answer := decide.Clients(goal, is, now)
 	if decide.CountsAsClosed(goal, is, now) {
 		s.closed = now
-		if answer.Admission != decide.Refused {
-			s.closedAlone = now
-		}
 	}
 	return answer
 }

@@ -56,13 +56,6 @@ func (d *Daemon) Needs(other *Daemon) {
 func (d *Daemon) PutActivity(is Activity) {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
-	for _, s := range d.services {
-		if !is.Lingers {
-			s.passedInDelay = false
-		} else if s.checkState(time.Now()).Status == check.Works {
-			s.passedInDelay = true
-		}
-	}
 	if is.Runs && !d.activity.Runs && d.services[0].seen {
 		d.started = time.Now()
 	}

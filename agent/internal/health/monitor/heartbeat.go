@@ -103,10 +103,7 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 			s.lastRefused = m.acked
 			m.update(s)
 		case ack.GetHasLeader() && !s.lastRefused.IsZero():
-			// Members send clients here again, so the gate must not wait for another answer.
-			s.lastRefused, s.closedAlone = time.Time{}, time.Time{}
-			m.update(s)
-		case !s.answered.IsZero(): // its wait for a refusal may be over
+			s.lastRefused = time.Time{}
 			m.update(s)
 		}
 	}

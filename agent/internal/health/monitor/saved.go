@@ -65,7 +65,7 @@ func (s *Service) recall(was Saved) {
 	s.probed = &v1.ServiceReport{State: was.State, Pid: was.PID, Gone: was.Gone}
 	s.refuses = was.Refuses
 	if was.Refuses {
-		s.closed, s.closedAlone = time.Now(), time.Now()
+		s.closed = time.Now()
 	}
 	if was.Refused {
 		s.lastRefused = time.Now()

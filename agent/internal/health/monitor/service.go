@@ -1,13 +1,11 @@
 package monitor
 
 import (
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/check"
 	"roster/agent/internal/health/report"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
@@ -24,9 +22,6 @@ const (
 )
 
 const detailRestarts = "its daemon restarts"
-
-// comparedWithin is how long members may take to store a failed check, and to answer it.
-const comparedWithin = 3 * time.Second
 
 // Service has the facts about one service, and the report that follows from them.
 type Service struct {
@@ -84,7 +79,7 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 	}
 	ready := s.standing().Ready()
 	if ready {
-		s.closed, s.closedAlone = time.Time{}, time.Time{}
+		s.closed = time.Time{}
 	}
 	// Members hear that a service is ready only after its gate has opened.
 	awaitsGate := ready && s.mayRefuse()
@@ -99,27 +94,7 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 
 // awaitsCheck reports whether a service that has begun to answer still lacks the result of its first check.
 func (s *Service) awaitsCheck(now time.Time) bool {
-	if s.answered.IsZero() {
-		return false
-	}
-	is := s.checkState(now)
-	if is.Began.Before(s.answered) {
-		return true
-	}
-	return is.Status != check.Fails && s.awaitsComparison(now)
-}
-
-// awaitsComparison reports whether members may still answer that a failed check passes on other nodes.
-// If the gate opened meanwhile, the first clients of a broken node would fail.
-func (s *Service) awaitsComparison(now time.Time) bool {
-	if !s.m.ack.GetHasLeader() || !s.lastRefused.IsZero() {
-		return false
-	}
-	return slices.ContainsFunc(s.checks(), func(c *daemonCheck) bool {
-		reported := s.earlier[health.PartSignal(c.cfg.Part.Name)]
-		isNews := reported.Value != health.False || now.Sub(reported.Since) < comparedWithin
-		return c.result.Value == health.False && isNews
-	})
+	return !s.answered.IsZero() && s.checkState(now).Began.Before(s.answered)
 }
 
 func (s *Service) state() v1.ServiceState {
