@@ -14,8 +14,6 @@ import (
 const (
 	// shortestIdlePause replaces a shorter interval. No client waits for these results.
 	shortestIdlePause = 5 * time.Second
-	// repeatAfter is the pause before a first failure of the idle check is repeated.
-	repeatAfter = 500 * time.Millisecond
 	// startsWithin is how long a new process is not checked. Without a service, no probe shows when it is up.
 	startsWithin = 5 * time.Second
 )
@@ -53,15 +51,11 @@ func (c *daemonCheck) checkOnTrial(ctx context.Context, round int) {
 
 // checkWhileStopped repeats the idle check until ctx ends.
 func (c *daemonCheck) checkWhileStopped(ctx context.Context, round int) {
-	for passed := false; ctx.Err() == nil; c.pauseIdle(ctx) {
+	for ; ctx.Err() == nil; c.pauseIdle(ctx) {
 		err := c.checkStoppedOnce(ctx, round)
-		if err != nil && passed && pause.For(ctx, repeatAfter) {
-			err = c.checkStoppedOnce(ctx, round)
-		}
-		passed = err == nil
 		c.putInRound(ctx, round, func() {
 			c.idleResult = c.idleResult.After(report.ValueOf(check.State{Err: err}), err, time.Now())
-			if passed {
+			if err == nil {
 				c.result.Failure = ""
 			}
 		})
