@@ -119,6 +119,3 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 	return f.NeededForQuorum(h.node)
 }
 
-func (t *table) restraint(n *v1.Node) *v1.Reason {
-	return fence.Restraint(t.c.SafeMode, t.c.Freezes, n, t.c.Now)
-}

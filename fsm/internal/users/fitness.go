@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/fsm/internal/fence"
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/internal/health"
@@ -56,7 +57,11 @@ func (t *table) holds(h *host) *v1.Reason {
 	if code := eligible.AgentBlocks(h.node); code != eligible.Yes {
 		return eligible.NodeReason(code, h.node)
 	}
-	return t.restraint(h.node)
+	mode := t.c.SafeMode
+	if mode.GetSlow() { // safe_mode_max has passed
+		mode = nil
+	}
+	return fence.Bar(mode, t.c.Freezes, h.node, t.c.Now)
 }
 
 // givesUp reports whether a host is so sick that all its groups move at once. That is when the

@@ -143,12 +143,16 @@ func (m *moves) addLeaving(h *host, groups set, now time.Time) {
 // The other hosts of the pool keep what they have, so a worse grade alone moves no user.
 func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
 	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && t.inPool(h, pools) })
-	ready := slice.Filter(able, func(h *host) bool { return t.holds(h) == nil && !h.fails() })
+	working := slice.Filter(able, func(h *host) bool { return !h.fails() })
+	ready := slice.Filter(working, func(h *host) bool { return t.holds(h) == nil })
 	if stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil }); len(stay) > 0 {
 		return bestGraded(stay), true
 	}
 	if len(ready) > 0 {
 		return bestGraded(ready), true
+	}
+	if len(working) > 0 {
+		return working, false
 	}
 	return able, false
 }
