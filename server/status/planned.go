@@ -15,6 +15,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/problems"
 	"roster/server/internal/stop"
 )
 
@@ -124,6 +125,9 @@ func (t *sources) usersWithoutNode() []*problem {
 		p := fault(r).Is(usersWaitFor(n.GetId())...).Follows(lossOfNode(n.GetId())...)
 		p.Fix.Step = t.undrainOneOf(present(n))
 		p.Effects = t.effectsOfWaiting(n, explain.Services(r), r.GetArgs()["store"])
+		if !isDrained(n) && slices.ContainsFunc(p.Effects, t.cutsUsersOff) {
+			p.Severity = problems.FloorBroken
+		}
 		for _, l := range t.losses {
 			includes := func(effect *v1.Reason) bool { return includesUsers(effect, r) }
 			if !isDrained(n) && slices.ContainsFunc(l.Effects, includes) { // the node would stand in
