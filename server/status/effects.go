@@ -90,14 +90,15 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 func (t *sources) effectWithout(n *v1.Node, service string) string {
 	row, up := t.s.GetServices()[service], n.GetState() == v1.NodeState_NODE_STATE_UP
 	group := health.GroupOf(n, service)
+	hasClients := t.f.traffic.GetsClients(n, service)
 	switch {
-	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0:
+	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0 && hasClients:
 		return reasons.EffectUnknown
 	case record.HasMailboxes(n, service):
 		return reasons.MailboxesAway
 	case !t.hasNode(group):
 		return t.effectOfNoNode(group)
-	case up && !node.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
+	case up && !node.Claim(n, service).GetTask() && hasClients:
 		return reasons.EffectMayFail
 	case row.GetReady() < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
