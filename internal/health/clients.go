@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -39,14 +40,20 @@ func SilentPeer(n *v1.Node, service string) bool {
 	return !node.Live(n) && isPeer(n, node.Assignment(n, service)) && node.Serving(n, service)
 }
 
+// JustReturned reports whether a service served before its node was down, and has no report since the node returned.
+func JustReturned(n *v1.Node, service string) bool {
+	r := node.Report(n, service)
+	return r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING && r.GetChangeTime().AsTime().Equal(n.GetStateChangeTime().AsTime())
+}
+
 // AnySilent reports whether a service on a node has such a peer.
 func (p Peers) AnySilent(n *v1.Node, service string) bool { return p.of(n, service).silent > 0 }
 
-// SickBeforeSilence reports whether a service has failed since before a silent peer was marked down. A later
-// failure may be a wrong check, or the load that the silent peer has left.
-func (p Peers) SickBeforeSilence(n *v1.Node, service string) bool {
+// SickBeforeSilence reports whether a service has failed since before a peer went silent. A later failure may
+// be the load that this peer has left. A check needs some seconds to fail, so half of downAfter is allowed for that.
+func (p Peers) SickBeforeSilence(n *v1.Node, service string, downAfter time.Duration) bool {
 	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
-	return t.silent > 0 && since != nil && since.AsTime().Before(t.lastDown)
+	return t.silent > 0 && since != nil && since.AsTime().Before(t.lastDown.Add(-downAfter/2))
 }
 
 // Refuses reports whether an impaired service must leave its new clients to its peers.

@@ -66,6 +66,9 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 	case v1.Verdict_VERDICT_SILENT:
 		inDoubt := r.doubtsSilence(n) || r.nothingBetter(n, service)
 		return inDoubt && !node.Closed(n, service)
+	case v1.Verdict_VERDICT_GONE:
+		// Until its first report, nothing is known that was not known while it was silent.
+		return r.Schema.Since(schema.Fifth) && health.JustReturned(n, service) && !r.Peers.AnyReady(n, service)
 	}
 	return false
 }
@@ -87,7 +90,7 @@ func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
 	if r.keepsClients(n, service) {
 		return false
 	}
-	return r.Peers.SickBeforeSilence(n, service)
+	return r.Peers.SickBeforeSilence(n, service, r.Topology.GetPolicy().GetDownAfter().AsDuration())
 }
 
 // mayGetClients is like GetsClients, for a path that has its own check.

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/floor"
+	"roster/fsm/effect"
 	"roster/fsm/internal/schema"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -112,11 +113,28 @@ func TestWhoGetsClients(t *testing.T) {
 	}
 }
 
+func TestANodeThatHasJustReturnedGetsClientsUntilItsReportIfNoneIsReady(t *testing.T) {
+	for states, want := range map[string]bool{"ready down": true, "ready ready": false} {
+		nodes := nodesOf(states)
+		returned := nodes[0]
+		returned.StateChangeTime = timestamppb.New(began)
+		returned.Reports = effect.MarkStarting(returned.GetReports(), func(string) bool { return true }, began)
+		if got := New(Cluster{Nodes: nodes}).GetsClients(returned, "imap"); got != want {
+			t.Errorf("%s: it gets clients: %t", states, got)
+		}
+		returned.Reports[0].ChangeTime = timestamppb.New(began.Add(-time.Second))
+		if New(Cluster{Nodes: nodes}).GetsClients(returned, "imap") {
+			t.Errorf("%s: it gets clients, although its agent reports a start", states)
+		}
+	}
+}
+
 func TestASilentNodeGoesBeforeOneThatWasSickEarlier(t *testing.T) {
-	for markedDown, sickGetsClients := range map[time.Duration]bool{time.Second: false, -time.Second: true} {
+	topology := &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}}
+	for markedDown, sickGetsClients := range map[time.Duration]bool{6 * time.Second: false, 4 * time.Second: true, -time.Second: true} {
 		nodes := nodesOf("sick down")
 		nodes[1].StateChangeTime = timestamppb.New(began.Add(markedDown))
-		rule := New(Cluster{Nodes: nodes})
+		rule := New(Cluster{Nodes: nodes, Topology: topology})
 		if rule.GetsClients(nodes[0], "imap") != sickGetsClients || !rule.GetsClients(nodes[1], "imap") {
 			t.Errorf("marked down %s after the check failed: %v", markedDown, rule.Answer())
 		}
