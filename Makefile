@@ -33,13 +33,13 @@ test: ## run the quick tests, which need only Go
 full: setup ## run every fixed test once; CONTINUE=1 continues a run, PARTS="race slow" selects parts
 	@scripts/full.sh $(PARTS)
 
-hunt: ## search for new faults with new seeds; TIME=10m says how long, and FAMILY=long draws long faults, PARTS=fuzz selects searches
+hunt: ## search for new faults with new seeds; TIME=10m says how long, PARTS=fuzz selects searches
 	@scripts/hunt.sh "$(TIME)" $(PARTS)
 
 mutants: setup ## check that the tests catch every mutant; MUTANTS='queue-*' selects some
 	@scripts/mutants.sh
 
-simulation: ## run random schedules of a whole cluster in virtual time; TIME=10m says how long
+simulation: ## run random schedules of a whole cluster in virtual time; TIME=10m says how long, FAMILY=long draws long faults
 	ROSTER_SIMULATION_TIME=$(TIME) scripts/simulate.sh -count=1 -timeout 0 -v -run '^Test$(if $(filter long,$(FAMILY)),Long,Random)Schedules'
 
 faults: setup ## break clusters of real processes and check what users saw; SCENARIOS=Leader selects some

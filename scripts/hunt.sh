@@ -133,12 +133,14 @@ search_schedules() {
     report $? "the build of the simulation"
     return
   }
-  local seconds=$(((end - SECONDS) * 4 / 5)) code
-  ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt integration/virtual "$work/simulation" -test.v -test.run='^TestRandomSchedules'
-  code=$?
-  # It can be stopped after it has found a fault, while it still shrinks the story.
-  if grep -qE '^seed [0-9]+ shows ' "$work/log"; then code=1; fi
-  report $code "schedules for $seconds s"
+  local seconds=$(((end - SECONDS) * 2 / 5)) family code
+  for family in Random Long; do
+    ROSTER_SIMULATION_TIME=${seconds}s run_until $end_of_hunt integration/virtual "$work/simulation" -test.v -test.run="^Test${family}Schedules"
+    code=$?
+    # It can be stopped after it has found a fault, while it still shrinks the story.
+    if grep -qE '^seed [0-9]+ shows ' "$work/log"; then code=1; fi
+    report $code "${family,} schedules for $seconds s"
+  done
 }
 
 if [ $# -eq 0 ]; then
