@@ -26,6 +26,15 @@ func (p Peers) halfReady(t tally) bool {
 // HalfReady reports whether at least half of the peers of a service on a node are ready.
 func (p Peers) HalfReady(n *v1.Node, service string) bool { return p.halfReady(p.of(n, service)) }
 
+// CountsAgainstHalf reports whether a service was ready, and now listens but is sick.
+func CountsAgainstHalf(n *v1.Node, service string) bool {
+	var alone tally
+	if a := node.Assignment(n, service); isPeer(n, a) {
+		alone.add(n, a, 1)
+	}
+	return alone.lostSick > 0
+}
+
 // AnyReady reports whether a peer of a service on a node is ready.
 func (p Peers) AnyReady(n *v1.Node, service string) bool { return p.of(n, service).ready > 0 }
 
@@ -43,7 +52,11 @@ func SilentPeer(n *v1.Node, service string) bool {
 // JustReturned reports whether a service served before its node was down, and has no report since the node returned.
 func JustReturned(n *v1.Node, service string) bool {
 	r := node.Report(n, service)
-	return r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING && r.GetChangeTime().AsTime().Equal(n.GetStateChangeTime().AsTime())
+	if r.GetState() != v1.ServiceState_SERVICE_STATE_STARTING {
+		return false
+	}
+	// The return of the node writes such a report. That of an agent has its own time, and a detail.
+	return r.GetDetail() == "" && r.GetChangeTime().AsTime().Equal(n.GetStateChangeTime().AsTime())
 }
 
 // AnySilent reports whether a service on a node has such a peer.
