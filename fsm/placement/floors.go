@@ -16,7 +16,8 @@ import (
 // node that serves the service counts for every floor whose part contains the node.
 type floorCount struct {
 	where    map[string]*v1.LabelValues // nil: all nodes
-	store    string                     // set in place of where for the floor of a store
+	ofPeers  bool                       // Roster's own floor for the nodes of one store; see floorsOfPeers
+	store    string                     // of these nodes; it may be empty
 	name     string                     // of the part
 	least    int
 	nodes    int // registered nodes in the part
@@ -76,9 +77,9 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 			}
 			d.parts.Add(part.where, at+1)
 		}
-		for _, store := range c.storesWithUsers(s, d.all[0].least) {
-			d.all = append(d.all, floorCount{store: store, name: "store=" + store, least: 1})
-			d.stores++
+		if d.all[0].least > 0 {
+			ofPeers := c.floorsOfPeers(s)
+			d.all, d.stores = append(d.all, ofPeers...), len(ofPeers)
 		}
 		for i := range c.nodes {
 			for _, at := range d.of(c.nodes[i].Node) {
@@ -90,25 +91,6 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 		}
 	}
 	return all
-}
-
-// storesWithUsers returns the shared stores from which pools have served a service. Each has a floor of one,
-// since the nodes of other stores do not help its users. With one store, the floor over all nodes does that.
-func (c *cluster) storesWithUsers(s, floor int) (stores []string) {
-	if floor == 0 || !c.services[s].HasStores() {
-		return nil
-	}
-	name := c.services[s].GetName()
-	for i := range c.nodes {
-		n := &c.nodes[i]
-		k, store := int(n.services[s].pool), node.Store(n.Node, name)
-		isShared := store != "" && store != node.Local
-		if k != noPool && isShared && !slices.Contains(stores, store) && node.WasReady(n.Node, name) && c.reaches(i, k, s) {
-			stores = append(stores, store)
-		}
-	}
-	slices.Sort(stores)
-	return stores
 }
 
 // withMembers returns a copy of the floors that includes each node i with counts(i) true.

@@ -35,7 +35,7 @@ func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, al
 		name, open := m.services[service].GetName(), m.openSlots(service, t)
 		for at := range wanted.all {
 			x := &wanted.all[at]
-			if x.have+open >= x.least || x.store != "" {
+			if x.have+open >= x.least || x.ofPeers {
 				continue
 			}
 			reason := m.floorAboveSlotsReason(service, x, all)

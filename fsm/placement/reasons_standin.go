@@ -26,6 +26,9 @@ func (s *standIns) replacementReason(services []int, from, i int) *v1.Reason {
 func (s *standIns) forFloorReason(service int, x *floorCount, from int, best *candidate) *v1.Reason {
 	reason := reasons.New(reasons.StandInForFloor, "service", s.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
 		"by", best.rank.chosenBy(true), "member_of", s.memberOf(best.node))
+	if x.ofPeers && x.least > 1 {
+		reason.Args["sick"] = reasons.Flag(true)
+	}
 	if from != noNode {
 		reasons.With(reason, s.lossReason(from, []int{service}))
 	}

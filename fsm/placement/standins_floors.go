@@ -18,7 +18,7 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 		s.coverSickMembers(service, d)
 		s.keepFailing(service, d, failing)
 		for at := range d.all {
-			if x := &d.all[at]; d.isShort(at) && x.store == "" {
+			if x := &d.all[at]; d.isShort(at) && !x.ofPeers {
 				shortages = append(shortages, x.shortage(s.services[service].GetName(), s.floorShortReason(service, x)))
 			}
 		}

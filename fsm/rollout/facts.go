@@ -64,9 +64,9 @@ func newFacts(v View) *facts {
 	return f
 }
 
-// storeLacksNode reports whether no node is ready for the users whose mailboxes a task reaches. A floor over
-// several stores does not show that.
+// storeLacksNode reports whether too few nodes are ready for the users whose mailboxes a task reaches: none,
+// or fewer than are sick. The floors of the topology do not show that.
 func (f *facts) storeLacksNode(t *task) bool {
 	hasFloor := f.floors[t.service].GetFloor() > 0
-	return hasFloor && t.phase != ready && t.standIn && !f.peers().AnyReady(t.host.Node, t.service)
+	return hasFloor && t.phase != ready && t.standIn && !f.peers().HalfReady(t.host.Node, t.service)
 }

@@ -93,7 +93,7 @@ var placementTexts = map[string]string{
 	NodeAway:             `{{nodes . "has" "have"}} been unavailable for longer than replace_after`,
 
 	StandInForMember: `{{with .details}}{{join . "; "}}; {{end}}this node` + chosen,
-	StandInForFloor: `{{.service}} needs {{plural .floor "node"}} for its floor{{with .part}} in {{part .}}{{end}}` +
+	StandInForFloor: `{{.service}} needs {{plural .floor "node"}} {{if .sick}}to take the clients of its sick nodes{{else}}for its floor{{end}}{{with .part}} in {{part .}}{{end}}` +
 		`{{with .details}}, but {{join . "; "}}{{end}}; this node` + chosen,
 	StandInHasMailboxes:  `keeps {{.service}}, because its mailboxes exist on this node only`,
 	StandInStays:         `stays until pool {{.pool}} is complete`,

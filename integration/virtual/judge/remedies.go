@@ -90,17 +90,21 @@ func (c *checker) neededRemedies(h harmed) int {
 	if !c.onlySeemsToFail(h) {
 		return 1
 	}
-	failing := 0
-	for _, node := range c.look.peers(h.Client) {
+	return max(1, c.failingPeers(h.Client))
+}
+
+// failingPeers counts the nodes of a client that are up, and fail their checks.
+func (c *checker) failingPeers(client Client) (failing int) {
+	for _, node := range c.look.peers(client) {
 		peer := c.look.Hosts[node]
-		i := peer.Services[h.Service]
+		i := peer.Services[client.Service]
 		isUp := c.holdsNow(ground{Silence, c.heardAt[node]})
 		fails := i.State == Sick || i.State == Refused && !i.Fit || i.WrongCheck && (i.State == Works || i.State == Refused)
-		if isUp && fails && i.Wants == Serving && peer.placed(h.Service) {
+		if isUp && fails && i.Wants == Serving && peer.placed(client.Service) {
 			failing++
 		}
 	}
-	return max(1, failing)
+	return failing
 }
 
 // onlySeemsToFail reports whether the node of a harm accepts clients, so that only a check tells of its fault.
@@ -190,8 +194,8 @@ func (c *checker) keepsFromStarting(client Client, node string) []ground {
 	frozen := slices.ContainsFunc(append(c.look.peers(client), node), func(node string) bool {
 		return c.mayBeFrozen(Start{node, client.Service}).from.After(c.now)
 	})
-	// While a node works, the floor says whether a repair may use other pools, or go on in safe mode.
-	hasFloor := c.look.count(client).working >= max(1, c.topology.Floors[Part{Service: client.Service}])
+	// While enough nodes work, the floor says whether a repair may use other pools, or go on in safe mode.
+	hasFloor := c.look.count(client).working >= max(1, c.topology.Floors[Part{Service: client.Service}], c.failingPeers(client))
 	return []ground{
 		c.given(OperatorHolds, frozen || c.topology.Repair != Auto || h.Cordoned || h.Observes || h.Reserved),
 		c.given(OperatorHolds, hasFloor && h.assigned() && i.Wants == Nothing),
