@@ -137,7 +137,11 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	if isHarmless(effect) {
 		return words
 	}
-	return words + " for " + worstLasted(i, now)
+	words += " for " + worstLasted(i, now)
+	if lesser := lesserLasted(i, now); lesser != "" {
+		words += ", some errors for " + lesser
+	}
+	return words
 }
 
 func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
@@ -155,7 +159,24 @@ func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	if end := periods[len(periods)-1].GetEndTime(); end != nil {
 		until = word.Clock(end)
 	}
-	return fmt.Sprintf("for %s between %s and %s: %s", worstLasted(i, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
+	text := fmt.Sprintf("for %s between %s and %s: %s", worstLasted(i, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
+	if lesser := lesserLasted(i, now); lesser != "" {
+		text += "; some clients may have failed for another " + lesser
+	}
+	return text
+}
+
+// lesserLasted returns for how long clients failed beside the worst effect, if that was longer than the worst
+// effect itself. Otherwise it is empty.
+func lesserLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
+	isLesser := func(p *v1.IncidentPeriod) bool {
+		return explain.FailsClients(p.GetEffect()) && p.GetEffect().GetCode() != i.GetEffect().GetCode()
+	}
+	lesser, _ := sumOfLengths(slice.Filter(i.GetPeriods(), isLesser), now)
+	if worst, _ := sumOfLengths(worstPeriods(i), now); lesser <= worst {
+		return ""
+	}
+	return roughly(lesser)
 }
 
 func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {

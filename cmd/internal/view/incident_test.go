@@ -1,0 +1,26 @@
+package view
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAShortOutageDoesNotHideLongErrors(t *testing.T) {
+	at := func(seconds int64) *timestamppb.Timestamp { return timestamppb.New(time.Unix(seconds, 0)) }
+	outage := reasons.New(reasons.EffectUnserved, "services", "imap")
+	for errorsEnd, want := range map[int64]string{60: "55s", 8: ""} {
+		i := &v1.Incident{Effect: outage, Periods: []*v1.IncidentPeriod{
+			{StartTime: at(0), EndTime: at(5), Effect: outage},
+			{StartTime: at(5), EndTime: at(errorsEnd), Effect: reasons.New(reasons.EffectMayFail, "services", "imap")},
+			{StartTime: at(errorsEnd), EndTime: at(300), Effect: reasons.New(reasons.EffectServed, "services", "imap")},
+		}}
+		if got := lesserLasted(i, at(400)); got != want {
+			t.Errorf("errors until %d s are shown as %q, want %q", errorsEnd, got, want)
+		}
+	}
+}
