@@ -43,7 +43,13 @@ func Findings(look Look, s *v1.Status, lines int) string {
 func onlyIn(all, shown []*v1.Finding) []string {
 	subject := func(f *v1.Finding) string { return f.GetCause().GetArgs()["node"] }
 	named := append(slice.Map(shown, subject), "")
-	return slices.Compact(slice.Filter(slice.Map(all, subject), func(id string) bool { return !slices.Contains(named, id) }))
+	var others []string
+	for _, id := range slice.Map(all, subject) {
+		if !slices.Contains(named, id) && !slices.Contains(others, id) {
+			others = append(others, id)
+		}
+	}
+	return others
 }
 
 // Faults returns a warning for each fault in a status, with its effects.

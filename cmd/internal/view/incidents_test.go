@@ -43,7 +43,7 @@ func TestEachIncidentFitsOneScreen(t *testing.T) {
 
 func TestTheNodesOfNotesThatAreLeftOutAreNamed(t *testing.T) {
 	s := &v1.Status{}
-	for _, id := range []string{"mail-3", "mail-4", "mail-5"} {
+	for _, id := range []string{"mail-3", "mail-4", "mail-5", "mail-4"} {
 		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.New(reasons.NodeCordoned, "node", id)})
 	}
 	if got := view.Findings(terminal, s, 24); strings.Count(got, "\n") != 2 || strings.Count(got, "mail-") != 3 {
