@@ -47,8 +47,8 @@ inbox in memory, and relay nothing. Its user is ` + mailbox.User + `, with the p
 The terminal shows the state of the cluster until you press Ctrl-C. To use other commands
 with this cluster, paste the printed "export" line into a second shell.
 
-So that you need not wait, a node counts as down after ` + dev.Timings.DownAfter.String() + `, and loses its slots after ` + dev.Timings.ReplaceAfter.String() + `,
-whatever the topology says.
+So that you need not wait, a node counts as down after ` + dev.Timings.DownAfter.String() + `, and loses its slots after ` + dev.Timings.ReplaceAfter.String() + `.
+A stand-in leaves ` + dev.Timings.ReturnAfter.String() + ` after the repair. That holds whatever the topology says.
 
 With --dns-listen, member m1 answers DNS. A model gets the zone ` + devZone + `; a file
 needs its own "dns" key.
