@@ -47,11 +47,13 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 	return moves
 }
 
-func TestADatabaseThatFailsNodeByNodeMovesOnlyWhatAFloorLacks(t *testing.T) {
-	if got, want := write(loseDatabase(t, true)), "start imap node-7, start imap node-8"; got != want {
+func TestADatabaseThatFailsNodeByNodeStartsOnlyWhatItsClientsNeed(t *testing.T) {
+	// The spares work. Each one brings the ready nodes nearer to the half.
+	const want = "start imap node-7, start imap node-8, start imap node-9, start imap node-10"
+	if got := write(loseDatabase(t, true)); got != want {
 		t.Errorf("done is %q, want %q", got, want)
 	}
-	if got := loseDatabase(t, false); len(got) <= 2 {
+	if got := loseDatabase(t, false); len(got) <= 4 {
 		t.Errorf("without safe mode no more than %q is done", write(got))
 	}
 }

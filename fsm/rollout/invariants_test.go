@@ -9,6 +9,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/record"
 	"roster/internal/node"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -177,7 +178,9 @@ func (c *cluster) checkRestraints(v View, step Step) {
 			c.t.Fatalf("%v: the node's agent does nothing", m)
 		}
 		begins := m.Action == v1.Action_ACTION_START || m.Action == v1.Action_ACTION_UNDRAIN
-		restores := coming[m.Service] < floors[m.Service]
+		isSick := func(other *v1.Node) bool { return node.Live(other) && node.Fails(node.Report(other, m.Service)) }
+		sick := len(slice.Filter(v.Nodes, isSick)) // they keep their clients until as many are ready
+		restores := coming[m.Service] < max(floors[m.Service], sick)
 		for _, p := range c.parts {
 			restores = restores || p.Service == m.Service && liesIn(n, p.Where) && coming[floor.KeyOf(p)] < floors[floor.KeyOf(p)]
 		}

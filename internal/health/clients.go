@@ -52,7 +52,7 @@ func SilentPeer(n *v1.Node, service string) bool {
 // JustReturned reports whether a service served before its node was down, and has no report since the node returned.
 func JustReturned(n *v1.Node, service string) bool {
 	r := node.Report(n, service)
-	if r.GetState() != v1.ServiceState_SERVICE_STATE_STARTING {
+	if r.GetState() != v1.ServiceState_SERVICE_STATE_STARTING || !node.WasReady(n, service) {
 		return false
 	}
 	// The return of the node writes such a report. That of an agent has its own time, and a detail.

@@ -117,7 +117,7 @@ func TestANodeThatHasJustReturnedGetsClientsUntilItsReportIfNoneIsReady(t *testi
 	for states, want := range map[string]bool{"ready down": true, "ready ready": false} {
 		nodes := nodesOf(states)
 		returned := nodes[0]
-		returned.StateChangeTime = timestamppb.New(began)
+		returned.StateChangeTime, returned.Assignments[0].UnreadyTime = timestamppb.New(began), timestamppb.New(began)
 		returned.Reports = effect.MarkStarting(returned.GetReports(), func(string) bool { return true }, began)
 		if got := New(Cluster{Nodes: nodes}).GetsClients(returned, "imap"); got != want {
 			t.Errorf("%s: it gets clients: %t", states, got)

@@ -68,7 +68,6 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		i := host.Services[h.Service]
 		return i.State == NeverWorked && i.StartsMute
 	}
-	isSilent := c.look.Hosts[h.node].Services[h.Service].State == Silent
 	switch {
 	case r.needsStart && c.anyHost(h.Client, startsMute):
 		return "no-start/beside-a-mute-start"
@@ -76,8 +75,8 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return cause
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
-	case h.kind == failingNode && isSilent && c.look.Hosts[r.node].Services[h.Service].WrongCheck:
-		return "silent/beside-a-wrong-check"
+	case h.kind == failingNode && c.look.Hosts[r.node].Services[h.Service].WrongCheck:
+		return "beside-a-wrong-check"
 	case h.kind == failingNode:
 		return c.whyFails(a, h.node)
 	case h.kind == noNode:

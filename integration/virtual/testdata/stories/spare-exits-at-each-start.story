@@ -6,7 +6,7 @@ host mail-2 region=a zone=a2
 host mail-3 region=a zone=a3
 2s break-starts mail-1 mail-2 for=70s how=crash-and-exit service=imap
 expect event assignment.stand_in mail-2 imap until=15s
-expect always host mail-3 imap works from=25s until=70s
+expect always host mail-3 imap works from=28s until=70s
 -- t1 --
 name: t1
 pools:
