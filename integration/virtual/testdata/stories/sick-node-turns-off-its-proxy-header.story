@@ -27,6 +27,7 @@ pools:
   - name: rest
     services: [smtp-inbound]
     all: true
+    stand_in: false
 services:
   - name: imap
     drain_timeout: 6s
