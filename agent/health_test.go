@@ -62,7 +62,9 @@ func TestHealthOutlivesARestartOfTheAgent(t *testing.T) {
 				h.refuse(false)
 				h.becomes("imap", c.want)
 				h.restart(func() { h.checks("imap", errHangs) })
-				advance(5 * time.Second) // a member must confirm a refusal again
+				if needsMember := c.want.closed && !c.want.gone; needsMember {
+					advance(5 * time.Second) // it must confirm the refusal again
+				}
 				h.stays("imap", 15*time.Second, c.want)
 				h.with(func() { h.results["imap"], h.probeErr = nil, nil })
 				h.becomes("imap", isReadyNow)

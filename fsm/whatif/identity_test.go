@@ -64,6 +64,10 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 			t.Errorf("%s: the stand-in is %q, want %q; %v", results, got, want, fatal)
 		}
 	}
+	_, answer := simulated(t, withSenders(offline(t, oneSender+domains, []byte(fourNodes)), ".PSP"), false, "n-1")
+	if stage := answer.GetStages()[1]; !strings.Contains(strings.Join(reasons.Keys(stage.GetWaiting()), " "), reasons.FloorShort) {
+		t.Errorf("the placement counts on a node that must not send: %v", stage)
+	}
 	if got := standIn(t, withSenders(offline(t, oneSender, []byte(fourNodes)), ".PSP")); got != "n-2" {
 		t.Errorf("without domains, the stand-in is %q", got)
 	}

@@ -1,8 +1,7 @@
-# The daemons of all nodes cannot start for a long time. When they can, no backoff of an agent keeps clients waiting.
+# The daemon of the only node cannot start for a long time. When it can, no backoff of its agent keeps clients waiting.
 cluster imap seed=1 patient=yes
 host mail-1 region=a zone=a1
-host mail-2 region=a zone=a1
-1s break-starts mail-1 mail-2 for=150s how=crash-and-exit service=imap
+1s break-starts mail-1 for=150s how=crash-and-exit service=imap
 170s cordon mail-1 for=1s
 expect always working imap 0 from=5s until=150s
 expect always reason FLOOR_BROKEN from=10s until=150s
