@@ -68,6 +68,8 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		i := host.Services[h.Service]
 		return i.State == NeverWorked && i.StartsMute
 	}
+	type wrongOn Start
+	hadWrongCheck := c.while(Notice, wrongOn{r.node, h.Service}, c.look.Hosts[r.node].Services[h.Service].WrongCheck)
 	switch {
 	case r.needsStart && c.anyHost(h.Client, startsMute):
 		return "no-start/beside-a-mute-start"
@@ -75,7 +77,7 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return cause
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
-	case h.kind == failingNode && c.look.Hosts[r.node].Services[h.Service].WrongCheck:
+	case h.kind == failingNode && c.holdsNow(hadWrongCheck):
 		return "beside-a-wrong-check"
 	case h.kind == failingNode:
 		return c.whyFails(a, h.node)

@@ -70,7 +70,11 @@ func (c *checker) incidentAdmits(s suffering) {
 	key := understated{s.key}
 	grounds := []ground{c.members(), c.wrongClock, c.noIncidents, c.given(MemberFault, c.losesEvents)}
 	if !c.excused(slices.Concat(c.timeToNotice(c.since(key), s.service, s.nodes...), s.chosen, grounds)...) {
-		c.breaks(RuleIncidents, "understated/"+s.harm.String(), "for %s, %s, and the incidents say %v", c.lasted(key), s.text, c.toldEffects())
+		cause := s.harm.String()
+		if slices.ContainsFunc(c.toldEffects(), func(e Effect) bool { return e.Harm >= s.harm }) {
+			cause = "beside-another-service"
+		}
+		c.breaks(RuleIncidents, "understated/"+cause, "for %s, %s, and the incidents say %v", c.lasted(key), s.text, c.toldEffects())
 	}
 }
 

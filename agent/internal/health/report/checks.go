@@ -113,7 +113,7 @@ func (p Part) prefix() string {
 // onlyWarns reports whether the part came with an upgrade, and has not passed on this node.
 func (p Part) onlyWarns() bool { return p.Added && !p.Result.Passed }
 
-// State returns the worst state among the parts. A failure is worse than a hold. Without either, Began is
+// State returns the worst state among the parts. Without a failure, Began is
 // that of the oldest result.
 func (c Checks) State(now time.Time) check.State {
 	if c.Missing != "" {
