@@ -19,3 +19,17 @@ func TestAStandInStaysWhileItIsTheLastNodeOfItsStore(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSickLastNodeOfAStoreStaysUntilItsReplacementIsReady(t *testing.T) {
+	pools := topologyOf(only(count("a", 1, "imap"), "node-1", "node-3"), only(count("b", 1, "imap"), "node-2"))
+	c := running(t, withStores("a", "b", "a"), withFloor(pools, "imap", 1))
+	c.failChecks("node-1")
+	c.updateFloors()
+	c.now = c.now.Add(time.Hour)
+	moved := targetOf("a: node-3", "b: node-2")
+	c.stepToward(moved, "start imap node-3")
+	c.now = c.now.Add(2 * StartDeadline) // the last wave no longer holds the drain
+	if got := write(Next(c.viewOf(moved)).Moves); got != "" {
+		t.Errorf("beside a replacement that is not ready, the wave is %q", got)
+	}
+}

@@ -179,18 +179,21 @@ func TestAShortOtherMessageBelongsToTheSameFailure(t *testing.T) {
 }
 
 func TestAFaultThatFlapsHasItsRecoveriesAndOnlyTheTimeOfItsFailures(t *testing.T) {
-	for _, times := range []int{5, 3 * mostPeriods} {
-		n := newNight()
-		for range times {
-			n.pass(3*time.Second, failedCheck("a", "no database"))
-			n.pass(40 * time.Second)
-		}
-		n.pass(time.Hour)
-		n.expectLength(t, reasons.EffectUnserved, time.Duration(times)*3*time.Second)
-		i, steps := n.last()
-		recoveries := slice.Filter(steps, func(s *v1.IncidentStep) bool { return explain.Is(s.GetMessage(), reasons.IncidentRecovery) })
-		if i.GetId() != 1 || len(recoveries) == 0 || recoveries[len(recoveries)-1].GetMessage().GetArgs()["count"] != reasons.Number(times-1) {
-			t.Errorf("%d failures give incident %d with the steps %v", times, i.GetId(), steps)
+	standIn := finding(reasons.StandInServes, "a", reasons.EffectNone)
+	for _, between := range [][]*v1.Finding{nil, {standIn}} {
+		for _, times := range []int{5, 3 * mostPeriods} {
+			n := newNight()
+			for range times {
+				n.pass(3*time.Second, failedCheck("a", "no database"))
+				n.pass(40*time.Second, between...)
+			}
+			n.pass(time.Hour)
+			n.expectLength(t, reasons.EffectUnserved, time.Duration(times)*3*time.Second)
+			i, steps := n.last()
+			recoveries := slice.Filter(steps, func(s *v1.IncidentStep) bool { return explain.Is(s.GetMessage(), reasons.IncidentRecovery) })
+			if i.GetId() != 1 || len(recoveries) == 0 || recoveries[len(recoveries)-1].GetMessage().GetArgs()["count"] != reasons.Number(times-1) {
+				t.Errorf("%d failures give incident %d with the steps %v", times, i.GetId(), steps)
+			}
 		}
 	}
 }
