@@ -1,0 +1,21 @@
+# The Dovecot of a stand-in hangs from its start. It has no users, but status and its incident say that some clients
+# may fail.
+breaks status/overstated/some-fail
+breaks incidents/invented/some-fail
+cluster imap idle-check=yes patient=yes round-trip=200 seed=145 users=fence
+host mail-1 region=a store=a zone=a1
+host mail-2 region=a store=a zone=a2
+host mail-3 region=a store=a zone=a3
+5s hang mail-1 mail-3 for=1m54s service=imap
+expect reason PEER_UNREACHED
+-- t1 --
+name: t1
+pools:
+  - name: a
+    services: [imap]
+    count: 2
+    where: {store: a}
+    users: by-name
+dns:
+  zone: cluster.test
+  ttl: 2s
