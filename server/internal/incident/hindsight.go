@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"slices"
 	"time"
 
 	"roster/fsm"
@@ -105,7 +106,8 @@ func (i *tracked) settleDoubts(present *v1.Reason, now time.Time) {
 	}
 	last := lastPeriod(i.Incident)
 	if len(services) == 0 {
-		if isActive(i.Incident) && explain.Is(last.GetEffect(), reasons.EffectUnknown) {
+		otherHadClients := slices.ContainsFunc(i.silences, func(s *silence) bool { return len(usedServices(s.record)) > 0 })
+		if !otherHadClients && isActive(i.Incident) && explain.Is(last.GetEffect(), reasons.EffectUnknown) {
 			last.Effect = present
 			findWorst(i.Incident)
 		}
