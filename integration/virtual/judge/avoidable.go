@@ -68,8 +68,6 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		i := host.Services[h.Service]
 		return i.State == NeverWorked && i.StartsMute
 	}
-	type wrongOn Start
-	hadWrongCheck := c.while(Notice, wrongOn{r.node, h.Service}, c.look.Hosts[r.node].Services[h.Service].WrongCheck)
 	switch {
 	case r.needsStart && c.anyHost(h.Client, startsMute):
 		return "no-start/beside-a-mute-start"
@@ -77,8 +75,8 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return cause
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
-	case h.kind == failingNode && c.holdsNow(hadWrongCheck):
-		return "beside-a-wrong-check"
+	case h.kind == failingNode && c.holdsNow(ground{Notice, c.doubtedAt[Start{r.node, h.Service}]}):
+		return "beside-a-doubted-node"
 	case h.kind == failingNode:
 		return c.whyFails(a, h.node)
 	case h.kind == noNode:

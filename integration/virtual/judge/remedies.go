@@ -22,6 +22,8 @@ type remedyState struct {
 	tries map[Start]try
 	// lastSeenWorking has the services that had been working for a while when their agent was last heard.
 	lastSeenWorking map[Start]bool
+	// doubtedAt is when the check of a service last failed although it was fit, as in an overload.
+	doubtedAt map[Start]time.Time
 	// safeModeBegan is zero without safe mode.
 	safeModeBegan time.Time
 }
@@ -31,8 +33,12 @@ func (c *checker) noteRemedies() {
 	c.noteTries()
 	c.safeModeBegan = c.safeModeSince()
 	for node, h := range c.look.Hosts {
-		for service := range h.Services {
-			if key := (Start{node, service}); h.Heard {
+		for service, i := range h.Services {
+			key := Start{node, service}
+			if i.Fit && (i.WrongCheck || i.WasTold) {
+				c.doubtedAt[key] = c.now
+			}
+			if h.Heard {
 				c.lastSeenWorking[key] = c.look.ready(Client{Service: service}, node) && c.lasted(ready(key)) >= Excuses[Heartbeats].Limit
 			}
 		}

@@ -1,6 +1,6 @@
 # The check of one node is wrong, and then its only peer loses power. A silent node goes before a sick one, so DNS
 # and the list name only the dead host. A static zone would name both.
-breaks clients/beside-a-wrong-check
+breaks clients/beside-a-doubted-node
 cluster imap patient=yes round-trip=200 seed=1
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
