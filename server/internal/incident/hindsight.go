@@ -71,7 +71,10 @@ func (t *Tracker) onsetOf(f fault, now time.Time) onset {
 	}
 	if explain.Is(f.cause, reasons.DaemonFails, reasons.UserHostFails) {
 		for _, a := range o.record.GetAssignments() {
-			signs = append(signs, a.GetUnreadyTime().AsTime())
+			// After a boot, that time is the beginning of its start, and not of a fault.
+			if unready := a.GetUnreadyTime().AsTime(); !unready.Equal(o.record.GetReturnTime().AsTime()) {
+				signs = append(signs, unready)
+			}
 		}
 	}
 	for _, sign := range signs {
