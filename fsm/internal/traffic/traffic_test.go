@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/floor"
 	"roster/fsm/effect"
+	"roster/fsm/floor"
 	"roster/fsm/internal/schema"
 	"roster/internal/health"
 	"roster/internal/node"

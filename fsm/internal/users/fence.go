@@ -118,4 +118,3 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 	}
 	return f.NeededForQuorum(h.node)
 }
-
