@@ -56,7 +56,8 @@ func JustReturned(n *v1.Node, service string) bool {
 		return false
 	}
 	// The return of the node writes such a report. That of an agent has its own time, and a detail.
-	return r.GetDetail() == "" && r.GetChangeTime().AsTime().Equal(n.GetStateChangeTime().AsTime())
+	returned := n.GetStateChangeTime()
+	return returned != nil && r.GetDetail() == "" && r.GetChangeTime().AsTime().Equal(returned.AsTime())
 }
 
 // AnySilent reports whether a service on a node has such a peer.
