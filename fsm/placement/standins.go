@@ -84,7 +84,7 @@ func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
 	return d
 }
 
-// keepsClientsWaiting reports whether the start of a stand-in is in doubt, and one of its floors has no ready node.
+// keepsClientsWaiting reports whether a stand-in is late to start, while one of its floors has no ready node.
 func (s *standIns) keepsClientsWaiting(x standIn) bool {
 	n, d := s.nodes[x.node].Node, &s.floors[x.service]
 	hasNoNode := func(at int) bool { return d.all[at].ready == 0 }

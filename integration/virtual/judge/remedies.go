@@ -105,7 +105,9 @@ func (c *checker) failingPeers(client Client) (failing int) {
 		peer := c.look.Hosts[node]
 		i := peer.Services[client.Service]
 		isUp := c.holdsNow(ground{Silence, c.heardAt[node]})
-		fails := i.State == Sick || i.State == Refused && !i.Fit || i.WrongCheck && (i.State == Works || i.State == Refused)
+		isBroken := i.State == Sick || i.State == Refused && !i.Fit
+		runs := i.State == Works || i.State == Refused
+		fails := isBroken || runs && i.WrongCheck
 		if isUp && fails && i.Wants == Serving && peer.placed(client.Service) {
 			failing++
 		}
@@ -174,10 +176,11 @@ func (c *checker) keepsFrom(a Attempt, h harmed, r remedy) Excuse {
 	host := c.look.Hosts[r.node]
 	i := host.Services[h.Service]
 	isTarget := slices.Contains(a.Targets, r.node)
+	needsPassingCheck := c.onlySeemsToFail(h) || h.kind == overloaded || h.kind == failedLogin
 	grounds := []ground{
 		c.given(OperatorHolds, host.Drain == ByOperator || host.Granted || !host.placed(h.Service)),
 		c.given(Unheard, !host.Heard && !c.isWorthTrying(a, r)),
-		c.given(WrongCheck, i.WrongCheck && (c.onlySeemsToFail(h) || h.kind == overloaded || h.kind == failedLogin)),
+		c.given(WrongCheck, i.WrongCheck && needsPassingCheck),
 		c.given(WrongCheck, i.Expired),
 		c.given(UnknownLoad, h.kind == overloaded && (isTarget || r.needsStart && !c.look.lacksWorkers(h.Client))),
 	}
