@@ -558,7 +558,7 @@ func (x *NodeDrain) GetKeepQueue() bool {
 }
 
 // Backoff records that a service failed on a node. Nothing new is placed there
-// until a time that doubles with each failure.
+// until five minutes after the last failure.
 type Backoff struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
