@@ -36,10 +36,10 @@ func fixtureOf(p *platform.Platform) *fixture {
 
 func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 	require.Long(t)
-	for _, directory := range []platform.Directory{platform.SQL, platform.LDAP} {
+	for _, directory := range []platform.Directory{platform.SQL, platform.LDAP, platform.MariaDB} {
 		t.Run(string(directory), func(t *testing.T) {
 			t.Parallel()
-			p := start(t, platform.Options{Hosts: 1, Directory: directory})
+			p := start(t, platform.Options{Hosts: 1, Directory: directory, Rspamd: directory == platform.MariaDB})
 			if p == nil {
 				return
 			}

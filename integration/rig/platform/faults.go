@@ -20,7 +20,7 @@ func Commands(cause, repair string) Fault {
 
 // The ports of the backend, for Refused and Silent.
 const (
-	DirectoryPorts = "5432, 389"
+	DirectoryPorts = "5432, 389, 3306"
 	ResolverPort   = "53"
 	ReceiverPort   = "25"
 )

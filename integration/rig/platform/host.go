@@ -62,6 +62,7 @@ func (h *Host) environment() []string {
 		"NAME=" + h.Name, "ADDRESS=" + h.Net.Address, "BACKEND=" + h.Platform.Backend.Net.Address, "BALANCER=" + netns.Hub,
 		"ROOT=" + h.root, "SHARED=" + h.Platform.Shared, "ROSTER=" + h.Agent.Program,
 		"DIRECTORY=" + string(o.Directory), fmt.Sprint("GREYLISTING=", o.Greylisting), fmt.Sprint("FAIL2BAN=", o.Fail2ban),
+		fmt.Sprint("RSPAMD=", o.Rspamd),
 	}
 }
 
@@ -110,7 +111,7 @@ func (h *Host) runAll(scripts ...string) error {
 // Path returns the path at which the test sees a file of the host.
 func (h *Host) Path(file string) string { return "/proc/" + h.first + "/root" + file }
 
-// Log returns the log of agent, dovecot, postfix or fail2ban.
+// Log returns the log of agent, dovecot, postfix, rspamd or fail2ban.
 func (h *Host) Log(program string) string {
 	text, _ := os.ReadFile(filepath.Join(h.Platform.Shared, h.Name, "log", program+".log")) // it may not have run
 	return string(text)

@@ -44,15 +44,16 @@ const Bound = 3 * time.Minute
 // Directory is a kind of user database.
 type Directory string
 
-// The user databases are PostgreSQL and OpenLDAP.
+// The user databases are PostgreSQL, OpenLDAP and MariaDB. Only MariaDB also has the domains; see Database.
 const (
-	SQL  Directory = "sql"
-	LDAP Directory = "ldap"
+	SQL     Directory = "sql"
+	LDAP    Directory = "ldap"
+	MariaDB Directory = "mariadb"
 )
 
 // Packages are those that a mail host needs, without the options Greylisting and Fail2ban.
 const Packages = "dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved,dovecot-submissiond,dovecot-pgsql,dovecot-ldap," +
-	"postfix,postfix-pgsql,postfix-ldap,opendkim,iproute2"
+	"dovecot-mysql,postfix,postfix-pgsql,postfix-ldap,postfix-mysql,opendkim,rspamd,iproute2"
 
 // Options describes a platform.
 type Options struct {
@@ -62,6 +63,8 @@ type Options struct {
 	Directory Directory
 	// Greylisting adds Postgrey to port 25. Fail2ban adds jails that exempt the balancer.
 	Greylisting, Fail2ban bool
+	// Rspamd adds rspamd as a second milter. It adds the header X-Spam-Status, and asks no other server.
+	Rspamd bool
 	// Configure has shell commands that run on each mail host before its daemons start.
 	Configure string
 	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
@@ -125,7 +128,7 @@ func New(t *testing.T, options Options) *Platform {
 		h.boot()
 		series := h.Sh("dovecot --version")[:len("2.3")]
 		starting.Go(func() error {
-			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), options.Configure, script("start"))
+			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), script("rspamd"), options.Configure, script("start"))
 		})
 	}
 	p.Cluster = site.On(t, network, site.OwnAuthority()).Cluster

@@ -31,7 +31,7 @@ func (a *Agent) Start() {
 // Stop ends the agent, and waits for its end.
 func (a *Agent) Stop() {
 	a.host.Platform.T.Helper()
-	a.host.Sh(`read -r pid </run/agent.pid; kill "$pid"; timeout 60 tail -f -s 0.05 --pid "$pid" /dev/null`)
+	a.host.stop("/run/agent.pid")
 }
 
 // Names returns the names of the mail hosts.

@@ -96,6 +96,7 @@ func Platform(t testing.TB) {
 	installed(t, "/usr/lib/postgresql", "/usr/sbin/slapd", "/usr/sbin/unbound", "/usr/sbin/opendkim", "/usr/sbin/postgrey",
 		"/usr/bin/fail2ban-client", "/usr/bin/sievec", "/usr/lib/dovecot/lmtp",
 		"/usr/lib/postfix/postfix-pgsql.so", "/usr/lib/dovecot/modules/auth/libdriver_pgsql.so",
+		"/usr/sbin/mariadbd", "/usr/lib/postfix/postfix-mysql.so", "/usr/lib/dovecot/modules/auth/libdriver_mysql.so", "/usr/bin/rspamd",
 		"/usr/lib/postfix/postfix-ldap.so", "/usr/lib/dovecot/modules/auth/libauthdb_ldap.so")
 }
 

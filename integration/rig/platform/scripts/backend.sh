@@ -15,6 +15,22 @@ start_sql() {
     -c 'CREATE USER mail; GRANT SELECT ON users, aliases TO mail'
 }
 
+start_mariadb() {
+  local data=/var/lib/users
+  install -d -o mysql "$data" /run/mysqld
+  printf '%s\n' [mysqld] user=mysql "datadir=$data" pid-file=/run/mysqld/mysqld.pid "bind-address=$ADDRESS" skip-name-resolve \
+    innodb-log-file-size=4M innodb-use-native-aio=0 >/etc/mysql/mariadb.conf.d/99-site.cnf
+  mariadb-install-db --skip-test-db
+  cat >start-mariadb <<'END'
+setsid -f mariadbd >>/var/log/mariadb.log 2>&1
+timeout 60 sh -c 'until mariadb-admin --silent ping; do sleep 0.1; done'
+END
+  sh -e start-mariadb
+  mariadb -e "CREATE DATABASE mail; CREATE USER mail IDENTIFIED BY 'mail'; GRANT SELECT ON mail.* TO mail"
+  sed 's/ text PRIMARY KEY/ varchar(255) PRIMARY KEY/' "$SHARED/accounts.sql" | mariadb mail
+  mariadb mail -e "CREATE TABLE domains (name varchar(255) PRIMARY KEY); INSERT INTO domains VALUES ('example.test')"
+}
+
 start_ldap() {
   mkdir /var/lib/users
   printf 'include /etc/ldap/schema/%s.schema\n' core cosine inetorgperson misc >slapd.conf

@@ -3,11 +3,14 @@
 set -eu
 cd /etc/dovecot
 
+kind=$DIRECTORY driver=pgsql connect="port=5432 dbname=postgres user=mail"
+if [ "$DIRECTORY" = mariadb ]; then kind=sql driver=mysql connect="dbname=mail user=mail password=mail"; fi
+
 cat >dovecot-sql.conf.ext <<END
-driver = pgsql
-connect = host=$BACKEND port=5432 dbname=postgres user=mail
+driver = $driver
+connect = host=$BACKEND $connect
 password_query = SELECT email AS user, password FROM users WHERE email = '%u' AND active
-user_query = SELECT '/var/vmail/%d/%n' AS home, 5000 AS uid, 5000 AS gid, '*:bytes=' || quota AS quota_rule FROM users WHERE email = '%u'
+user_query = SELECT '/var/vmail/%d/%n' AS home, 5000 AS uid, 5000 AS gid, CONCAT('*:bytes=', quota) AS quota_rule FROM users WHERE email = '%u'
 iterate_query = SELECT email AS user FROM users
 END
 
@@ -28,12 +31,12 @@ ssl_cert = </etc/ssl/mail.pem
 ssl_key = </etc/ssl/mail.key
 mail_location = maildir:~/Maildir
 passdb {
-  driver = $DIRECTORY
-  args = /etc/dovecot/dovecot-$DIRECTORY.conf.ext
+  driver = $kind
+  args = /etc/dovecot/dovecot-$kind.conf.ext
 }
 userdb {
-  driver = $DIRECTORY
-  args = /etc/dovecot/dovecot-$DIRECTORY.conf.ext
+  driver = $kind
+  args = /etc/dovecot/dovecot-$kind.conf.ext
 }
 plugin {
   quota = maildir:User quota

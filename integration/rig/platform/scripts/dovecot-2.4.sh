@@ -14,11 +14,25 @@ pgsql $BACKEND {
     user = mail
   }
 }
+END
+elif [ "$DIRECTORY" = mariadb ]; then
+  cat >local.conf <<END
+sql_driver = mysql
+mysql $BACKEND {
+  dbname = mail
+  user = mail
+  password = mail
+}
+END
+fi
+
+if [ "$DIRECTORY" != ldap ]; then
+  cat >>local.conf <<END
 passdb sql {
   query = SELECT email AS user, password FROM users WHERE email = '%{user}' AND active
 }
 userdb sql {
-  query = SELECT quota || 'B' AS quota_storage_size FROM users WHERE email = '%{user}'
+  query = SELECT CONCAT(quota, 'B') AS quota_storage_size FROM users WHERE email = '%{user}'
   iterate_query = SELECT email AS user FROM users
 }
 END

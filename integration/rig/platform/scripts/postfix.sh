@@ -4,9 +4,18 @@
 set -eu
 cd /etc/postfix
 
+domains=example.test
 if [ "$DIRECTORY" = sql ]; then
   table=proxy:pgsql
   server=("hosts = $BACKEND:5432" "dbname = postgres" "user = mail")
+elif [ "$DIRECTORY" = mariadb ]; then
+  table=proxy:mysql
+  server=("hosts = $BACKEND:3306" "dbname = mail" "user = mail" "password = mail")
+  printf '%s\n' "${server[@]}" "query = SELECT name FROM domains WHERE name = '%s'" >domains.cf
+  domains=$table:/etc/postfix/domains.cf
+fi
+
+if [ "$DIRECTORY" != ldap ]; then
   printf '%s\n' "${server[@]}" "query = SELECT 1 FROM users WHERE email = '%s'" >users.cf
   printf '%s\n' "${server[@]}" "query = SELECT destination FROM aliases WHERE source = '%s'" >aliases.cf
 else
@@ -28,7 +37,7 @@ inet_protocols = ipv4
 maillog_file = /var/log/postfix.log
 alias_maps = hash:/etc/aliases
 recipient_delimiter = +
-virtual_mailbox_domains = example.test
+virtual_mailbox_domains = $domains
 virtual_mailbox_maps = $table:/etc/postfix/users.cf
 virtual_alias_maps = $table:/etc/postfix/aliases.cf
 virtual_transport = lmtp:unix:private/dovecot-lmtp

@@ -3,6 +3,8 @@
 set -eu
 opendkim
 
+if $RSPAMD; then sh -e /run/start-rspamd; fi
+
 if $GREYLISTING; then
   chown postgrey: /var/lib/postgrey
   postgrey --daemonize --inet 127.0.0.1:10023 --pidfile /run/postgrey.pid
