@@ -51,6 +51,7 @@ func (a *Agent) openDaemon(d *filev1.DaemonConfig, table *gate.Table, host *work
 	}
 	list.Open(watchers, watched)
 	watched.Prober.OnHandshake = list.Saw
+	watched.Prober.OnWait = a.monitor.AwaitGreeting
 	a.watchers = append(a.watchers, list)
 
 	meter := measure.NewMeter(measure.MeterConfig{

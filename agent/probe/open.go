@@ -95,8 +95,12 @@ func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, e
 	if !mailclient.Speaks(e.GetService()) {
 		return p.dial(ctx, e)
 	}
+	waitEnded := func() {}
+	if p.OnWait != nil && p.answeredAsConfigured(e) {
+		waitEnded = p.OnWait(e)
+	}
 	s, err := p.connect(ctx, e)
-	if err != nil {
+	if waitEnded(); err != nil {
 		return nil, err
 	}
 	in := s.conn.Reader()

@@ -119,6 +119,9 @@ type Prober struct {
 	Saw func(port uint32, leaf *x509.Certificate)
 	// OnHandshake gets each handshake that has succeeded, before its session continues. It may be nil.
 	OnHandshake func(Handshake)
+	// OnWait is called when a mail endpoint that has answered before gets a new connection. Its result
+	// is called at the server's first byte, or at the failure. It may be nil.
+	OnWait func(*v1.Endpoint) (ended func())
 
 	own memory
 	// Chain uses a second Prober. That has a wish, and shares the memory of the first.

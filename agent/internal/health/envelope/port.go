@@ -102,7 +102,7 @@ func (p *port) fromLoopback() *probe.Prober {
 	p.loopback = &probe.Prober{
 		Dial:           (&net.Dialer{LocalAddr: source, Timeout: probe.Timeout}).DialContext,
 		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName,
-		Saw: usual.Saw, OnHandshake: usual.OnHandshake,
+		Saw: usual.Saw, OnHandshake: usual.OnHandshake, OnWait: usual.OnWait,
 	}
 	return p.loopback
 }

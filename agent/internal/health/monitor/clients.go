@@ -14,6 +14,9 @@ import (
 // fullWeightAfter is how long a service that has become ready takes to get its full weight.
 const fullWeightAfter = 30 * time.Second
 
+// usualGreeting is how long a server may be silent on a new connection before balancers prefer other nodes.
+const usualGreeting = 2 * time.Second
+
 // clients has the facts about the new clients of a service.
 type clients struct {
 	// refuses is true while they are kept away. closing is true from the decision to close the gate until
@@ -25,6 +28,25 @@ type clients struct {
 	wasUnready bool
 	// readySince is when it last became ready. It is zero if it was at its first report.
 	readySince time.Time
+	// late counts the agent's connections that have waited too long for a greeting, and still do.
+	late int
+}
+
+// AwaitGreeting gives the service of an endpoint the lowest weight from usualGreeting until ended is
+// called. That is no failure yet, but new clients would wait as well.
+func (m *Monitor) AwaitGreeting(e *v1.Endpoint) (ended func()) {
+	add := func(n int) {
+		s := m.Service(e.GetService())
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		s.late += n
+	}
+	timer := time.AfterFunc(usualGreeting, func() { add(1) })
+	return func() {
+		if !timer.Stop() {
+			add(-1)
+		}
+	}
 }
 
 // mayRefuse reports whether the gate of the service is closed, or is about to close.
@@ -76,7 +98,7 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 // weight returns the weight of a service that takes clients. That of the last acknowledgement counts,
 // however old it is.
 func (s *Service) weight() uint32 {
-	if s.standing().Impaired() || s.stalled() {
+	if s.standing().Impaired() || s.stalled() || s.late > 0 {
 		return 1 // if all nodes have this fault, their shares stay equal
 	}
 	// Only members know whether a check that has only failed here passes elsewhere.

@@ -42,6 +42,8 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 		}
 		recall := func() { m.Recall(nil, servesIMAP) }
 		probe := func(state v1.ServiceState) { imap.PutProbe(1, &v1.ServiceReport{Service: "imap", State: state}) }
+		var greeted func()
+		await := func() { greeted = m.AwaitGreeting(&v1.Endpoint{Service: "imap"}) }
 		ready := func(weight uint32) balancer.Answer { return balancer.Answer{State: balancer.Ready, Weight: weight} }
 		down, drain := balancer.Answer{State: balancer.Down}, balancer.Answer{State: balancer.Drain}
 		for _, step := range []struct {
@@ -56,6 +58,9 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			{"its probe", func() { probe(serving) }, ready(10)},
 			{"half of the time", func() { time.Sleep(fullWeightAfter / 2) }, ready(50)},
 			{"a weight", func() { m.Hear(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
+			{"a greeting in time", func() { await(); time.Sleep(usualGreeting / 2); greeted(); time.Sleep(time.Minute) }, ready(40)},
+			{"a late greeting", func() { await(); time.Sleep(2 * usualGreeting) }, ready(1)},
+			{"its arrival", func() { greeted() }, ready(40)},
 			{"a failed check", func() { m.Daemon("auth").PutDown(true) }, ready(1)},
 			{"a confirmation", func() { m.Hear(&v1.HeartbeatAck{Refused: []*v1.RefusedService{{Service: "imap"}}}) }, drain},
 			{"no member", func() { time.Sleep(decide.ConfirmedFor) }, ready(1)},
