@@ -27,6 +27,9 @@ import (
 // patience is the longest time to wait for HAProxy.
 const patience = time.Minute
 
+// These are columns of `show stat`.
+const status, weight, agentStatus = 17, 18, 62
+
 // Service is one port of HAProxy with the servers behind it.
 type Service struct {
 	// Name such as imap.
@@ -50,6 +53,19 @@ func Careful(greeting string) []string {
 	return []string{
 		"option tcp-check", "tcp-check expect string '" + greeting + "'", "timeout connect 2s", "timeout check 2s",
 		"default-server check inter 2s fall 3 rise 2 on-marked-down shutdown-sessions",
+	}
+}
+
+// Usual returns Service.Check with HAProxy's default pace, and a check of the greeting.
+func Usual(greeting string) []string {
+	return []string{"option tcp-check", "tcp-check expect string '" + greeting + "'", "default-server check inter 2s fall 3 rise 2"}
+}
+
+// Frequent returns Service.Check with the pace of a rendered config that has no stats socket.
+func Frequent(greeting string) []string {
+	return []string{
+		"option tcp-check", "tcp-check expect string '" + greeting + "'", "timeout connect 2s", "timeout check 3500ms",
+		"default-server check inter 2s downinter 500ms fall 1 rise 1 observe layer4 error-limit 1 on-error mark-down",
 	}
 }
 
@@ -179,7 +195,6 @@ func (p *Proxy) AwaitFullWeight(service string, servers ...string) {
 			return err
 		}
 		// A server also has the weight 100 until its agent has answered for the first time.
-		const weight, agentStatus = 18, 62 // columns
 		full := map[string]bool{}
 		for line := range strings.Lines(text) {
 			if row := strings.Split(line, ","); len(row) > agentStatus && row[0] == service {
@@ -191,6 +206,22 @@ func (p *Proxy) AwaitFullWeight(service string, servers ...string) {
 		}
 		return nil
 	})
+}
+
+// Avoids reports whether a server is down, drains, or has the lowest weight.
+func (p *Proxy) Avoids(service, server string) bool {
+	p.t.Helper()
+	text, err := p.socket.Ask(p.t.Context(), "show stat -1 4 -1") // only servers
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	for line := range strings.Lines(text) {
+		if row := strings.Split(line, ","); row[0] == service && row[1] == server {
+			// Without an agent, all servers have the weight 1.
+			return !strings.HasPrefix(row[status], "UP") || row[agentStatus] != "" && row[weight] == "1"
+		}
+	}
+	return true
 }
 
 // Sends returns an error unless HAProxy sends clients of a service to exactly these servers.

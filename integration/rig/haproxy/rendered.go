@@ -24,6 +24,9 @@ const (
 	NoRetries  Retries = false
 )
 
+// NoSocket is a flag for Follow. With it, the renderer cannot ask HAProxy.
+const NoSocket = "--socket="
+
 // Follow runs HAProxy with the config that `roster endpoint render --watch` keeps current. Call it
 // when the cluster has a topology. start must start roster with the given arguments, as
 // Cluster.Background does. flags are further ones, such as --bind. The test must run as root.
@@ -36,6 +39,9 @@ func Follow[Process any](t testing.TB, start func(name string, args ...string) P
 	edit := ""
 	if !retries {
 		edit = "s/retries [0-9]*/retries 0/; /redispatch/d"
+	}
+	if slices.Contains(flags, NoSocket) { // the test still needs it
+		edit += "\n/^global/a stats socket " + string(p.socket) + " level admin"
 	}
 	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && cksum <%[2]s >>%[5]s", edit, rendered, used, pid, p.reloads)
 	start("render-"+filepath.Base(dir), append([]string{

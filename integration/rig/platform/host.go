@@ -119,6 +119,21 @@ func (h *Host) Log(program string) string {
 
 var dovecotCrash = regexp.MustCompile(`Panic: |killed with signal 11`)
 
+var daemonCrash = regexp.MustCompile(`(?m)^.*(killed with signal (6|11)|killed by signal|terminated abnormally).*$`)
+
+// Crashes returns a line of the log for each process of Dovecot, Postfix or rspamd that has crashed.
+// It also reads rotated logs.
+func (h *Host) Crashes() (lines []string) {
+	for _, program := range []string{"dovecot", "postfix", "rspamd"} {
+		paths, _ := filepath.Glob(filepath.Join(h.Platform.Shared, h.Name, "log", program+".log*")) // the pattern is valid
+		for _, path := range paths {
+			text, _ := os.ReadFile(path) // it may have been rotated just now
+			lines = append(lines, daemonCrash.FindAllString(string(text), -1)...)
+		}
+	}
+	return lines
+}
+
 // reportCrashes fails the test if a process of Dovecot has crashed. In Dovecot 2.4.5, a busy process can
 // crash while a reload ends it, so that is only printed.
 func (h *Host) reportCrashes() {
@@ -150,7 +165,9 @@ func (h *Host) reportLogs() {
 			t.Errorf("the agent of %s said: %s%.*s", h.Name, word, most, after)
 		}
 	}
-	h.reportCrashes()
+	if !h.Platform.options.MayCrash {
+		h.reportCrashes()
+	}
 	for _, program := range []string{"agent", "dovecot", "postfix"} {
 		if text := h.Log(program); t.Failed() && text != "" {
 			t.Logf("end of the log of %s on %s:\n%s", program, h.Name, text[max(0, len(text)-most):])

@@ -65,6 +65,8 @@ type Options struct {
 	Greylisting, Fail2ban bool
 	// Rspamd adds rspamd as a second milter. It adds the header X-Spam-Status, and asks no other server.
 	Rspamd bool
+	// MayCrash lets the test pass although Dovecot crashes. Such a test judges Host.Crashes itself.
+	MayCrash bool
 	// Configure has shell commands that run on each mail host before its daemons start.
 	Configure string
 	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
@@ -114,6 +116,24 @@ func New(t *testing.T, options Options) *Platform {
 	}
 	options.Directory = cmp.Or(options.Directory, SQL)
 	p := &Platform{Network: network, T: t, options: options}
+	started := p.startHosts()
+	p.Cluster = site.On(t, network, site.OwnAuthority()).Cluster
+	p.Must(started())
+	return p
+}
+
+// Twin starts a second, equal set of hosts in the same network, with its own backend and store. It
+// has no cluster, so it is for a test without Roster.
+func (p *Platform) Twin() *Platform {
+	p.T.Helper()
+	twin := &Platform{Network: p.Network, T: p.T, options: p.options}
+	p.Must(twin.startHosts()())
+	return twin
+}
+
+// startHosts boots the hosts. started waits until their daemons run.
+func (p *Platform) startHosts() (started func() error) {
+	options := p.options
 	p.makeShared()
 	for i := range cmp.Or(options.Hosts, 2) {
 		p.Hosts = append(p.Hosts, p.newHost(fmt.Sprint("mail-", i+1)))
@@ -131,9 +151,7 @@ func New(t *testing.T, options Options) *Platform {
 			return h.runAll(script("dovecot-"+series), script("dovecot"), script("postfix"), script("rspamd"), options.Configure, script("start"))
 		})
 	}
-	p.Cluster = site.On(t, network, site.OwnAuthority()).Cluster
-	p.Must(starting.Wait())
-	return p
+	return starting.Wait
 }
 
 // makeShared fills the shared folder. It is in memory, like all files that hosts change.

@@ -78,10 +78,11 @@ func (p *Platform) Serve() {
 	cluster.Until(p.T, Bound, "status is OK", p.StatusOK)
 }
 
-// Balance starts HAProxy with the rendered config, and waits until it uses all nodes.
-func (p *Platform) Balance() {
+// Balance starts HAProxy with the rendered config, and waits until it uses all nodes. The flags are
+// further ones for the renderer.
+func (p *Platform) Balance(flags ...string) {
 	p.T.Helper()
-	p.Balancer = haproxy.Follow(p.T, p.Background, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
+	p.Balancer = haproxy.Follow(p.T, p.Background, haproxy.AsRendered, append([]string{"--bind", netns.Hub, "--name", "lb"}, flags...)...)
 	for _, service := range Services() {
 		p.Balancer.Await(service, p.Names()...)
 	}

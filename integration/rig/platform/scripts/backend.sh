@@ -48,7 +48,7 @@ END
 
 "start_$DIRECTORY"
 
-# The resolver asks no other server. Nothing listens at the MX of dead.test.
+# The resolver asks no other server. Nothing listens at the MX of the dead domains.
 cat >unbound.conf <<END
 server:
   interface: $ADDRESS
@@ -62,6 +62,8 @@ server:
   local-data: "far.test. MX 10 mx.far.test."
   local-data: "mx.far.test. A $ADDRESS"
   local-data: "dead.test. MX 10 mx.dead.test."
+  local-data: "dead2.test. MX 10 mx.dead.test."
+  local-data: "dead3.test. MX 10 mx.dead.test."
   local-data: "mx.dead.test. A 10.77.0.99"
 END
 ip address add 10.77.0.99/24 dev eth0
