@@ -62,8 +62,8 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 	})
 }
 
-// watchServers notes which servers HAProxy cannot use, and ends its sessions on silent hosts, until
-// ctx ends. It needs no member.
+// watchServers notes which servers HAProxy cannot use, and keeps its clients away from silent hosts,
+// until ctx ends. It needs no member.
 func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
 	const failedLooks = 20 // a start or a reload of HAProxy takes less time
 	var silence render.Silence
@@ -77,12 +77,12 @@ func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
 		if err == nil {
 			r.unusable.Observe(*file, servers, time.Now())
 		}
-		ended, notEnded := silence.EndSessions(ctx, *file, servers)
-		err = errors.Join(err, notEnded)
+		ended, refused := silence.Act(ctx, *file, servers)
+		err = errors.Join(err, refused)
 		if failed++; err == nil {
 			failed = 0
 		} else if failed == failedLooks {
-			log.Warn("cannot end the sessions on nodes that do not answer", "error", err)
+			log.Warn("cannot keep clients away from nodes that do not answer", "error", err)
 		}
 		for _, server := range ended {
 			log.Warn("ended the sessions on a node that does not answer", "node", server.Name, "backend", server.Backend, "sessions", server.Sessions)

@@ -9,7 +9,6 @@ import (
 
 	"roster/internal/mail/service"
 	"roster/internal/render/statsocket"
-	"roster/internal/slice"
 )
 
 // DefaultSocket is the usual path of HAProxy's stats socket. Its folder exists in the packages of
@@ -21,7 +20,24 @@ const (
 	LookEvery = 250 * time.Millisecond
 	// silentFor is how long a host must be silent before its sessions end.
 	silentFor = 5 * time.Second
+	// avoidAfter is how long an agent must be silent before its node needs a new check to get clients.
+	avoidAfter = 2 * time.Second
 )
+
+// rareCheck returns the pause between HAProxy's own checks of a backend, or 0 for the usual one.
+//
+// A daemon logs each check that waits for its greeting, and so does each milter. Such checks can be
+// rare where the agents tell HAProxy of a daemon that is dead or hangs, and Silence of a silent host.
+func rareCheck(b *Backend) time.Duration {
+	lacksAgent := func(s Server) bool { return s.AgentPort == 0 }
+	switch {
+	case b.Greeting == "", !b.HasSocket, slices.ContainsFunc(b.Servers, lacksAgent):
+		return 0
+	case service.Of(b.Service).EndsWhenSick():
+		return 3500 * time.Millisecond // Silence needs a failed check within about silentFor
+	}
+	return 7500 * time.Millisecond
+}
 
 // addSocket adds what Roster needs to ask the HAProxy that runs the file. The name of an empty
 // backend tells the file from every other one.
@@ -31,6 +47,7 @@ func (f *File) addSocket(c *Config) {
 	f.version = fmt.Sprintf("roster:%.6x", sha256.Sum256(f.Text))
 	f.Text = fmt.Appendf(f.Text, "\n# This name tells Roster which file HAProxy runs.\nbackend %s from roster\n", f.version)
 	for _, b := range c.Backends {
+		f.checked = append(f.checked, b.Name)
 		if service.Of(b.Service).EndsWhenSick() {
 			f.mayEnd = append(f.mayEnd, b.Name)
 		}
@@ -45,49 +62,68 @@ func (f File) Servers(ctx context.Context) ([]statsocket.Server, error) {
 	return f.socket.Servers(ctx)
 }
 
-// Silence ends HAProxy's sessions on hosts that are frozen or off, so that their clients connect
-// to another node. HAProxy's own on-marked-down would also end the sessions of a node that drains,
-// since that one refuses the check.
+// Silence keeps clients away from hosts that are frozen or off. HAProxy itself ignores an agent that
+// does not answer. Its own on-marked-down would also end the sessions of a node that drains, since
+// that one refuses the check.
 type Silence struct {
-	since map[route]time.Time
+	routes map[route]silentRoute
 }
 
 // route is one server of one backend.
 type route struct{ backend, node string }
 
-// EndSessions takes one look at the servers of the HAProxy that runs file, and returns those whose sessions it ended.
-func (s *Silence) EndSessions(ctx context.Context, file File, servers []statsocket.Server) ([]statsocket.Server, error) {
-	servers = slice.Filter(servers, func(server statsocket.Server) bool { return slices.Contains(file.mayEnd, server.Backend) })
-	silent := s.observe(servers, time.Now())
-	for i, server := range silent {
-		if err := file.socket.EndSessions(ctx, server.Backend, server.Name); err != nil {
-			return silent[:i], err
-		}
-	}
-	return silent, nil
+// silentRoute is a server whose agent has not answered since a time.
+type silentRoute struct {
+	since   time.Time
+	avoided bool
 }
 
-// observe returns the servers whose sessions must end: the service fails its check, the agent
-// has not answered for silentFor, and another server can take the clients.
-func (s *Silence) observe(servers []statsocket.Server, now time.Time) (silent []statsocket.Server) {
-	since, serves := make(map[route]time.Time), make(map[string]bool)
+// Act takes one look at the servers of the HAProxy that runs file. It marks those on silent hosts as
+// down, and ends their sessions. It returns the servers whose sessions it ended.
+func (s *Silence) Act(ctx context.Context, file File, servers []statsocket.Server) (ended []statsocket.Server, err error) {
+	avoid, end := s.observe(file, servers, time.Now())
+	for _, server := range avoid {
+		if err := file.socket.MarkDown(ctx, server.Backend, server.Name); err != nil {
+			return nil, err
+		}
+	}
+	for i, server := range end {
+		if err := file.socket.EndSessions(ctx, server.Backend, server.Name); err != nil {
+			return end[:i], err
+		}
+	}
+	return end, nil
+}
+
+// observe decides about the servers whose agents are silent, if another server can take their clients.
+//
+// After avoidAfter, a server must be avoided until it passes HAProxy's next check. That happens once,
+// since perhaps only the agent hangs. After silentFor, its sessions must end if it fails that check.
+func (s *Silence) observe(file File, servers []statsocket.Server, now time.Time) (avoid, end []statsocket.Server) {
+	routes, serves := make(map[route]silentRoute), make(map[string]bool)
 	for _, server := range servers {
 		serves[server.Backend] = serves[server.Backend] || server.Up && server.AgentWait == 0
 	}
 	for _, server := range servers {
-		if server.AgentWait == 0 {
+		// Without a check, nothing would bring the server back.
+		if server.AgentWait == 0 || !slices.Contains(file.checked, server.Backend) {
 			continue
 		}
 		key := route{server.Backend, server.Name}
-		began, known := s.since[key]
+		silent, known := s.routes[key]
 		if !known {
-			began = now.Add(-server.AgentWait)
+			silent.since = now.Add(-server.AgentWait)
 		}
-		since[key] = began
-		if server.Failed && server.Sessions > 0 && serves[server.Backend] && now.Sub(began) >= silentFor {
-			silent = append(silent, server)
+		long, replaced := now.Sub(silent.since), serves[server.Backend]
+		if replaced && long >= avoidAfter && server.Up && !silent.avoided {
+			avoid, silent.avoided = append(avoid, server), true
 		}
+		mayEnd := server.Sessions > 0 && slices.Contains(file.mayEnd, server.Backend)
+		if replaced && long >= silentFor && server.Failed && mayEnd {
+			end = append(end, server)
+		}
+		routes[key] = silent
 	}
-	s.since = since
-	return silent
+	s.routes = routes
+	return avoid, end
 }

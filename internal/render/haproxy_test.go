@@ -29,7 +29,7 @@ func TestSessionsEndOnlyOnAHostThatIsSilent(t *testing.T) {
 		var silence Silence
 		var silent []statsocket.Server
 		for i, server := range c.seen {
-			silent = silence.observe([]statsocket.Server{server, c.other}, time.Unix(int64(i), 0))
+			_, silent = silence.observe(File{checked: []string{""}, mayEnd: []string{""}}, []statsocket.Server{server, c.other}, time.Unix(int64(i), 0))
 		}
 		if ends := len(silent) > 0; ends != c.ends {
 			t.Errorf("%s: the sessions of %v end", name, silent)
@@ -41,5 +41,54 @@ func TestOnlySessionsThatConfirmNoMessageMayEnd(t *testing.T) {
 	file, err := Named("haproxy")(inputOf(nodeOf(1, "", "imap:143", "pop3:110", "smtp-inbound:25")), Options{Socket: DefaultSocket})
 	if err != nil || len(file.mayEnd) != 1 || file.mayEnd[0] != "imap" {
 		t.Errorf("those of %v may end: %v", file.mayEnd, err)
+	}
+}
+
+func TestAServerWithASilentAgentIsAvoidedOnce(t *testing.T) {
+	healthy := statsocket.Server{Backend: "smtp", Name: "other", Up: true}
+	answers := statsocket.Server{Backend: "smtp", Up: true}
+	frozen := statsocket.Server{Backend: "smtp", Up: true, AgentWait: 2 * time.Second}
+	off := statsocket.Server{Backend: "smtp", Up: true, AgentWait: 500 * time.Millisecond}
+	unchecked := statsocket.Server{Backend: "smtp:unchecked", Up: true, AgentWait: time.Minute}
+	for name, c := range map[string]struct {
+		// seen has the server in each second.
+		seen  []statsocket.Server
+		other statsocket.Server
+		times int
+	}{
+		"frozen":                          {[]statsocket.Server{frozen}, healthy, 1},
+		"off":                             {[]statsocket.Server{off, off, off}, healthy, 1},
+		"a lost packet":                   {[]statsocket.Server{off, off, answers, off}, healthy, 0},
+		"only the agent hangs":            {[]statsocket.Server{frozen, frozen, frozen, frozen}, healthy, 1},
+		"it answered in between":          {[]statsocket.Server{frozen, answers, frozen}, healthy, 2},
+		"no other server is up":           {[]statsocket.Server{frozen, frozen}, statsocket.Server{Backend: "smtp", Name: "other"}, 0},
+		"all agents are silent":           {[]statsocket.Server{frozen, frozen}, statsocket.Server{Backend: "smtp", Name: "other", Up: true, AgentWait: time.Minute}, 0},
+		"no check could bring it back up": {[]statsocket.Server{unchecked}, statsocket.Server{Backend: "smtp:unchecked", Name: "other", Up: true}, 0},
+	} {
+		var silence Silence
+		times := 0
+		for i, server := range c.seen {
+			avoid, _ := silence.observe(File{checked: []string{"smtp"}}, []statsocket.Server{server, c.other}, time.Unix(int64(i), 0))
+			times += len(avoid)
+		}
+		if times != c.times {
+			t.Errorf("%s: it is avoided %d times, want %d", name, times, c.times)
+		}
+	}
+}
+
+func TestChecksAreRareOnlyWhereAgentsAndTheRendererWatch(t *testing.T) {
+	asked, alone := Server{AgentPort: 7410}, Server{}
+	for name, c := range map[string]struct {
+		backend Backend
+		rare    bool
+	}{
+		"both watch":          {Backend{Greeting: "220", HasSocket: true, Servers: []Server{asked, asked}}, true},
+		"no socket":           {Backend{Greeting: "220", Servers: []Server{asked, asked}}, false},
+		"an agent lacks port": {Backend{Greeting: "220", HasSocket: true, Servers: []Server{asked, alone}}, false},
+	} {
+		if pause := rareCheck(&c.backend); pause > 0 != c.rare {
+			t.Errorf("%s: the pause is %v", name, pause)
+		}
 	}
 }

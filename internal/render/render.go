@@ -54,10 +54,11 @@ type File struct {
 	Notes []Note
 
 	// socket is empty unless the file is for an HAProxy that Roster can ask. version is the name of
-	// a backend that only this file has. mayEnd has the backends whose sessions Roster may end.
-	socket  statsocket.Socket
-	version string
-	mayEnd  []string
+	// a backend that only this file has. checked has the backends with a check of HAProxy's own, and
+	// mayEnd those whose sessions Roster may end.
+	socket          statsocket.Socket
+	version         string
+	checked, mayEnd []string
 	// ready has the service of each server that HAProxy should be able to use.
 	ready map[route]string
 }
@@ -119,7 +120,7 @@ func Named(name string) Format { return formats[name] }
 
 func builtIn(file string, can abilities) Format {
 	return func(in *v1.Traffic, o Options) (File, error) {
-		t, err := newTemplate(file).ParseFS(templates, file)
+		t, err := newTemplate(file).Funcs(template.FuncMap{"rareCheck": rareCheck}).ParseFS(templates, file)
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}

@@ -62,7 +62,17 @@ func (s Socket) Backends(ctx context.Context) ([]string, error) {
 
 // EndSessions ends all sessions of a server.
 func (s Socket) EndSessions(ctx context.Context, backend, server string) error {
-	answer, err := s.Ask(ctx, "shutdown sessions server "+backend+"/"+server)
+	return s.order(ctx, "shutdown sessions server "+backend+"/"+server)
+}
+
+// MarkDown keeps new clients away from a server until it passes its next check.
+func (s Socket) MarkDown(ctx context.Context, backend, server string) error {
+	return s.order(ctx, "set server "+backend+"/"+server+" health down")
+}
+
+// order sends a command that has no output.
+func (s Socket) order(ctx context.Context, command string) error {
+	answer, err := s.Ask(ctx, command)
 	if answer = strings.TrimSpace(answer); err == nil && answer != "" {
 		return fmt.Errorf("HAProxy answers: %s", answer)
 	}
@@ -134,4 +144,10 @@ func describeCheck(kind, detail string) string {
 		return kind + ": " + detail
 	}
 	return kind
+}
+
+// LacksConnection reports whether a Server.Fault means that no connection to the server was made.
+// "Health analyze" is about the connection of a client.
+func LacksConnection(fault string) bool {
+	return strings.HasPrefix(fault, "Layer4") || strings.HasPrefix(fault, "Socket error") || strings.HasPrefix(fault, "Health analyze")
 }

@@ -1,0 +1,189 @@
+package platform
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"roster/integration/rig/await"
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/haproxy"
+	"roster/integration/rig/netns"
+	"roster/integration/rig/outage"
+	"roster/integration/rig/platform"
+	"roster/integration/rig/require"
+	"roster/integration/rig/testmail"
+	"roster/proto/pause"
+)
+
+var (
+	portOf     = map[string]string{"imap": ":143", "smtp-inbound": ":25", "submission": ":587"}
+	greetingOf = map[string]string{"imap": "* OK", "smtp-inbound": "220", "submission": "220"}
+)
+
+// plainBalancer starts an HAProxy that knows nothing of Roster at an address.
+func (p *fixture) plainBalancer(address string, check func(greeting string) []string) *haproxy.Proxy {
+	var services []haproxy.Service
+	for _, name := range platform.Services() {
+		s := haproxy.Service{Name: name, Address: address + portOf[name], Check: check(greetingOf[name]), Servers: map[string]string{}}
+		for _, h := range p.Hosts {
+			s.Servers[h.Name] = h.Net.Address + portOf[name]
+		}
+		s.LeastConn = name == "imap"
+		services = append(services, s)
+	}
+	return haproxy.Start(p.T, services...)
+}
+
+func TestBenchLogsOfAnIdleHost(t *testing.T) {
+	outage.Require(t)
+	for name, flags := range map[string][]string{"with-socket": nil, "without-socket": {haproxy.NoSocket}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel() // it waits most of the time
+			p := boot(t, platform.Options{Hosts: 1, Directory: platform.MariaDB, Rspamd: true})
+			if p == nil {
+				return
+			}
+			p.Adopt()
+			p.Serve()
+			p.Balance(flags...)
+			logs := func(program string) (lines, bytes int) {
+				text := p.Hosts[0].Log(program)
+				return strings.Count(text, "\n"), len(text)
+			}
+			pause.For(t.Context(), 10*time.Second) // the agent finishes its start
+			var counting sync.WaitGroup
+			for _, program := range []string{"postfix", "dovecot", "rspamd"} {
+				counting.Go(func() {
+					linesBefore, bytesBefore := logs(program)
+					pause.For(t.Context(), time.Minute) // the time that is measured
+					lines, bytes := logs(program)
+					t.Logf("%s logs %d lines a minute, and %.0f MB a day", program, lines-linesBefore, float64(bytes-bytesBefore)*24*60/1e6)
+				})
+			}
+			counting.Wait()
+		})
+	}
+}
+
+func daemonsAreKilled(h *platform.Host) (repair func()) {
+	h.Signal("(dovecot|master|smtpd)", syscall.SIGKILL)
+	return func() {} // the agent starts them
+}
+
+func agentAndDaemonsAreKilled(h *platform.Host) (repair func()) {
+	h.Agent.Stop()
+	daemonsAreKilled(h)
+	return h.Agent.Start
+}
+
+var (
+	daemonsHang = platform.Hangs("(dovecot|master|smtpd)")
+	milterHangs = platform.Hangs("opendkim")
+)
+
+// Both balancers are in front of the same hosts, so they get each fault at the same moment.
+func TestBenchRareChecksBesideFrequentOnes(t *testing.T) {
+	outage.Require(t)
+	p := start(t, platform.Options{Hosts: 3, Configure: manyLogins})
+	if p == nil {
+		return
+	}
+	second := p.Network.Addresses(1)[0]
+	sides := []balancerSide{{"rare", netns.Hub, p.Balancer}, {"frequent", second, p.plainBalancer(second, haproxy.Frequent)}}
+	turn := 0
+	for _, f := range []struct {
+		name     string
+		fault    platform.Fault
+		services []string
+	}{
+		{"daemons-are-killed", daemonsAreKilled, platform.Services()},
+		{"agent-is-dead-too", agentAndDaemonsAreKilled, platform.Services()},
+		{"power-cut", platform.PoweredOff, platform.Services()},
+		{"frozen", platform.Frozen, platform.Services()},
+		{"daemons-hang", daemonsHang, platform.Services()},
+		{"milter-hangs", milterHangs, []string{"smtp-inbound", "submission"}},
+	} {
+		for _, every := range []time.Duration{time.Second / 10, 3 * time.Second} {
+			t.Run(fmt.Sprint(f.name, "/a-client-every-", every), func(t *testing.T) {
+				turn++
+				h := p.Hosts[turn%len(p.Hosts)] // the last one has a low weight after its return
+				p.awaitAllInUse(sides)
+				p.Balancer.AwaitFullWeight("smtp-inbound", h.Name)
+				pause.For(t.Context(), rand.N(4*time.Second)) // so that the fault comes at any phase of the checks
+				defer f.fault(h)()
+				var measuring sync.WaitGroup
+				for _, side := range sides {
+					for _, service := range f.services {
+						measuring.Go(func() { t.Logf("%s, %s checks: %s", service, side.name, side.suffers(t, service, h.Name, every)) })
+					}
+				}
+				measuring.Wait()
+			})
+		}
+	}
+}
+
+type balancerSide struct {
+	name, address string
+	proxy         *haproxy.Proxy
+}
+
+func (p *fixture) awaitAllInUse(sides []balancerSide) {
+	for _, side := range sides {
+		for _, service := range platform.Services() {
+			cluster.Until(p.T, platform.Bound, "all nodes get clients", func() error { return side.proxy.Sends(service, p.Names()...) })
+		}
+	}
+}
+
+// suffers sends clients for some time after a fault of a node, and says what they noticed.
+func (s balancerSide) suffers(t *testing.T, service, node string, every time.Duration) string {
+	const window, patience = 10 * time.Second, 1500 * time.Millisecond
+	began, left := time.Now(), "never"
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for time.Since(began) < window && pause.For(t.Context(), 50*time.Millisecond) {
+			if s.proxy.Avoids(service, node) {
+				left = fmt.Sprintf("after %.1f s", time.Since(began).Seconds())
+				return
+			}
+		}
+	})
+	failed := outage.Repeat(t.Context(), window, every, func() error {
+		conn, err := testmail.Dialer{Limit: patience}.Open(s.address + portOf[service])
+		if err != nil {
+			return err
+		}
+		defer func() { _ = conn.Close() }()
+		_, err = conn.Read(make([]byte, 1024))
+		return err
+	})
+	watching.Wait()
+	return fmt.Sprintf("%d clients had no greeting within %v; the node was left %s", len(failed), patience, left)
+}
+
+// The own check of the port is off, so only the agent or the renderer can tell HAProxy.
+func TestHAProxyLeavesASilentHostAndAHungDaemonWithoutItsOwnCheck(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	p := start(t, platform.Options{})
+	if p == nil {
+		return
+	}
+	const service = "submission"
+	for i, fault := range []platform.Fault{daemonsHang, platform.Frozen} {
+		h := p.Hosts[i]
+		p.Balancer.Order("disable health " + service + "/" + h.Name)
+		repair, began := fault(h), time.Now()
+		await.True(t, platform.Bound, "HAProxy avoids "+h.Name, func() bool { return p.Balancer.Avoids(service, h.Name) })
+		t.Logf("HAProxy avoided %s after %v", h.Name, time.Since(began).Round(time.Second/10))
+		repair()
+		p.Balancer.Order("enable health " + service + "/" + h.Name)
+		p.Balancer.Await(service, p.Names()...)
+	}
+}
