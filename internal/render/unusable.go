@@ -3,6 +3,7 @@ package render
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -68,8 +69,13 @@ func (u *Unusable) Observe(file File, servers []statsocket.Server, now time.Time
 // Servers returns the servers that HAProxy cannot use, and that the newest file still has as ready.
 // A node stands once for each service.
 func (u *Unusable) Servers(file File) (all []*v1.UnusableServers) {
-	for _, s := range u.longDown(file) {
+	down := u.longDown(file)
+	unreached := noConnection(down)
+	for _, s := range down {
 		cause := oneLine(s.cause)
+		if statsocket.LacksConnection(s.cause) {
+			cause = oneLine(unreached)
+		}
 		i := slices.IndexFunc(all, func(e *v1.UnusableServers) bool { return e.GetService() == s.service && e.GetError() == cause })
 		if i >= 0 {
 			all[i].Nodes = append(all[i].Nodes, s.node)
@@ -78,6 +84,19 @@ func (u *Unusable) Servers(file File) (all []*v1.UnusableServers) {
 		}
 	}
 	return all
+}
+
+// noConnection returns one cause for all servers to which HAProxy gets no connection. One firewall can
+// refuse some connections and drop others, since the kernel limits the rate of its refusals.
+func noConnection(down []downServer) string {
+	var causes []string
+	for _, s := range down {
+		if statsocket.LacksConnection(s.cause) {
+			causes = append(causes, s.cause)
+		}
+	}
+	slices.Sort(causes)
+	return strings.Join(slices.Compact(causes), ", or ")
 }
 
 func (u *Unusable) longDown(file File) (all []downServer) {

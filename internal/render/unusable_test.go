@@ -39,3 +39,21 @@ func TestAServerIsUnusableIfItStaysReadyAndDown(t *testing.T) {
 		}
 	}
 }
+
+func TestOneFirewallIsOneCauseInAllOfHAProxysWords(t *testing.T) {
+	var u Unusable
+	var nodes []Server
+	var seen []statsocket.Server
+	for node, fault := range map[string]string{
+		"mail-1": "Layer4 timeout", "mail-2": "Layer4 connection problem: Connection refused", "mail-3": "Layer7 timeout",
+	} {
+		nodes = append(nodes, Server{Node: node, Verdict: "ready", GetsClients: true})
+		seen = append(seen, statsocket.Server{Backend: "imap", Name: node, Fault: fault})
+	}
+	file := File{ready: readyServers(&Config{Backends: []*Backend{{Name: "imap", Service: "imap", Servers: nodes}}})}
+	u.Observe(file, seen, time.Unix(1, 0))
+	u.Observe(file, seen, time.Unix(1, 0).Add(unusableAfter))
+	if got := u.Servers(file); len(got) != 2 || len(got[0].GetNodes()) != 2 || got[1].GetNodes()[0] != "mail-3" {
+		t.Errorf("the causes are %v", got)
+	}
+}
