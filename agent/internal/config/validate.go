@@ -215,7 +215,7 @@ func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
 		return
 	}
 	if d.GetDriver() == DriverExternal {
-		c.add(at.To("driver"), "use `driver: exec` with `queue`, or name a shared `storage`", "nothing counts the messages that wait in daemon %s", NameOf(d))
+		c.add(at.To("driver"), "use `driver: exec` with `queue`; `roster agent discover` prints such an entry for a Postfix in a container", "nothing counts the messages that wait in daemon %s", NameOf(d))
 	} else if command, has := Commands(d)["queue"]; has && len(command) == 0 {
 		c.add(at.To(d.GetDriver()), "give `queue`, a command that prints their number; for a server that never keeps mail, `queue: [echo, \"0\"]`",
 			"nothing counts the messages that wait in daemon %s, so Roster could stop it with mail in its queue", NameOf(d))

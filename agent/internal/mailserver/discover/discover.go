@@ -83,7 +83,7 @@ func Find(ctx context.Context, kinds map[string]Kind, hosts []string) (found []*
 		d := &Daemon{Config: &filev1.DaemonConfig{Preset: p.kind}, Listens: p.listens(listening)}
 		remote, needsNoTools := kinds[p.kind].(ByNetwork)
 		if !d.runBy(p, listening, needsNoTools) {
-			notes = append(notes, fmt.Sprintf("%s runs in a container as process %d, and is left out: describe it with `driver: external`", p.kind, p.PID))
+			notes = append(notes, containerNotes(p, kinds[p.kind])...)
 			continue
 		}
 		at, err := kinds[p.kind].Discover(ctx, p, d)
@@ -106,6 +106,17 @@ func Find(ctx context.Context, kinds map[string]Kind, hosts []string) (found []*
 		return true
 	})
 	return found, notes, ctx.Err()
+}
+
+// containerNotes says how to describe a daemon that is left out, since it runs in a container.
+func containerNotes(p Process, kind Kind) []string {
+	leftOut := fmt.Sprintf("%s runs in a container as process %d, and is left out: ", p.kind, p.PID)
+	contained, hasEntry := kind.(Contained)
+	if !hasEntry {
+		return []string{leftOut + "describe it with `driver: external`"}
+	}
+	entry := strings.Split(strings.TrimSpace(contained.ContainerEntry()), "\n")
+	return append([]string{leftOut + "add this to `daemons`, and replace the words in capitals"}, entry...)
 }
 
 // runBy names what runs the daemon. Without a unit or a container, the agent starts the

@@ -23,6 +23,12 @@ type ByNetwork interface {
 	TryEndpoints(*Daemon)
 }
 
+// Contained is a Kind that needs more than `driver: external` in a container.
+type Contained interface {
+	// ContainerEntry returns an entry of `daemons` for the operator to complete, as YAML.
+	ContainerEntry() string
+}
+
 // Instances is a Kind that often runs several times on a host.
 type Instances interface {
 	// Instance returns a name by which they are sorted. The first one gets a service that several have.

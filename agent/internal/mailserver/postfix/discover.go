@@ -3,6 +3,7 @@ package postfix
 import (
 	"cmp"
 	"context"
+	_ "embed"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,12 @@ func (*Server) Runs(program string, _ []string) bool {
 
 // Instance implements discover.Instances.
 func (*Server) Instance(p discover.Process) string { return p.Environment("MAIL_CONFIG") }
+
+//go:embed container.yaml
+var containerEntry string
+
+// ContainerEntry implements discover.Contained. Only a command can count the queue in a container.
+func (*Server) ContainerEntry() string { return containerEntry }
 
 // Discover implements mailserver.Discoverer.
 func (s *Server) Discover(ctx context.Context, p discover.Process, d *discover.Daemon) (discover.Offers, error) {
