@@ -80,12 +80,16 @@ func effectsOf(causes, followers []*Problem) []*v1.Reason {
 	return mergedServices(all)
 }
 
-// mergedServices makes one effect of those that differ only in their services.
+// mergedServices makes one effect of those that differ only in their services, or in the nodes that
+// Roster cannot see.
 func mergedServices(all []*v1.Reason) []*v1.Reason {
 	var keys []string
 	alike := map[string][]*v1.Reason{}
 	for _, effect := range all {
 		key := Except(effect, "services")
+		if effect.GetCode() == reasons.EffectUnknown {
+			key = Except(effect, "nodes")
+		}
 		if alike[key] == nil {
 			keys = append(keys, key)
 		}
