@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/host/hosttool"
@@ -45,6 +46,10 @@ type Server struct {
 	conf func() *postconf.Reader
 	// tables has the answers of lookup tables.
 	tables *memo.Table[bool]
+	// tablesFail is true if the part tables has passed, and has failed at its last attempt.
+	tablesFail atomic.Bool
+	// intake has the mail that it has accepted lately.
+	intake deliveries.Intake
 	// counts runs the quick counts of the queue.
 	counts filetrial.Runner
 }
@@ -57,7 +62,7 @@ func New(d mailserver.Daemon) *Server {
 
 // Queue implements queue.Provider.
 func (s *Server) Queue(c queue.Config) queue.Config {
-	c.Sampler = &deliveries.Sampler{Runner: c.Runner, Conf: s.conf()}
+	c.Sampler = &deliveries.Sampler{Runner: c.Runner, Conf: s.conf(), Intake: &s.intake}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 

@@ -14,6 +14,7 @@ const mostFiles = 64
 // queueFile stays readable after Postfix has removed it.
 type queueFile struct {
 	*os.File
+	id      string
 	arrival time.Time
 }
 
@@ -73,7 +74,7 @@ func (a *arrivals) open(id string) {
 		// The folder belongs to another user than the agent's, so follow no link and wait for no pipe.
 		f, err := os.OpenFile(filepath.Join(a.folder, stage, id), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 		if err == nil {
-			a.files <- queueFile{f, time.Now()}
+			a.files <- queueFile{f, id, time.Now()}
 			return
 		}
 	}

@@ -1,6 +1,6 @@
-// Package deliveries sees to which domains a Postfix delivers. Postfix has no counters, and a message
-// usually leaves within milliseconds. So the package keeps some new queue files open, and later lets
-// postcat say which of their recipients are done.
+// Package deliveries sees from whom a Postfix accepts mail, and to which domains it delivers. Postfix has no
+// counters, and a message usually leaves within milliseconds. So the package keeps some new queue files open,
+// and later lets postcat print their envelopes.
 //
 // It only reads, takes no lock, and must not know the format of a queue file. Begin reading at Sampler.Sample.
 package deliveries
@@ -16,14 +16,16 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/internal/mailserver/postfix/postconf"
-	"roster/agent/internal/watch/queue"
 	"roster/agent/internal/watch/queue/mailflow"
+	"roster/internal/host/samehost"
 )
 
 // Sampler implements queue.Sampler. It is not safe for concurrent use.
 type Sampler struct {
 	Runner command.Runner
 	Conf   *postconf.Reader
+	// Intake gets the messages of clients.
+	Intake *Intake
 
 	arrivals *arrivals
 	// unfinished has the files that were still in the queue at the last sample.
@@ -42,6 +44,7 @@ func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error)
 	if err := s.watch(settings["queue_directory"]); err != nil {
 		return d, fmt.Errorf("watching the queue: %w", err)
 	}
+	s.Intake.watched()
 	due := s.unfinished
 	s.unfinished = nil
 	for _, f := range s.arrivals.take() {
@@ -52,9 +55,31 @@ func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error)
 		}
 	}
 	defer closeAll(due)
-	d.Pause = longestRateDelay(settings)
-	d.Newest, err = s.read(ctx, due)
+	all, err := s.read(ctx, due)
+	d = deliveriesOf(all)
+	d.Pause, d.OwnAddresses = longestRateDelay(settings), samehost.Own()
+	services, _ := s.Conf.Services(ctx) // without them, mail from a filter before the queue is not counted
+	s.Intake.add(all, sitePolicy(settings, services, d.OwnAddresses))
 	return d, err
+}
+
+// deliveriesOf returns what some envelopes show. A content filter gives its message back, so that one has not left.
+func deliveriesOf(all []envelope) mailflow.Deliveries {
+	d := mailflow.Deliveries{Newest: map[string]time.Time{}}
+	for _, e := range all {
+		if e.filtered {
+			if e.waits {
+				d.Filtered = append(d.Filtered, e.id)
+			}
+			continue
+		}
+		for _, domain := range e.done {
+			if e.arrival.After(d.Newest[domain]) {
+				d.Newest[domain] = e.arrival
+			}
+		}
+	}
+	return d
 }
 
 // watch begins to watch a queue, and does so again if its folder was replaced.
@@ -76,18 +101,18 @@ func (s *Sampler) StopSampling() {
 	s.arrivals, s.unfinished = nil, nil
 }
 
-// read returns, by domain, the newest arrival among the files with a recipient that is done.
-func (s *Sampler) read(ctx context.Context, files []queueFile) (map[string]time.Time, error) {
+// read returns the envelopes of those files that Postfix has accepted.
+func (s *Sampler) read(ctx context.Context, files []queueFile) ([]envelope, error) {
 	const firstDescriptor = 3
-	argv, arrivals := []string{"postcat", "-c", s.Conf.Folder(), "-e"}, map[string]time.Time{}
+	argv, whole := []string{"postcat", "-c", s.Conf.Folder(), "-e"}, map[string]queueFile{}
 	for i, f := range files {
 		if f.isWhole() {
 			path := fmt.Sprint("/dev/fd/", firstDescriptor+i)
-			argv, arrivals[path] = append(argv, path), f.arrival
+			argv, whole[path] = append(argv, path), f
 		}
 	}
-	if len(arrivals) == 0 {
-		return arrivals, nil
+	if len(whole) == 0 {
+		return nil, nil
 	}
 	var output strings.Builder
 	_, err := s.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) {
@@ -96,34 +121,7 @@ func (s *Sampler) read(ctx context.Context, files []queueFile) (map[string]time.
 			cmd.ExtraFiles = append(cmd.ExtraFiles, f.File)
 		}
 	})
-	return doneDomains(output.String(), arrivals), err
-}
-
-// doneDomains reads the output of `postcat -e`. A content filter gives its message back, so that one has not left.
-func doneDomains(text string, arrivals map[string]time.Time) map[string]time.Time {
-	newest := map[string]time.Time{}
-	var done []string
-	filtered := false
-	for line := range strings.SplitSeq(text, "\n") {
-		switch name, value, _ := strings.Cut(line, ": "); name {
-		case "done_recipient":
-			done = append(done, queue.Domain(value))
-		case "content_filter":
-			filtered = true
-		}
-		path, ends := strings.CutPrefix(line, "*** MESSAGE FILE END ")
-		if !ends {
-			continue
-		}
-		arrival := arrivals[strings.TrimSuffix(path, " ***")]
-		for _, domain := range done {
-			if !filtered && arrival.After(newest[domain]) {
-				newest[domain] = arrival
-			}
-		}
-		done, filtered = nil, false
-	}
-	return newest
+	return parseEnvelopes(output.String(), whole), err
 }
 
 func longestRateDelay(settings postconf.Values) (longest time.Duration) {

@@ -7,6 +7,7 @@ package mailflow
 
 import (
 	"maps"
+	"net/netip"
 	"time"
 
 	v1 "roster/proto/roster/v1"
@@ -39,6 +40,10 @@ type Deliveries struct {
 	Newest map[string]time.Time
 	// Pause is the longest time for which the daemon waits between two deliveries on purpose.
 	Pause time.Duration
+	// Filtered has the ids of new messages that still wait for a content filter.
+	Filtered []string
+	// OwnAddresses are those of this host.
+	OwnAddresses []netip.Addr
 }
 
 // History is what the rule remembers of one queue.
@@ -46,6 +51,9 @@ type History struct {
 	// began is when the history began. sampledFrom is since when deliveries are seen, or zero.
 	began, sampledFrom time.Time
 	pause              time.Duration
+	ownAddresses       []netip.Addr
+	// filtered has, by id, when a message was seen waiting for a content filter.
+	filtered map[string]time.Time
 
 	// The last listing: its time, its messages that are not deferred, and its new mail that has not left.
 	listed   time.Time
@@ -79,7 +87,7 @@ type question struct {
 
 // New returns a history in which only mail counts that arrives from now on, or waits untried.
 func New(now time.Time) *History {
-	return &History{began: now, delivered: map[string]time.Time{}, reached: map[string]time.Time{}}
+	return &History{began: now, filtered: map[string]time.Time{}, delivered: map[string]time.Time{}, reached: map[string]time.Time{}}
 }
 
 // Sampled adds deliveries.
@@ -87,7 +95,10 @@ func (h *History) Sampled(now time.Time, d Deliveries) {
 	if h.sampledFrom.IsZero() {
 		h.sampledFrom = now
 	}
-	h.pause = d.Pause
+	h.pause, h.ownAddresses = d.Pause, d.OwnAddresses
+	for _, id := range d.Filtered {
+		h.filtered[id] = now
+	}
 	for domain, arrival := range d.Newest {
 		h.noteAttempt(now, arrival)
 		raise(h.delivered, domain, arrival)
@@ -124,7 +135,7 @@ func (h *History) Heard(now time.Time, domains []*v1.FailingDomain) {
 func (h *History) Listed(now time.Time, all []Message) {
 	h.noteProgress(now, all)
 	h.listed, h.waiting, h.failures = now, map[string]Message{}, nil
-	unmoved, read := map[Stage]time.Time{}, places{}
+	unmoved, read := map[Stage]time.Time{}, places{own: h.ownAddresses, known: map[attempt]place{}}
 	for _, m := range all {
 		if m.Stage != Deferred {
 			h.waiting[m.ID] = m
@@ -146,6 +157,7 @@ func (h *History) Listed(now time.Time, all []Message) {
 	isOld := func(_ string, t time.Time) bool { return now.Sub(t) > newFor }
 	maps.DeleteFunc(h.delivered, isOld)
 	maps.DeleteFunc(h.reached, isOld)
+	maps.DeleteFunc(h.filtered, isOld)
 }
 
 // noteProgress compares a listing with the one before.
@@ -182,8 +194,11 @@ func (h *History) noteFailures(now time.Time, m Message, read places) {
 	if m.Stage != Deferred && !hangs {
 		return
 	}
+	// Postfix uses the id of a message again, once that has left.
+	seen, filtered := h.filtered[m.ID]
+	filtered = filtered && !seen.Before(m.Arrival)
 	for domain, text := range m.Errors {
-		if where := read.of(text); where == atReceiver {
+		if where := read.of(attempt{text, filtered}); where == atReceiver {
 			raise(h.reached, domain, m.Arrival)
 		} else {
 			h.failures = append(h.failures, failure{domain: domain, text: text, place: where, arrival: m.Arrival})

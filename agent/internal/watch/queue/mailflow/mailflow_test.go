@@ -2,6 +2,7 @@ package mailflow
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"testing"
 	"time"
@@ -36,6 +37,14 @@ func waits(stage Stage, text string, domains ...string) event {
 			id := fmt.Sprint(w.second, "-", len(w.queue))
 			w.queue = append(w.queue, Message{ID: id, Stage: stage, Arrival: w.now(), Errors: map[string]string{domain: text}})
 		}
+	}
+}
+
+// waitsForFilter is like waits, for a message that has yet to pass a content filter.
+func waitsForFilter(stage Stage, text string) event {
+	return func(w *world) {
+		waits(stage, text, "a")(w)
+		w.Sampled(w.now(), Deliveries{Filtered: []string{w.queue[len(w.queue)-1].ID}})
 	}
 }
 
@@ -99,18 +108,20 @@ func TestAFaultOfTheNodeIsReportedUntilItsRepair(t *testing.T) {
 		kind        v1.MailStallKind
 		from, until int
 	}{
-		"hung queue manager":   {[]event{waits(Incoming, "", "a")}, untried, 60, end},
-		"hung pickup":          {[]event{waits(Submitted, "", "a"), leaves("a")}, v1.MailStallKind_MAIL_STALL_KIND_NOT_PICKED_UP, 75, end},
-		"lost transport":       {[]event{waits(Deferred, "mail transport unavailable", "a"), leaves("b")}, untried, 45, end},
-		"only it defers":       {[]event{waits(Deferred, "deferred transport", "a"), peerDelivers}, alone, 45, end},
-		"local socket":         {[]event{waits(Deferred, noSocket, "a"), leaves("b")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
-		"nothing leaves":       {[]event{manyFail}, v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, 45, end},
-		"a peer delivers":      {[]event{oneFails, leaves("b"), peerDelivers}, alone, 45, end},
-		"deliveries hang":      {[]event{oneIsSlow, peerDelivers}, alone, 45, end},
-		"the peer restarts":    {[]event{oneFails, during(0, 100, peerDelivers), during(150, end, peerDelivers)}, alone, 45, end},
-		"the peer fails too":   {[]event{oneFails, during(0, 100, peerDelivers)}, alone, 45, 220},
-		"repair with new mail": {[]event{during(0, 100, oneFails), during(100, end, leaves("a")), peerDelivers}, alone, 45, 100},
-		"repair without mail":  {[]event{during(0, 100, oneFails), peerDelivers}, alone, 45, 225},
+		"hung queue manager":     {[]event{waits(Incoming, "", "a")}, untried, 60, end},
+		"hung pickup":            {[]event{waits(Submitted, "", "a"), leaves("a")}, v1.MailStallKind_MAIL_STALL_KIND_NOT_PICKED_UP, 75, end},
+		"lost transport":         {[]event{waits(Deferred, "mail transport unavailable", "a"), leaves("b")}, untried, 45, end},
+		"only it defers":         {[]event{waits(Deferred, "deferred transport", "a"), peerDelivers}, alone, 45, end},
+		"local socket":           {[]event{waits(Deferred, noSocket, "a"), leaves("b")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
+		"a remote filter defers": {[]event{waitsForFilter(Deferred, greylisted)}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
+		"a filter hangs":         {[]event{waitsForFilter(Active, "")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
+		"nothing leaves":         {[]event{manyFail}, v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, 45, end},
+		"a peer delivers":        {[]event{oneFails, leaves("b"), peerDelivers}, alone, 45, end},
+		"deliveries hang":        {[]event{oneIsSlow, peerDelivers}, alone, 45, end},
+		"the peer restarts":      {[]event{oneFails, during(0, 100, peerDelivers), during(150, end, peerDelivers)}, alone, 45, end},
+		"the peer fails too":     {[]event{oneFails, during(0, 100, peerDelivers)}, alone, 45, 220},
+		"repair with new mail":   {[]event{during(0, 100, oneFails), during(100, end, leaves("a")), peerDelivers}, alone, 45, 100},
+		"repair without mail":    {[]event{during(0, 100, oneFails), peerDelivers}, alone, 45, 225},
 	} {
 		for second, report := range play(c.events...) {
 			var want v1.MailStallKind
@@ -141,6 +152,8 @@ func TestAWorkingNodeIsNeverReported(t *testing.T) {
 		"a reload during a delivery":     {during(0, 10, waits(Incoming, "", "a")), during(10, 15, leaves("b"))},
 		"a burst":                        {waits(Incoming, "", "a", "a"), oldestLeavesEvery(10), peerDelivers},
 		"a slow destination":             {oneIsSlow, oldestLeavesEvery(20), peerDelivers},
+		"a slow filter":                  {waitsForFilter(Active, ""), oldestLeavesEvery(20)},
+		"a filter defers some mail":      {waitsForFilter(Deferred, greylisted), leaves("a")},
 		"a rate limit":                   {oneIsSlow, oldestLeavesEvery(120), peerDelivers, func(w *world) { w.rate = 2 * time.Minute }},
 		"deliveries that cannot be seen": {manyFail, peerDelivers, func(w *world) { w.blind = true }},
 	} {
@@ -171,16 +184,22 @@ func TestMailThatIsKeptOnPurposeHidesNoFailingDomain(t *testing.T) {
 
 func TestAnErrorSaysHowFarADeliveryCame(t *testing.T) {
 	for text, want := range map[string]place{
-		"mail transport unavailable":                                   inDaemon,
-		"delivery temporarily suspended: unknown mail transport error": inDaemon,
-		"delivery temporarily suspended: " + noSocket:                  onHost,
-		"host m[private/lmtp] said: 451 4.3.0 Internal error":          onHost,
-		"host m[private/lmtp] said: 452 4.2.2 Mailbox is full":         atReceiver,
-		"host m[192.0.2.1] refused to talk to me: 421-4.7.0 Too many":  atReceiver,
-		"host m[192.0.2.1] said: 454 4.7.1 Relay access denied":        onTheWay,
-		"connect to transport.test[127.0.0.1]:25: Connection refused":  onTheWay,
+		"mail transport unavailable":                                    inDaemon,
+		"delivery temporarily suspended: unknown mail transport error":  inDaemon,
+		"delivery temporarily suspended: " + noSocket:                   onHost,
+		"host m[private/lmtp] said: 451 4.3.0 Internal error":           onHost,
+		"host m[private/lmtp] said: 452 4.2.2 Mailbox is full":          atReceiver,
+		"host m[192.0.2.1] refused to talk to me: 421-4.7.0 Too many":   atReceiver,
+		"host m[192.0.2.1] said: 454 4.7.1 Relay access denied":         onTheWay,
+		"connect to transport.test[127.0.0.1]:25: Connection refused":   onTheWay,
+		"connect to 127.0.0.1[127.0.0.1]:10024: Connection refused":     onHost,
+		"host localhost[::1] said: 451 4.5.0 Error in processing":       onHost,
+		"host m[192.0.2.7] said: 451 4.3.0 Temporary internal error":    onHost,
+		"lost connection with m[192.0.2.7] while sending end of data":   onHost,
+		"host 127.0.0.1[127.0.0.1] said: 452 4.2.2 Mailbox is full":     atReceiver,
+		"host m[192.0.2.1] said: 451 4.5.0 From MTA([127.0.0.1]:10025)": atReceiver,
 	} {
-		if got := placeOf(text); got != want {
+		if got := placeOf(text, false, []netip.Addr{netip.MustParseAddr("192.0.2.7")}); got != want {
 			t.Errorf("%s: %d, want %d", text, got, want)
 		}
 	}

@@ -1,7 +1,9 @@
 package mailflow
 
 import (
+	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -13,7 +15,7 @@ const (
 	onTheWay place = iota
 	// atReceiver means that the receiver asks for a later attempt, as with greylisting, a rate limit or a quota.
 	atReceiver
-	// onHost means that a server on this host did not take the message.
+	// onHost means that a server on this host, or its content filter, did not take the message.
 	onHost
 	// inDaemon means that the daemon made no attempt.
 	inDaemon
@@ -25,34 +27,59 @@ const (
 var (
 	aboutMailbox = regexp.MustCompile(`(?i)\b[45]\d\d[ -][45]\.2\.[1-3]\b|\bquota\b`)
 	tryLater     = regexp.MustCompile(`(^|: )(421|45[012])[ -]`)
-	// localServer matches the path of a socket, and the port of LMTP on the loopback address.
-	localServer = regexp.MustCompile(`^[^\[]*(\[[^\]]*/[^\]]*\]|\[(127\.0\.0\.1|::1)\]:24\b)`)
+	// nextHop matches the address or the socket of the server that an error names, and its port if it has one.
+	nextHop     = regexp.MustCompile(`^[^\[]*\[([^\]]*)\](:\d+)?`)
 	noTransport = regexp.MustCompile(`^[a-z :]*\btransport\b[a-z ]*$`)
 )
 
-// placeOf reads the error of a delivery.
-func placeOf(text string) place {
+// placeOf reads the error of a delivery. filtered means that the message waits for a content filter.
+func placeOf(text string, filtered bool, own []netip.Addr) place {
 	switch {
 	case aboutMailbox.MatchString(text):
-		return atReceiver
-	case localServer.MatchString(text):
-		return onHost
-	case tryLater.MatchString(text):
 		return atReceiver
 	case strings.HasSuffix(text, "deferred transport"):
 		return onPurpose
 	case noTransport.MatchString(text):
 		return inDaemon
+	case filtered, namesThisHost(text, own):
+		return onHost
+	case tryLater.MatchString(text):
+		return atReceiver
 	}
 	return onTheWay
 }
 
-// places caches placeOf, since thousands of messages can have the same error.
-type places map[string]place
-
-func (p places) of(text string) place {
-	if _, known := p[text]; !known {
-		p[text] = placeOf(text)
+// namesThisHost reports whether the next hop in an error is a socket or an address of this host.
+func namesThisHost(text string, own []netip.Addr) bool {
+	hop := nextHop.FindStringSubmatch(text)
+	if hop == nil {
+		return false
 	}
-	return p[text]
+	address, port := hop[1], hop[2]
+	if isURL := strings.Contains(address, "://"); strings.Contains(address, "/") && !isURL {
+		return true
+	}
+	if port == ":25" { // the MX record of a parked domain often leads to a loopback address
+		return false
+	}
+	ip, err := netip.ParseAddr(address)
+	return err == nil && (ip.IsLoopback() || slices.Contains(own, ip))
+}
+
+// places caches placeOf, since thousands of messages can have the same error.
+type places struct {
+	own   []netip.Addr
+	known map[attempt]place
+}
+
+type attempt struct {
+	text     string
+	filtered bool
+}
+
+func (p places) of(a attempt) place {
+	if _, known := p.known[a]; !known {
+		p.known[a] = placeOf(a.text, a.filtered, p.own)
+	}
+	return p.known[a]
 }
