@@ -45,8 +45,8 @@ func worstOfWorks(r *v1.ServiceReport) reading {
 	return worst
 }
 
-// leftOut reports whether a part says nothing about health: it cannot be tried on its host, or it came
-// with an upgrade and has passed nowhere.
+// leftOut reports whether a part says nothing about health: it cannot be tried on its host, or it may
+// not fit there and has passed nowhere.
 func leftOut(s *v1.Signal) bool {
 	notTried := s.GetValue() == NotApplicable && s.GetDetail() != ""
 	onlyWarns := s.GetAdded() && !s.GetPassedElsewhere()

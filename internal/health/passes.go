@@ -148,7 +148,7 @@ func completeFlags(r *v1.ServiceReport) {
 	}
 }
 
-// WarnAddedPart is the code of the notice that a part which came with an upgrade has not passed yet.
+// WarnAddedPart is the code of the notice that a part which may not fit its host has not passed yet.
 const WarnAddedPart = "NEW_CHECK_FAILS"
 
 func withoutNeverPassed(all []*v1.Notice) []*v1.Notice {

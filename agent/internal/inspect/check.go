@@ -120,8 +120,10 @@ func (d Daemon) inspectPart(ctx context.Context, p checkpart.Part, spec daemon.S
 
 // onlyWarns reports whether a part may not fit this host, and has never passed for the running agent.
 func (d Daemon) onlyWarns(p checkpart.Part, daemon string) bool {
-	passed, _ := checkrecord.Read(config.PartCheck(p, filepath.Join(d.Agent.Dir, "daemons", daemon), nil).Record)
-	return p.MayNotFit && passed == ""
+	dir := filepath.Join(d.Agent.Dir, "daemons", daemon)
+	passed, _ := checkrecord.Read(config.PartCheck(p, dir, nil).Record)
+	mayNotFit := p.MayNotFit || checkrecord.IsAdded(config.CheckRecord(dir), p.Name)
+	return mayNotFit && passed == ""
 }
 
 // addCheckResults adds the results of all checks that were tried to the findings about a daemon.

@@ -71,6 +71,13 @@ func (d Daemon) Runner() command.Runner {
 // Checker has a default check.
 type Checker = checkpart.Provider
 
+// Witness shows that real clients work.
+type Witness interface {
+	// LastServed returns a time after which a client has logged in or handed in a message, or zero. It may
+	// know only of clients that came after its first call.
+	LastServed(context.Context) time.Time
+}
+
 // Inspector has findings of its own for `roster agent check`.
 type Inspector interface {
 	// Inspect is called last, also for a daemon that is stopped. It adds to Faults, or adds Notices with Advice.

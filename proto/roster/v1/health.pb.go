@@ -163,8 +163,8 @@ type Signal struct {
 	// For a check that has not passed: an earlier config did. The edit may be a
 	// mistake, so only nodes with the same config are compared.
 	Edited bool `protobuf:"varint,9,opt,name=edited,proto3" json:"edited,omitempty"`
-	// For a part of a check that has not passed here: it came with an upgrade. It
-	// only warns until it has passed on some node.
+	// For a part of a check that has not passed here: it came with an upgrade, or
+	// failed beside working clients. It only warns until it has passed on some node.
 	Added bool `protobuf:"varint,10,opt,name=added,proto3" json:"added,omitempty"`
 	// For a part of a check that fails: too few peers try it to show that the fault
 	// is this node's own. It counts as unknown. Members set it.

@@ -16,9 +16,11 @@ type CheckConfig struct {
 	// Check is nil for a part that is never tried. Interval is its pause.
 	Check    *check.Check
 	Interval time.Duration
-	// Part is zero for the operator's own check. Added means that the part came with an upgrade.
+	// Part is zero for the operator's own check. Added is that of report.Part.
 	Part  checkpart.Part
 	Added bool
+	// Excuses reports whether real clients have worked since a time. The part then counts as Added. It may be nil.
+	Excuses func(ctx context.Context, since time.Time) bool
 	// Fingerprint is that of its config. LastPassed is that of the config that has last passed, or empty.
 	Fingerprint, LastPassed string
 	// IsCommand is true if the check is a command. Gated is true if the daemon keeps its ports open for
@@ -48,6 +50,8 @@ type daemonCheck struct {
 	state        check.State
 	result       report.Result
 	knownFailure time.Time
+	// failsSince is when a part that has never passed began to fail, or zero.
+	failsSince time.Time
 	// passesAsSpare is true if its command has passed while the daemon ran without a service.
 	passesAsSpare bool
 	// checksStopped is true while the idle check may run.
@@ -178,8 +182,27 @@ func (c *daemonCheck) runRound(ctx context.Context) {
 		case <-ctx.Done():
 		case <-updated:
 		case <-c.cfg.Check.Changed():
-			c.putState(c.cfg.Check.State())
+			is := c.cfg.Check.State()
+			c.putState(is)
+			c.askClients(ctx, is)
 		}
+	}
+}
+
+// askClients lets a part that has never passed only warn, if real clients work while it fails.
+func (c *daemonCheck) askClients(ctx context.Context, is check.State) {
+	if is.Status != check.Misconfigured || c.cfg.Added || c.cfg.Excuses == nil {
+		c.failsSince = time.Time{}
+		return
+	}
+	if c.failsSince.IsZero() {
+		c.failsSince = time.Now()
+	}
+	if c.cfg.Excuses(ctx, c.failsSince) {
+		c.m.mu.Lock()
+		defer c.m.mu.Unlock()
+		c.cfg.Added = true
+		c.m.updateAll()
 	}
 }
 

@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/integration/rig/frozen"
 	"roster/internal/health"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -133,6 +135,39 @@ func TestAGatedSpareIsCheckedWithoutAHeartbeatForEachCheck(t *testing.T) {
 		before := m.Heartbeat()
 		if time.Sleep(5 * check.DefaultInterval); len(m.Due()) > 0 || !proto.Equal(before, m.Heartbeat()) {
 			t.Errorf("%v has become %v", before, m.Heartbeat())
+		}
+	})
+}
+
+func TestAPartThatHasNeverPassedOnlyWarnsOnceClientsHaveWorked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New([]*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}})
+		imap := m.Service("imap")
+		var served atomic.Pointer[time.Time]
+		served.Store(new(time.Now().Add(-time.Second)))
+		fails, err := check.New(check.Config{Func: func(context.Context) error { return check.ErrUnhealthy }, Interval: time.Second}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.Daemon("mail").AddCheck(CheckConfig{
+			Check: fails, Fingerprint: "new", Part: checkpart.Part{Name: checkpart.UserLookup},
+			Excuses: func(_ context.Context, since time.Time) bool { return served.Load().After(since) },
+		})
+		m.Recall(nil, servesIMAP)
+		imap.PutProbe(1, answers())
+		go m.Daemon("mail").RunChecks(t.Context())
+		gradeLater := func() health.Grade {
+			time.Sleep(time.Minute)
+			m.mu.Lock()
+			defer m.mu.Unlock()
+return health.OfReport(imap.report).Grade
+		}
+		if got := gradeLater(); got != health.Unknown {
+			t.Errorf("with a client from before the failure: %v", got)
+		}
+		served.Store(new(time.Now()))
+		if got := gradeLater(); got != health.Good {
+			t.Errorf("with a later client: %v", got)
 		}
 	})
 }

@@ -92,7 +92,7 @@ type Checks struct {
 type Part struct {
 	// Name and Does are those of checkpart.Part. They are empty for the operator's check.
 	Name, Does string
-	// Added means that it came with an upgrade.
+	// Added means that it may not fit this host: it came with an upgrade, or failed beside working clients.
 	Added bool
 	// Needed names its daemon. It is empty for the service's own.
 	Needed string
@@ -110,7 +110,7 @@ func (p Part) prefix() string {
 	return "it needs daemon " + p.Needed + ": "
 }
 
-// onlyWarns reports whether the part came with an upgrade, and has not passed on this node.
+// onlyWarns reports whether the part may not fit, and has not passed on this node.
 func (p Part) onlyWarns() bool { return p.Added && !p.Result.Passed }
 
 // State returns the worst state among the parts. Without a failure, Began is

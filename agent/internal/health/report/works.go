@@ -96,12 +96,13 @@ func knownFailure(parts []Part, last *timestamppb.Timestamp) *timestamppb.Timest
 	return timestamppb.New(first)
 }
 
-// warnings returns a notice for each part that came with an upgrade, and does not pass.
+// warnings returns a notice for each part that may not fit, and does not pass.
 func (c Checks) warnings() (all []*v1.Notice) {
 	for _, p := range c.Parts {
 		if p.onlyWarns() && p.Result.Value != health.NotApplicable {
-			text := diagnosis.Sprintf("the part %s of its check has never passed: %s%s; fix: run `roster agent check` on the host",
-				p.Name, p.prefix(), p.Result.text())
+			text := diagnosis.Sprintf("the part %s of its check has never passed: %s%s; "+
+				"fix: run `roster agent check` on the host; if clients work, write `parts: {%s: false}` under `check`",
+				p.Name, p.prefix(), p.Result.text(), p.Name)
 			all = append(all, text.Advice(health.WarnAddedPart))
 		}
 	}

@@ -33,7 +33,8 @@ var Home = mailserver.Home{
 type Server struct {
 	daemon mailserver.Daemon
 	// conf returns the reader of its settings. The first call may ask systemd for the config file.
-	conf func() *doveconf.Reader
+	conf   func() *doveconf.Reader
+	logins logins
 }
 
 // New returns the server of a daemon.
