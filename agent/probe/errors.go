@@ -23,14 +23,14 @@ func (e *AnswerError) Error() string { return fmt.Sprintf("%s: %v", e.Command, u
 // Is makes errors.Is(err, ErrAnswer) true.
 func (e *AnswerError) Is(target error) bool { return target == ErrAnswer }
 
-// refusedLogin is an AnswerError that also says whom it is about.
-type refusedLogin struct {
+// refused is the error for an answer that also says whom it is about.
+type refused struct {
 	answer  error
 	refusal *mailclient.Refusal
 }
 
-func (e refusedLogin) Error() string   { return e.answer.Error() }
-func (e refusedLogin) Unwrap() []error { return []error{e.answer, e.refusal} }
+func (e refused) Error() string   { return e.answer.Error() }
+func (e refused) Unwrap() []error { return []error{e.answer, e.refusal} }
 
 // fromClient turns an error of package mailclient into one of this package. Others stay as they are.
 func fromClient(err error) error {
@@ -61,9 +61,9 @@ func fromOpening(err error) error {
 	refusal, is := errors.AsType[*mailclient.Refusal](err)
 	switch {
 	case is && refusal.About == mailclient.Limit:
-		return fmt.Errorf("%w: %w", errLimited, fromClient(err))
+		return fmt.Errorf("%w: %w", errLimited, refused{answer: fromClient(err), refusal: refusal})
 	case is && refusal.About == mailclient.Policy:
-		return fmt.Errorf("%w: %w", errPolicy, fromClient(err))
+		return fmt.Errorf("%w: %w", errPolicy, refused{answer: fromClient(err), refusal: refusal})
 	}
 	return fromClient(err)
 }

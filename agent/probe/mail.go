@@ -80,7 +80,7 @@ func (s *Session) Ask(command string) ([]string, error) {
 func (s *Session) Login(user, password string) error {
 	err := s.conn.Login(user, password)
 	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
-		return refusedLogin{answer: fromClient(refusal), refusal: refusal}
+		return refused{answer: fromClient(refusal), refusal: refusal}
 	}
 	return fromClient(err)
 }

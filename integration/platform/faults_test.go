@@ -133,6 +133,9 @@ func (tr trial) judge() {
 	if seen && tr.p.StatusOK() == nil {
 		tr.t.Errorf("%s: status is OK again before the repair", tr.name)
 	}
+	if err := tr.p.StatusOK(); tr.want == harmless && err != nil {
+		tr.t.Errorf("%s: clients work, but status is %v", tr.name, err)
+	}
 }
 
 // until waits for a condition. Meanwhile, each host that is not broken must stay open, and serve its clients.

@@ -43,6 +43,8 @@ var (
 	withLDAP = platform.Options{Directory: platform.LDAP}
 	// With this setting, Postfix takes mail without its milter.
 	optionalMilter = platform.Options{Configure: "postconf milter_default_action=accept"}
+	// With this one, a restriction on clients replaces the greeting.
+	refusesEarly = platform.Options{Configure: "postconf smtpd_delay_reject=no"}
 )
 
 var table = []row{
@@ -86,6 +88,14 @@ var table = []row{
 	// Settings.
 	{name: "wrong-ldap-port", fault: platform.Commands(ldapPort("398"), ldapPort("389")), want: avoided, options: withLDAP, usersRead: true},
 	{name: "connections-are-limited", fault: setting("smtpd_client_connection_rate_limit", "1", exemptBalancer), want: harmless},
+	{name: "blocklist-refuses-all", fault: blocklist, on: eachHost, want: reported, usersRead: true},
+	{name: "blocklist-refuses-all-greetings", fault: blocklist, on: eachHost, want: reported, usersRead: true, options: refusesEarly},
+	{name: "recipients-are-lost", fault: emptyTables, on: eachHost, want: reported, usersRead: true},
+	{name: "own-address-is-refused", fault: ownAddressGets("REJECT"), on: eachHost, want: harmless},
+	{name: "own-address-is-deferred", fault: ownAddressGets("DEFER"), on: eachHost, want: harmless},
+	{name: "content-filter-is-dead", fault: contentFilter("127.0.0.1", ""), on: eachHost, want: reported, usersRead: true},
+	{name: "content-filter-defers-all", fault: contentFilter("127.0.0.1", defersAll), on: eachHost, want: reported, usersRead: true},
+	{name: "remote-filter-is-dead", fault: contentFilter("$BACKEND", ""), on: eachHost, want: reported, usersRead: true},
 	{name: "filter-discards-all", fault: setting("header_checks", "static:DISCARD", ""), want: unseen},
 }
 
@@ -94,6 +104,29 @@ const exemptBalancer = "smtpd_client_event_limit_exceptions=$BALANCER"
 var firewall = platform.Commands(
 	`nft 'table ip own { chain in { type filter hook input priority 0; iif eth0 tcp dport { 143, 993 } reject; }; }'`,
 	"nft delete table ip own")
+
+// blocklist refuses all clients but those in mynetworks, as a list does that no longer serves the site's resolver.
+var blocklist = setting("smtpd_client_restrictions", "'permit_mynetworks check_client_access static:{REJECT blocked using list.test}'", "")
+
+// emptyTables lets each lookup of a recipient succeed, and find nobody.
+var emptyTables = platform.Commands(
+	"sed -i '/^query/s/$/ AND false/' /etc/postfix/{users,aliases}.cf; postfix reload",
+	"sed -i 's/ AND false$//' /etc/postfix/{users,aliases}.cf; postfix reload")
+
+// ownAddressGets adds a rule against spam that applies only to the host itself.
+func ownAddressGets(action string) platform.Fault {
+	return setting("smtpd_client_restrictions", `"check_client_access inline:{$ADDRESS=`+action+`}"`, "")
+}
+
+// defersAll starts a filter that answers each message with 451.
+const defersAll = "setsid -f smtp-sink -u nobody -r . -b '451 4.5.0 Error in processing' 127.0.0.1:10024 10"
+
+// contentFilter passes all mail to a port, after a command that may listen there. The repair lets the waiting
+// mail skip the filter.
+func contentFilter(host, start string) platform.Fault {
+	return platform.Commands(start+"\npostconf content_filter=smtp:["+host+"]:10024; postfix reload",
+		"postconf -X content_filter; postfix reload; postsuper -r ALL")
+}
 
 // ldapPort changes only the tables of Postfix. The reload fails if Roster has stopped Postfix.
 func ldapPort(port string) string {

@@ -159,6 +159,8 @@ type Count struct {
 	Sessions *float64
 	// Connections are the new ones in a second, as the mean of about 10 s.
 	Connections *float64
+	// Newest is when the last of these ended that has sent several messages, or zero.
+	Newest time.Time
 }
 
 // At returns the newest count at endpoints with the watched ports. Nothing is known if the host
@@ -172,7 +174,7 @@ func (c *Clients) At(endpoints []*v1.Endpoint) Count {
 		}
 	}
 	host.Unlock()
-	sum, dialed := Count{new(float64), new(float64)}, sockets.Dialed(endpoints)
+	sum, dialed := Count{Sessions: new(float64), Connections: new(float64)}, sockets.Dialed(endpoints)
 	for _, e := range endpoints {
 		if counts[uint16(e.GetPort())] == nil || !shown.Shows(e) {
 			return Count{}
@@ -190,6 +192,9 @@ func (c *Clients) At(endpoints []*v1.Endpoint) Count {
 		for address, at := range count.byAddress {
 			if !dialed(address) {
 				continue
+			}
+			if at.newest.After(sum.Newest) {
+				sum.Newest = at.newest
 			}
 			if *sum.Sessions += float64(at.open); sum.Connections != nil {
 				*sum.Connections += float64(at.arrived) / count.period.Seconds()

@@ -62,6 +62,8 @@ type Meter struct {
 	seen     daemon.Observation
 	seenTime time.Time
 	measured map[figureKey]measurement
+	// lastClients has, for each service whose clients can be counted, its last Count.Newest.
+	lastClients map[string]time.Time
 }
 
 type figureKey struct{ service, metric string }
@@ -76,7 +78,7 @@ type measurement struct {
 
 // NewMeter returns the meter of a daemon. It starts nothing.
 func NewMeter(cfg MeterConfig) *Meter {
-	m := &Meter{cfg: cfg, measured: make(map[figureKey]measurement)}
+	m := &Meter{cfg: cfg, measured: make(map[figureKey]measurement), lastClients: make(map[string]time.Time)}
 	if q, can := cfg.Driver.(sharedQueue); can && q.SharesQueue() {
 		m.shared = q
 	}
@@ -85,6 +87,26 @@ func NewMeter(cfg MeterConfig) *Meter {
 
 // Crowd is Clients.Crowd for the daemon's ports.
 func (m *Meter) Crowd() (sockets.Sessions, bool) { return m.clients.Load().Crowd() }
+
+// LastClient is checkpart.Attempt.LastClient.
+func (m *Meter) LastClient(service string) time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if at, counted := m.lastClients[service]; counted {
+		return at
+	}
+	return time.Now()
+}
+
+func (m *Meter) putLastClient(service string, count Count) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if last, counted := m.lastClients[service]; count.Connections == nil {
+		delete(m.lastClients, service)
+	} else if !counted || count.Newest.After(last) {
+		m.lastClients[service] = count.Newest
+	}
+}
 
 // Observed takes the counts from a driver's observation.
 func (m *Meter) Observed(seen daemon.Observation) {

@@ -123,6 +123,7 @@ func (m *Meter) countClients(ctx context.Context) {
 				continue
 			}
 			count := clients.At(s.GetEndpoints())
+			m.putLastClient(s.GetName(), count)
 			if m.putMean(s.GetName(), metric.Connections, count.Connections); countsSessions {
 				m.putMean(s.GetName(), metric.Sessions, count.Sessions)
 			}

@@ -45,6 +45,12 @@ type visit struct {
 	brief, probe bool
 }
 
+// mayHaveWorked is false for a client that has only greeted, and for a health check that was slow.
+func (v *visit) mayHaveWorked() bool {
+	isForwarded := v.Serial == 0 // its data is unknown
+	return isForwarded || v.Segments >= checkSegments
+}
+
 // portCount has the clients of a port, by the address that they dialed.
 type portCount struct {
 	byAddress map[netip.AddrPort]addressCount
@@ -52,7 +58,11 @@ type portCount struct {
 	period time.Duration
 }
 
-type addressCount struct{ open, arrived int }
+type addressCount struct {
+	open, arrived int
+	// newest is when the last of the arrivals ended that has sent several messages.
+	newest time.Time
+}
 
 func newPort() *port { return &port{visits: make(map[visitID]*visit)} }
 
@@ -83,6 +93,9 @@ func (p *port) count(looked, now time.Time) {
 	for _, v := range p.arrivals {
 		if at := p.last.byAddress[v.Server]; !isCheck[v] {
 			at.arrived++
+			if v.mayHaveWorked() && v.last.After(at.newest) {
+				at.newest = v.last
+			}
 			p.last.byAddress[v.Server] = at
 		}
 	}

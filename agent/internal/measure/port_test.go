@@ -80,8 +80,9 @@ func TestASessionArrivesOnceAndOlderOnesNever(t *testing.T) {
 		for _, serial := range open {
 			p.see(visit(serial, false), now)
 		}
-		if p.count(now, now.Add(briefFor)); p.last.byAddress[server] != want {
-			t.Errorf("with %v: %+v, want %+v", open, p.last.byAddress[server], want)
+		p.count(now, now.Add(briefFor))
+		if got := p.last.byAddress[server]; got.open != want.open || got.arrived != want.arrived {
+			t.Errorf("with %v: %+v, want %+v", open, got, want)
 		}
 	}
 	look(addressCount{open: 2}, 1, 2)
@@ -93,5 +94,17 @@ func TestASessionArrivesOnceAndOlderOnesNever(t *testing.T) {
 	look(addressCount{open: 1}, 1)
 	if len(p.visits) != 1 || len(p.arrivals) != 0 {
 		t.Errorf("it keeps %d visits and %d arrivals", len(p.visits), len(p.arrivals))
+	}
+}
+
+func TestOnlyASessionWithSeveralMessagesIsTheNewestClient(t *testing.T) {
+	p, now := newPort(), time.Unix(1000, 0)
+	p.count(now, now)
+	worked, greeted := now.Add(time.Second), now.Add(2*time.Second)
+	p.see(sockets.Visit{Server: server, Serial: 1, Ended: true, Bytes: 90, Segments: 4}, worked)
+	p.see(sockets.Visit{Server: server, Serial: 2, Ended: true, Bytes: 23, Segments: 2}, greeted)
+	p.count(now.Add(Interval), now.Add(Interval))
+	if got := p.last.byAddress[server]; got.arrived != 2 || !got.newest.Equal(worked) {
+		t.Errorf("%+v", got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"roster/agent/internal/health/checkrecord"
 	"roster/agent/internal/health/defaultcheck"
 	"roster/agent/internal/health/monitor"
+	"roster/agent/internal/mailserver"
 	"roster/agent/internal/worker/stray"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
@@ -60,7 +61,7 @@ func (w *Worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec d
 // openParts passes the parts of the daemon's default check to the monitor.
 func (w *Worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 	whole := defaultcheck.Of(defaultcheck.Daemon{
-		Config: d, Services: spec.Services, Server: w.server, Prober: w.prober, ProbeNow: w.awaitStep,
+		Config: d, Services: spec.Services, Server: w.server, Prober: w.prober, Dir: spec.Dir, ProbeNow: w.awaitStep,
 		ProbesReplaced: w.host.Probe != nil, ServingInterval: w.host.ServingInterval,
 	})
 	for _, s := range w.services {
@@ -83,14 +84,31 @@ func (w *Worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 			return err
 		}
 		c.Part, c.Added = p, p.MayNotFit || slices.Contains(added, p.Name)
+		c.Excuses = w.excuses(p, spec)
 		w.health.AddCheck(c)
 	}
 	return nil
 }
 
+// excuses returns the function for monitor.CheckConfig.Excuses, or nil.
+func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Context, time.Time) bool {
+	witness, has := mailserver.As[mailserver.Witness](w.server)
+	if !has {
+		return nil
+	}
+	return func(ctx context.Context, since time.Time) bool {
+		if witness.LastServed(ctx).Before(since) {
+			return false
+		}
+		checkrecord.Excuse(config.CheckRecord(spec.Dir), p.Name)
+		return true
+	}
+}
+
 // attempt adds what depends on the daemon to the circumstances of a part.
 func (w *Worker) attempt() checkpart.Attempt {
 	is := w.host.attempt()
+	is.LastClient = w.meter.LastClient
 	is.MayReplace = func() bool {
 		goal, _ := w.host.Goals.GoalOf(w.name)
 		return goal.AllowsReplacement(w.host.NeverStop)

@@ -88,6 +88,9 @@ type Attempt struct {
 	Observes bool
 	// Owns reports whether this node owns the group of a user. It is nil unless the pool has `users`.
 	Owns func(user string) bool
+	// LastClient returns when the last short session of a service has ended, without health checks. It returns
+	// the present time if the agent cannot see sessions. It is nil outside a running agent.
+	LastClient func(service string) time.Time
 	// MayReplace reports whether a driver may now replace the daemon's process to repair it. It is nil
 	// outside a running agent.
 	MayReplace func() bool

@@ -3,6 +3,7 @@
 package smtpreply
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -49,6 +50,7 @@ const (
 var (
 	enhanced = regexp.MustCompile(`^\d{3}[ -][245]\.(\d{1,3})\.\d{1,3}`)
 	names    = regexp.MustCompile(`<[^>]*>|\S+\.\S+`)
+	letters  = regexp.MustCompile(`\b[a-z]+\b`)
 	limit    = regexp.MustCompile(`too (many|much|fast)|rate.?limit|throttl`)
 	greylist = regexp.MustCompile(`gr[ae]y.?list`)
 	ownFault = regexp.MustCompile(`internal|unavailable|configuration|lookup|local (problem|error)`)
@@ -79,6 +81,13 @@ func Of(step Step, line string) Meaning {
 		return AddressRefused
 	}
 	return CallerRefused
+}
+
+// Kind returns a text that is the same for two replies that differ only in names and numbers.
+func Kind(line string) string {
+	codes := cmp.Or(enhanced.FindString(line), line[:min(len(line), len("250"))])
+	words := letters.FindAllString(wordsOf(line[len(codes):]), -1)
+	return strings.TrimSpace(codes + " " + strings.Join(words, " "))
 }
 
 // isLimitOfCaller tells a limit for one address from a server that has too many clients altogether.

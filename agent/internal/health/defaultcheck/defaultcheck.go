@@ -28,6 +28,8 @@ type Daemon struct {
 	Services []*v1.ServiceClaim
 	Server   mailserver.Server
 	Prober   *probe.Prober
+	// Dir is the daemon's folder. If it is empty, the checks of SMTP store nothing.
+	Dir string
 	// ProbeNow makes the probes due. It may be nil.
 	ProbeNow func(context.Context)
 	// ProbesReplaced is true if the agent does not connect to the daemon's ports.
@@ -44,13 +46,14 @@ func Of(d Daemon) Check {
 	}
 	envelopes := map[string]*envelope.Check{}
 	adviser, _ := mailserver.As[envelope.Adviser](d.Server)
+	witness, _ := mailserver.As[envelope.Witness](d.Server)
 	for _, s := range d.Services {
 		if !envelope.Applies(s) || d.ProbesReplaced || d.Config.GetDriver() == config.DriverBuiltin {
 			continue
 		}
 		envelopes[s.GetName()] = envelope.New(envelope.Config{
 			Service: s, Prober: d.Prober, Recipient: d.Config.GetCheck().GetRecipient(), Adviser: adviser,
-			RefusalsMayBan: envelope.LogsAreWatched, NoGreeting: d.ProbeNow,
+			Witness: witness, Dir: d.Dir, RefusalsMayBan: envelope.LogsAreWatched, NoGreeting: d.ProbeNow,
 		})
 		part := envelopes[s.GetName()].Part()
 		// An unknown server may ban this host for a recipient that it refuses.

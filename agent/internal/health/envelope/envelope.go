@@ -34,10 +34,10 @@ const (
 
 // Applies reports whether a service has endpoints that speak SMTP or LMTP.
 func Applies(s *v1.ServiceClaim) bool {
-	return len(s.GetEndpoints()) > 0 && slices.Contains([]string{inbound, "smtp-outbound", "submission", lmtp}, s.GetName())
+	return len(s.GetEndpoints()) > 0 && slices.Contains([]string{inbound, "smtp-outbound", submission, lmtp}, s.GetName())
 }
 
-const inbound, lmtp = "smtp-inbound", "lmtp"
+const inbound, submission, lmtp = "smtp-inbound", "submission", "lmtp"
 
 // Adviser is a mail server that knows which recipients are local.
 type Adviser interface {
@@ -57,6 +57,24 @@ type Advice struct {
 	Untried string
 	// Forbidden says why no recipient may be named.
 	Forbidden error
+	// Database is set if the lookup of a recipient leaves the server's connections to a database open, or
+	// marked as failed. Either can fail the next clients.
+	Database *Database
+}
+
+// Database has what decides whether a recipient is named; see port.recipientIsDue.
+type Database struct {
+	// Stamp changes with the server's config, and with each start of the server.
+	Stamp string
+	// Away is true if it has just failed to answer a lookup beside the server.
+	Away bool
+}
+
+// Witness is a mail server that shows which messages it accepts.
+type Witness interface {
+	// LastStranger returns when it last took a message from a client that must pass all its policies, or zero.
+	// seen is false while the agent cannot see new messages.
+	LastStranger() (at time.Time, seen bool)
 }
 
 // Config describes the check of one service.
@@ -64,9 +82,12 @@ type Config struct {
 	Service *v1.ServiceClaim
 	// Prober is the one that probes the service.
 	Prober *probe.Prober
-	// Recipient is the operator's choice, or empty. Adviser may be nil.
+	// Recipient is the operator's choice, or empty. Adviser and Witness may be nil.
 	Recipient string
 	Adviser   Adviser
+	Witness   Witness
+	// Dir is the folder for what must outlive the agent. If it is empty, nothing is stored.
+	Dir string
 	// RefusalsMayBan reports whether a program on this host bans addresses whose recipients are refused.
 	RefusalsMayBan func() bool
 	// NoGreeting makes the probe due, which judges a missing greeting. It may be nil.
@@ -85,7 +106,7 @@ type Check struct {
 func New(cfg Config) *Check {
 	c := &Check{cfg: cfg}
 	for _, e := range cfg.Service.GetEndpoints() {
-		c.ports = append(c.ports, &port{cfg: cfg, endpoint: e})
+		c.ports = append(c.ports, newPort(cfg, e))
 	}
 	return c
 }
@@ -131,7 +152,7 @@ func worst(results []result) error {
 		if errors.Is(r.err, check.ErrUnhealthy) {
 			return r.err
 		}
-		if r.err != nil && !errors.Is(incomplete, errDeferred) {
+		if r.err != nil && !errors.Is(incomplete, errInDoubt) {
 			incomplete = r.err
 		}
 		if !errors.Is(r.err, checkpart.ErrNotTried) {

@@ -47,7 +47,7 @@ func (s *server) listen(t *testing.T, service string, all replies) *v1.Endpoint 
 
 func (s *server) serve(conn net.Conn, all replies) {
 	client := conn.RemoteAddr().(*net.TCPAddr).IP.String() + " "
-	_, _ = fmt.Fprint(conn, cmp.Or(all["greeting"], "220 hello"), "\r\n")
+	_, _ = fmt.Fprint(conn, cmp.Or(all[client+"greeting"], all["greeting"], "220 hello"), "\r\n")
 	for in := bufio.NewScanner(conn); in.Scan(); {
 		s.mu.Lock()
 		s.heard = append(s.heard, client+in.Text())
@@ -177,20 +177,6 @@ func TestNoRecipientIsNamedIfThatCouldDoHarm(t *testing.T) {
 		checked, s := newCheck(t, inbound, func(c *Config) { c.Adviser = adviser }, replies{})
 		if err := checked.try(t.Context(), attempt); !errors.Is(err, checkpart.ErrPartly) || s.count("RCPT") > 0 {
 			t.Errorf("%v: %v", adviser, err)
-		}
-	}
-}
-
-func TestAPolicyThatBeginsToDeferTheHostLeavesNoResult(t *testing.T) {
-	checked, s := newCheck(t, inbound, unchanged, replies{})
-	const noResolver = "450 4.7.1 Helo command rejected: Host not found"
-	for _, step := range []struct {
-		reply string
-		want  error
-	}{{"", nil}, {noResolver, errDeferred}, {noResolver, errDeferred}, {"", nil}, {denied, checkpart.ErrPartly}} {
-		checked.ports[0].endpoint = s.listen(t, inbound, replies{ownAddress + " RCPT": step.reply})
-		if got := checked.try(t.Context(), checkpart.Attempt{}); !errors.Is(got, step.want) {
-			t.Errorf("%q: %v, want %v", step.reply, got, step.want)
 		}
 	}
 }

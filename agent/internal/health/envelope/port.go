@@ -26,57 +26,110 @@ import (
 // otherSourceFor is how long a port is dialled from its second source. So a refusal is too rare for a ban.
 const otherSourceFor = 3 * time.Minute
 
-// errDeferred is for a policy that has let the host pass before. It may have lost its resolver, and defer
-// every client. Or it is new, and aims only at this host.
-var errDeferred = errors.New("a policy now defers the host's own address, and perhaps all clients")
-
 // port tries one endpoint.
 type port struct {
 	cfg      Config
 	endpoint *v1.Endpoint
-	// loopback dials from the loopback address. It is nil until it is needed.
-	loopback *probe.Prober
-	// first is the result that made it use its second source, until a time.
-	first result
-	until time.Time
-	// passedPolicies is true once no policy has refused the first source.
-	passedPolicies bool
+	// first and second dial from the two sources. source is the one of the last session.
+	first, second, source *probe.Prober
+	// ofFirst is the last result of the first source. It is not used again before a time.
+	ofFirst result
+	until   time.Time
+	// whole is the result of the last attempt that was allowed to name a recipient. began and stamp are its
+	// time, and its Database.Stamp.
+	whole result
+	began time.Time
+	stamp string
+	// refusals judges what the port tells the host's own address.
+	refusals refusals
+}
+
+func newPort(cfg Config, e *v1.Endpoint) *port {
+	loopback := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
+	if strings.Contains(e.GetHost(), ":") {
+		loopback.IP = net.IPv6loopback
+	}
+	p := &port{cfg: cfg, endpoint: e, first: dialingFrom(loopback, cfg.Prober), second: cfg.Prober}
+	if cfg.Service.GetName() == inbound {
+		p.first, p.second = p.second, p.first
+		p.refusals.record = recordOf(cfg.Dir, e)
+	}
+	// The usual prober turns to the loopback address by itself if a greeting refuses it, and would hide that.
+	if cfg.Service.GetName() == inbound && cfg.Witness != nil && cfg.Prober.Dial == nil {
+		p.first = dialingFrom(nil, cfg.Prober)
+	}
+	return p
+}
+
+// dialingFrom returns a prober that keeps to one source. With nil, the kernel chooses that.
+func dialingFrom(source net.Addr, usual *probe.Prober) *probe.Prober {
+	return &probe.Prober{
+		Dial:           (&net.Dialer{LocalAddr: source, Timeout: probe.Timeout}).DialContext,
+		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName,
+		Saw: usual.Saw, OnHandshake: usual.OnHandshake, OnWait: usual.OnWait,
+	}
 }
 
 func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
-	first, second := p.fromLoopback(), p.cfg.Prober
-	if p.cfg.Service.GetName() == inbound {
-		first, second = second, first
-	}
 	to := p.advice(ctx, attempt)
-	if time.Now().After(p.until) {
-		p.first = converse(ctx, first, p.endpoint, to)
-		p.passedPolicies = p.passedPolicies || p.first.passedPolicies()
-		if !p.needsSecondSource(p.first) {
-			return p.first
+	if p.recipientIsDue(to.Database, attempt) {
+		p.began = time.Now()
+		p.whole = p.fromEitherSource(ctx, to)
+		if to.Database != nil {
+			p.stamp = to.Database.Stamp
+		}
+	} else {
+		to.Forbidden = errNotDue
+		if r := converse(ctx, p.source, p.endpoint, to); !checkpart.Passed(r.err) {
+			p.whole = r
+			return r
 		}
 	}
-	r := converse(ctx, second, p.endpoint, to)
+	if p.cfg.Service.GetName() != inbound {
+		return p.whole
+	}
+	return p.besideRealMail(p.whole)
+}
+
+var errNotDue = errors.New("no client has named one lately")
+
+// recipientIsDue reports whether a session goes on to the recipient. Otherwise the last answer to one stands.
+//
+// An idle Postfix closes its connections to an SQL server, and so never notices a restart of that server.
+// If it does notice one, it refuses all mail for a minute. So the check must not keep these connections in
+// use. It follows the clients, who have the same effect. Those of submission mostly fail at the login.
+func (p *port) recipientIsDue(db *Database, attempt checkpart.Attempt) bool {
+	if db == nil || attempt.LastClient == nil {
+		return true
+	}
+	service := p.cfg.Service.GetName()
+	followsClient := service != submission && attempt.LastClient(service).After(p.began)
+	isUntried := p.whole.recipient == "" || db.Stamp != p.stamp
+	mayHaveRecovered := errors.Is(p.whole.err, check.ErrUnhealthy) && !db.Away
+	return followsClient || isUntried || mayHaveRecovered
+}
+
+// fromEitherSource runs a session from the first source, and from the second one if that is needed.
+func (p *port) fromEitherSource(ctx context.Context, to Advice) result {
+	if time.Now().After(p.until) {
+		p.source, p.ofFirst = p.first, converse(ctx, p.first, p.endpoint, to)
+		if !p.needsSecondSource(p.ofFirst) {
+			return p.ofFirst
+		}
+	}
+	p.source = p.second
+	r := converse(ctx, p.second, p.endpoint, to)
 	switch {
-	case !r.greeted, p.newlyDeferred() && !p.cfg.RefusalsMayBan():
+	case !r.greeted:
 		p.until = time.Time{}
 	case time.Now().After(p.until):
 		p.until = time.Now().Add(otherSourceFor)
 	}
-	if p.newlyDeferred() && !errors.Is(r.err, check.ErrUnhealthy) {
-		r.err = diagnosis.Errorf("port %d: %w: %q; fix: check its resolver and its restrictions; if that is intended, restart the agent",
-			p.endpoint.GetPort(), errDeferred, p.first.reply)
-	}
-	if second == p.loopback && checkpart.Passed(r.err) {
+	if p.cfg.Service.GetName() == inbound && checkpart.Passed(r.err) {
 		r.err = checkpart.Partly("port %d is tried from the loopback address, which may skip policies; the host's own address got %q",
-			p.endpoint.GetPort(), p.first.reply)
+			p.endpoint.GetPort(), p.ofFirst.reply)
 	}
 	return r
-}
-
-// newlyDeferred reports whether errDeferred applies.
-func (p *port) newlyDeferred() bool {
-	return p.passedPolicies && p.first.meaning == smtpreply.CallerRefused && strings.HasPrefix(p.first.reply, "4")
 }
 
 // needsSecondSource reports whether a result is only about the address from which the port was dialled.
@@ -90,22 +143,31 @@ func (p *port) needsSecondSource(r result) bool {
 	return r.meaning == smtpreply.CallerRefused || r.meaning == smtpreply.Limited
 }
 
-func (p *port) fromLoopback() *probe.Prober {
-	if p.loopback != nil {
-		return p.loopback
+// besideRealMail returns what a result means, in view of the mail that other hosts hand in.
+func (p *port) besideRealMail(r result) result {
+	var mail realMail
+	if p.cfg.Witness != nil {
+		mail.last, mail.seen = p.cfg.Witness.LastStranger()
 	}
-	source := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
-	if strings.Contains(p.endpoint.GetHost(), ":") {
-		source.IP = net.IPv6loopback
+	own, number := p.ofFirst, p.endpoint.GetPort()
+	verdict := p.refusals.judge(own, mail, time.Now())
+	if (verdict == awaitsMail || verdict == unsettled) && !p.cfg.RefusalsMayBan() {
+		p.until = time.Time{} // the next attempt sees a repair
 	}
-	usual := p.cfg.Prober
-	p.loopback = &probe.Prober{
-		Dial:           (&net.Dialer{LocalAddr: source, Timeout: probe.Timeout}).DialContext,
-		HeaderOptional: usual.HeaderOptional, NoHeaderHint: usual.NoHeaderHint, ServerName: usual.ServerName,
-		Saw: usual.Saw, OnHandshake: usual.OnHandshake, OnWait: usual.OnWait,
+	switch {
+	case verdict == contradicted:
+		r.err = diagnosis.Errorf("port %d: %w: it tells the agent %q, but takes the mail of others; fix: read its log, or %s",
+			number, errInDoubt, own.reply, useRealAddress)
+	case verdict == unsettled && !errors.Is(r.err, check.ErrUnhealthy):
+		r.err = diagnosis.Errorf("port %d: %w: no mail has arrived since it began to tell this host %q; "+
+			"fix: send it a message from outside, and check its blocklists, tables and resolver if that fails; if it is meant for this host, remove %s",
+			number, errInDoubt, own.reply, p.refusals.record)
 	}
-	return p.loopback
+	return r
 }
+
+// errInDoubt is for a refusal that may concern all clients, or the agent alone.
+var errInDoubt = errors.New("it may refuse clients")
 
 // defaultRecipient is for a server that gives no advice. Every SMTP server must know it (RFC 5321).
 const defaultRecipient = "postmaster"
@@ -116,7 +178,7 @@ func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice)
 		a = p.cfg.Adviser.Envelope(ctx, p.endpoint)
 	}
 	if p.cfg.Recipient != "" {
-		a = Advice{Hello: a.Hello, Recipient: p.cfg.Recipient, CachesBySpelling: a.CachesBySpelling}
+		a.Recipient, a.Untried, a.Forbidden = p.cfg.Recipient, "", nil
 	}
 	if a.Forbidden == nil {
 		a.Recipient, a.Forbidden = attempt.OwnedName(cmp.Or(a.Recipient, defaultRecipient))

@@ -11,6 +11,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/probe"
 	"roster/internal/health/checkpart"
+	"roster/internal/mail/mailclient"
 	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,14 +21,11 @@ type result struct {
 	// err is as for checkpart.Part.Try.
 	err     error
 	greeted bool
+	// recipient is the one that the session has named, in lower case, or empty.
+	recipient string
 	// reply and meaning are those of a refusal.
 	reply   string
 	meaning smtpreply.Meaning
-}
-
-// passedPolicies reports whether the session has passed, and no refusal was aimed at the caller.
-func (r result) passedPolicies() bool {
-	return checkpart.Passed(r.err) && r.meaning != smtpreply.CallerRefused && r.meaning != smtpreply.Limited
 }
 
 const useRealAddress = "write a user's address as `recipient` under `check`"
@@ -38,7 +36,7 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 	defer cancel()
 	s, err := prober.Open(ctx, e)
 	if err != nil {
-		return result{err: checkpart.NotTried("%v", err)}
+		return withoutGreeting(err)
 	}
 	defer s.Close()
 	defer time.AfterFunc(answerWithin, cancel).Stop()
@@ -56,6 +54,12 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 	if to.Forbidden != nil {
 		return result{greeted: true, err: checkpart.Partly("port %d takes a sender; a recipient is not tried: %v", e.GetPort(), to.Forbidden)}
 	}
+	r := nameRecipient(s, e, to)
+	r.recipient = strings.ToLower(to.Recipient)
+	return r
+}
+
+func nameRecipient(s *probe.Session, e *v1.Endpoint, to Advice) result {
 	if _, err := s.Ask("RCPT TO:<" + to.Recipient + ">"); err != nil {
 		if refusal, is := errors.AsType[*probe.AnswerError](err); is { // the spelling may vary, and a report must not
 			refusal.Answer = strings.ReplaceAll(refusal.Answer, to.Recipient, strings.ToLower(to.Recipient))
@@ -66,6 +70,16 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 		return result{greeted: true, err: checkpart.Partly("port %d takes %s, but %s; fix: %s", e.GetPort(), strings.ToLower(to.Recipient), to.Untried, useRealAddress)}
 	}
 	return result{greeted: true}
+}
+
+// withoutGreeting returns the result of a session that did not begin. The probe judges that, unless the
+// server has refused this caller.
+func withoutGreeting(err error) result {
+	r := result{err: checkpart.NotTried("%v", err)}
+	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
+		r.reply, r.meaning = refusal.LastLine, smtpreply.Of(smtpreply.Greeting, refusal.LastLine)
+	}
+	return r
 }
 
 // judge returns the result of a session in which a command has failed.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/check"
+	"roster/agent/internal/health/envelope"
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/mailserver/postfix/postconf"
 	"roster/internal/health/checkpart"
@@ -26,8 +27,11 @@ func (s *Server) CheckParts() []checkpart.Part {
 		Interval: queueInterval, StallAfter: check.QuickStall, NeedsNoDaemon: true,
 	}}
 	for _, service := range s.daemon.Spec.Services {
+		if envelope.Applies(service) {
+			all = append(all, s.tablesPart(service))
+		}
 		if service.GetName() == "submission" {
-			all = append(all, s.tablesPart(service), checkpart.WithoutLogin(service.GetName()))
+			all = append(all, checkpart.WithoutLogin(service.GetName()))
 		}
 	}
 	return all

@@ -3,13 +3,14 @@ package postfix
 import (
 	"context"
 	"errors"
+	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"roster/agent/internal/health/envelope"
-	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/host/memo"
 	"roster/agent/internal/mailserver/postfix/postconf"
 	v1 "roster/proto/roster/v1"
@@ -26,22 +27,40 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	if err != nil {
 		return envelope.Advice{Forbidden: err}
 	}
-	advice := envelope.Advice{Hello: port.Values["myhostname"]}
+	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, Database: s.database(port.Values)}
 	if verifiesRecipients(port.Values) {
 		advice.Forbidden = errVerifies
 		return advice
 	}
 	var asked, found bool
 	domain := localDomain(port.Values, func(domain, table string) bool {
-		asked, found = true, s.tableHas(ctx, table, domain)
+		asked, found = true, s.tableHas(ctx, port.Values, table, domain)
 		return found
 	})
-	advice.Recipient, advice.CachesBySpelling = "postmaster@"+domain, true
+	advice.Recipient = "postmaster@" + domain
 	if asked && !found {
 		advice.Untried = "the domains in your tables are not tried"
 	}
 	return advice
 }
+
+// database returns nil if a port has no table in SQL.
+func (s *Server) database(port postconf.Values) *envelope.Database {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(port)), sqlTable.MatchString) {
+		return nil
+	}
+	started := filepath.Join(port["queue_directory"], "pid", "master.pid")
+	return &envelope.Database{Stamp: memo.Stamp(append(s.conf().Files(), started)...), Away: s.tablesFail.Load()}
+}
+
+// LastStranger implements envelope.Witness.
+func (s *Server) LastStranger() (at time.Time, seen bool) {
+	accepted := s.intake.Accepted()
+	return accepted.FromStranger, accepted.Watched
+}
+
+// LastServed implements mailserver.Witness.
+func (s *Server) LastServed(context.Context) time.Time { return s.intake.Accepted().FromClient }
 
 // verifiesRecipients reports whether a recipient makes Postfix call the next server.
 func verifiesRecipients(v postconf.Values) bool {
@@ -85,14 +104,13 @@ func localDomain(v postconf.Values, inTable func(domain, table string) bool) str
 
 // tableHas reports whether a lookup table has a key. A table that fails counts as having it, so that the
 // check does not turn to a domain that needs no such table.
-func (s *Server) tableHas(ctx context.Context, table, key string) bool {
+func (s *Server) tableHas(ctx context.Context, port postconf.Values, table, key string) bool {
 	has, _ := s.tables.Get(ctx, memo.Stamp(s.conf().Files()...), table+" "+key, func() (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, tablesWithin)
 		defer cancel()
 		// The second table answers only if the first has answered "not found".
 		const absent = "roster-absent"
-		ask := hosttool.With(s.daemon.Runner())
-		value, _ := ask(ctx, "postmap", "-c", s.conf().Folder(), "-q", key, strings.TrimPrefix(table, "proxy:"), "static:"+absent)
+		value, _ := s.postmap(ctx, port, nil, key, strings.TrimPrefix(table, "proxy:"), "static:"+absent)
 		return strings.TrimSpace(value) != absent, nil
 	})
 	return has

@@ -84,7 +84,7 @@ func (r deliveryReader) readOne(ctx context.Context, c client, sender string, to
 // policy returns the fields Policy and Security of a delivery to some hosts.
 func (r deliveryReader) policy(ctx context.Context, c client, hosts []string) (digests string, inForce *security, _ error) {
 	for i, host := range hosts {
-		entries, err := r.lookUp(ctx, c.setting("tls_policy_maps"), policyKeys(host), strings.TrimSpace)
+		entries, err := r.lookUp(ctx, c.tables("tls_policy_maps"), policyKeys(host), strings.TrimSpace)
 		if err != nil {
 			return "", nil, err
 		}
@@ -111,13 +111,16 @@ func (r deliveryReader) logins(ctx context.Context, c client, sender string, hos
 	for _, host := range hosts {
 		keys = append(keys, host, strings.Trim(withoutPort(host), "[]"))
 	}
-	ofHop, err := r.lookUp(ctx, c.setting("sasl_password_maps"), keys, digest)
+	ofHop, err := r.lookUp(ctx, c.tables("sasl_password_maps"), keys, digest)
 	if err != nil || sender == "" || !c.on("sender_dependent_authentication") {
 		return ofHop != "", false, err
 	}
-	ofSender, err := r.lookUp(ctx, c.setting("sasl_password_maps"), senderKeys(sender, c.values["recipient_delimiter"]), digest)
+	ofSender, err := r.lookUp(ctx, c.tables("sasl_password_maps"), senderKeys(sender, c.values["recipient_delimiter"]), digest)
 	return ofHop != "", ofSender != "", err
 }
+
+// tables returns a setting with tables, for postmap.
+func (c client) tables(name string) string { return c.values.ForTools(c.setting(name)) }
 
 // lastEntry ends the result of each lookup. With a last table that has every key, only an error makes postmap fail.
 const lastEntry = "roster-end"

@@ -3,6 +3,9 @@ package postconf
 import (
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -34,6 +37,22 @@ func (v Values) Duration(name string) time.Duration {
 // List returns the words of a parameter.
 func (v Values) List(name string) []string {
 	return strings.Fields(strings.ReplaceAll(v[name], ",", " "))
+}
+
+var socketTable = regexp.MustCompile(`\b(socketmap:unix:)([^:\s,{}]+)`)
+
+// ForTools returns a list of tables as a tool such as postmap must name them. Postfix's daemons run in its
+// queue folder, and often have that as their root. A tool does not, and would miss a socket there.
+func (v Values) ForTools(tables string) string {
+	return socketTable.ReplaceAllStringFunc(tables, func(table string) string {
+		match := socketTable.FindStringSubmatch(table)
+		kind, path := match[1], match[2]
+		inQueue := filepath.Join(v["queue_directory"], path)
+		if _, err := os.Stat(inQueue); err != nil && filepath.IsAbs(path) {
+			return table
+		}
+		return kind + inQueue
+	})
 }
 
 func parseValues(text string) Values {

@@ -1,0 +1,167 @@
+package envelope
+
+import (
+	"context"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"roster/agent/check"
+	"roster/internal/health/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+// site is a server whose replies, mail and clients a test changes between attempts.
+type site struct {
+	*server
+	t       *testing.T
+	check   *Check
+	dir     string
+	service string
+	// blind means that it is no Witness.
+	blind            bool
+	database         *Database
+	recipient        string
+	stranger, client time.Time
+}
+
+func newSite(t *testing.T, change func(*site)) *site {
+	s := &site{t: t, dir: t.TempDir(), service: inbound, recipient: "postmaster@example.org"}
+	change(s)
+	s.restartAgent()
+	return s
+}
+
+func (s *site) restartAgent() {
+	s.check, s.server = newCheck(s.t, s.service, func(c *Config) {
+		if c.Adviser, c.Dir = s, s.dir; !s.blind {
+			c.Witness = s
+		}
+	}, replies{})
+	s.check.ports[0].refusals.record = recordOf(s.dir, &v1.Endpoint{}) // the port changes with the replies
+}
+
+func (s *site) LastStranger() (time.Time, bool) { return s.stranger, true }
+
+func (s *site) Envelope(context.Context, *v1.Endpoint) Advice {
+	return Advice{Recipient: s.recipient, Database: s.database}
+}
+
+// expect runs one attempt against some replies.
+func (s *site) expect(when string, all replies, want error) {
+	s.t.Helper()
+	s.check.ports[0].endpoint = s.listen(s.t, s.service, all)
+	got := s.check.try(s.t.Context(), checkpart.Attempt{LastClient: func(string) time.Time { return s.client }})
+	if !errors.Is(got, want) {
+		s.t.Errorf("%s: %v, want %v", when, got, want)
+	}
+}
+
+// endPause lets the next attempt use the host's own address again.
+func (s *site) endPause() { s.check.ports[0].until = time.Time{} }
+
+func asUsual(*site) {}
+
+var (
+	blocked  = replies{ownAddress + " RCPT": "554 5.7.1 Service unavailable; Client host [192.0.2.7] blocked using list.test"}
+	deferred = replies{ownAddress + " RCPT": "450 4.7.1 Helo command rejected: Host not found"}
+)
+
+func TestRealMailSettlesANewRefusalWhateverItsCode(t *testing.T) {
+	for name, refusal := range map[string]replies{
+		"a blocklist":        blocked,
+		"a lost resolver":    deferred,
+		"an empty table":     {"RCPT": unknownUser},
+		"a refused sender":   {ownAddress + " MAIL": denied},
+		"a refused greeting": {ownAddress + " greeting": denied},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, asUsual)
+			s.expect("before", replies{}, nil)
+			s.stranger = time.Now().Add(-mailFlowsFor)
+			s.expect("without mail", refusal, errInDoubt)
+			s.expect("after a repair", replies{}, nil)
+			s.expect("at the next refusal", refusal, errInDoubt)
+			s.restartAgent()
+			s.expect("after a restart of the agent", refusal, errInDoubt)
+			s.stranger = time.Now()
+			s.expect("after a message", refusal, checkpart.ErrPartly)
+			s.stranger = time.Time{}
+			s.restartAgent()
+			s.expect("in the next quiet night", refusal, checkpart.ErrPartly)
+		})
+	}
+}
+
+func TestOnABusyHostANewRefusalWaitsForTheNextMessage(t *testing.T) {
+	s := newSite(t, asUsual)
+	s.expect("before", replies{}, nil)
+	s.stranger = time.Now()
+	s.expect("soon after a message", blocked, checkpart.ErrPartly)
+	s.stranger = s.stranger.Add(-mailFlowsFor)
+	s.expect("when no other has come", blocked, errInDoubt)
+}
+
+func TestOnlyAnotherRefusalIsNew(t *testing.T) {
+	s := newSite(t, asUsual)
+	s.expect("the first answer", replies{"RCPT": "550 5.1.1 <a@example.org>: User unknown, case 17"}, checkpart.ErrPartly)
+	s.expect("other names and numbers", replies{"RCPT": "550 5.1.1 <b@example.org>: User unknown, case 4711"}, checkpart.ErrPartly)
+	s.expect("greylisting", replies{"RCPT": "450 4.2.0 Greylisted"}, nil)
+	s.expect("another refusal", blocked, errInDoubt)
+	s.expect("no refusal", replies{}, nil)
+	s.recipient = "roster-check-7@example.org"
+	s.expect("another recipient, who is unknown", replies{"RCPT": unknownUser}, checkpart.ErrPartly)
+}
+
+func TestTheOperatorCanAcceptARefusal(t *testing.T) {
+	s := newSite(t, asUsual)
+	s.expect("before", replies{}, nil)
+	s.expect("without mail", blocked, errInDoubt)
+	if err := os.Remove(s.check.ports[0].refusals.record); err != nil {
+		t.Fatal(err)
+	}
+	s.expect("without the record", blocked, checkpart.ErrPartly)
+}
+
+func TestAFailureBesideRealMailLeavesNoResult(t *testing.T) {
+	s := newSite(t, asUsual)
+	s.stranger = time.Now()
+	s.expect("after an earlier message", replies{"RCPT": lookupFails}, check.ErrUnhealthy)
+	s.stranger = time.Now()
+	s.expect("after a later message", replies{"RCPT": lookupFails}, errInDoubt)
+	s.expect("another failure", replies{"MAIL": "452 4.3.1 Insufficient system storage"}, check.ErrUnhealthy)
+}
+
+func TestWithoutAWitnessOnlyANewDeferralLeavesNoResult(t *testing.T) {
+	s := newSite(t, func(s *site) { s.blind = true })
+	s.expect("before", replies{}, nil)
+	s.expect("a permanent refusal", blocked, checkpart.ErrPartly)
+	s.endPause()
+	s.expect("a temporary one", deferred, errInDoubt)
+	s.expect("after a repair", replies{}, nil)
+}
+
+func TestWithADatabaseARecipientOnlyFollowsAClientOrAChange(t *testing.T) {
+	s := newSite(t, func(s *site) { s.database = &Database{Stamp: "first"} })
+	names := func(when string, all replies, result error, want bool) {
+		t.Helper()
+		before := s.count("RCPT")
+		if s.expect(when, all, result); (s.count("RCPT") > before) != want {
+			t.Errorf("%s: it names a recipient: %t", when, !want)
+		}
+	}
+	fails := replies{"RCPT": lookupFails}
+	names("at first", replies{}, nil, true)
+	names("on a quiet night", fails, nil, false)
+	s.database.Stamp = "second"
+	names("after a change", replies{}, nil, true)
+	s.client, s.database.Away = time.Now(), true
+	names("after a client", fails, check.ErrUnhealthy, true)
+	names("while the database is away", fails, check.ErrUnhealthy, false)
+	s.database.Away = false
+	names("when it is back", replies{}, nil, true)
+	names("with a lost milter", replies{"MAIL": "451 4.7.1 Service unavailable"}, check.ErrUnhealthy, false)
+	names("with the milter", replies{}, nil, true)
+	names("in the next quiet night", replies{}, nil, false)
+}

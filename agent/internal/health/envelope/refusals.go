@@ -1,0 +1,124 @@
+package envelope
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"roster/agent/internal/jsonfile"
+	"roster/internal/mail/smtpreply"
+	v1 "roster/proto/roster/v1"
+)
+
+// A blocklist that has listed this host gives it the same answer as one that refuses everybody. So no code
+// tells whom a new refusal is meant for. The next message from another host does.
+
+// mailFlowsFor is how long after a message the next one is awaited. A busy host thus raises no alarm.
+const mailFlowsFor = 30 * time.Second
+
+// realMail has the values of Witness.LastStranger.
+type realMail struct {
+	last time.Time
+	seen bool
+}
+
+// verdict says what follows from the answer to the host's own address.
+type verdict uint8
+
+const (
+	// stands: the result of the session needs no correction.
+	stands verdict = iota
+	// awaitsMail: the refusal is new, and the next message should come soon.
+	awaitsMail
+	// unsettled: the refusal is new, and no message has come since.
+	unsettled
+	// contradicted: the server says that it fails, but has accepted a message since.
+	contradicted
+)
+
+// answer is what a port has told the host's own address. It is stored as JSON.
+type answer struct {
+	Recipient string
+	// Refusal has the codes and words of the reply. It is empty if the port has accepted all.
+	Refusal string
+}
+
+// refusals remembers the answers of one port.
+type refusals struct {
+	// harmless is the last answer beside which clients worked, or nil. record is its file, or empty.
+	harmless *answer
+	record   string
+	saved    bool
+	// latest is the last answer, and since is when it was first given.
+	latest answer
+	since  time.Time
+}
+
+func recordOf(dir string, e *v1.Endpoint) string {
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, fmt.Sprintf("check-answer-%s-%d.json", e.GetHost(), e.GetPort()))
+}
+
+// judge takes the last result of the own address.
+func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
+	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply)}
+	if got != h.latest || h.since.IsZero() {
+		h.latest, h.since = got, now
+	}
+	mailCameSince := mail.last.After(h.since)
+	switch {
+	case own.meaning == smtpreply.ServerFails && own.reply != "" && mailCameSince:
+		return contradicted
+	case !own.acceptsOrRefuses():
+		return stands
+	case mailCameSince, !h.isNewRefusal(got, own.meaning):
+		h.remember(got)
+		return stands
+	case !mail.seen && !own.defersCaller():
+		return stands // nothing could settle it, and a permanent refusal is usually on purpose
+	case now.Sub(mail.last) < mailFlowsFor:
+		return awaitsMail
+	}
+	return unsettled
+}
+
+// acceptsOrRefuses is false for a failure, and for a reply that only asks the caller to come back.
+func (r result) acceptsOrRefuses() bool {
+	accepts := r.greeted && r.meaning == smtpreply.Accepted
+	return accepts || r.meaning == smtpreply.CallerRefused || r.meaning == smtpreply.AddressRefused
+}
+
+func (r result) defersCaller() bool {
+	return r.meaning == smtpreply.CallerRefused && strings.HasPrefix(r.reply, "4")
+}
+
+// isNewRefusal is false for the first answer that this host ever gets: its clients worked before Roster came.
+func (h *refusals) isNewRefusal(got answer, meaning smtpreply.Meaning) bool {
+	h.recall()
+	if got.Refusal == "" || h.harmless == nil || got.Refusal == h.harmless.Refusal {
+		return false
+	}
+	isOfOtherAddress := meaning == smtpreply.AddressRefused && got.Recipient != h.harmless.Recipient
+	return !isOfOtherAddress
+}
+
+// recall follows the record, which the operator may remove.
+func (h *refusals) recall() {
+	if _, err := os.Stat(h.record); h.saved && os.IsNotExist(err) {
+		h.harmless, h.saved = nil, false
+	} else if h.harmless == nil && err == nil {
+		h.saved = jsonfile.Read(h.record, &h.harmless) == nil
+	}
+}
+
+func (h *refusals) remember(got answer) {
+	if h.saved && h.harmless != nil && *h.harmless == got {
+		return
+	}
+	h.harmless = &got
+	h.saved = h.record != "" && jsonfile.Write(h.record, got) == nil
+}
