@@ -72,6 +72,10 @@ func TestBenchLogsOfAnIdleHost(t *testing.T) {
 
 func daemonsAreKilled(h *platform.Host) (repair func()) {
 	h.Signal("(dovecot|master|smtpd)", syscall.SIGKILL)
+	// A client that a dying process has accepted is lost behind any balancer.
+	await.Within(h.Platform.T, platform.Bound, 5*time.Millisecond, "the processes have ended", func() error {
+		return testmail.Closed(h.Net.Address + portOf["submission"])
+	})
 	return func() {} // the agent starts them
 }
 
@@ -95,7 +99,6 @@ func TestBenchRareChecksBesideFrequentOnes(t *testing.T) {
 	}
 	second := p.Network.Addresses(1)[0]
 	sides := []balancerSide{{"rare", netns.Hub, p.Balancer}, {"frequent", second, p.plainBalancer(second, haproxy.Frequent)}}
-	turn := 0
 	for _, f := range []struct {
 		name     string
 		fault    platform.Fault
@@ -110,10 +113,9 @@ func TestBenchRareChecksBesideFrequentOnes(t *testing.T) {
 	} {
 		for _, every := range []time.Duration{time.Second / 10, 3 * time.Second} {
 			t.Run(fmt.Sprint(f.name, "/a-client-every-", every), func(t *testing.T) {
-				turn++
-				h := p.Hosts[turn%len(p.Hosts)] // the last one has a low weight after its return
+				h := p.Hosts[rand.N(len(p.Hosts))]
 				p.awaitAllInUse(sides)
-				p.Balancer.AwaitFullWeight("smtp-inbound", h.Name)
+				p.Balancer.AwaitFullWeight("smtp-inbound", p.Names()...) // so that both sides give it the same share
 				pause.For(t.Context(), rand.N(4*time.Second)) // so that the fault comes at any phase of the checks
 				defer f.fault(h)()
 				var measuring sync.WaitGroup
@@ -179,6 +181,9 @@ func TestHAProxyLeavesASilentHostAndAHungDaemonWithoutItsOwnCheck(t *testing.T) 
 	for i, fault := range []platform.Fault{daemonsHang, platform.Frozen} {
 		h := p.Hosts[i]
 		p.Balancer.Order("disable health " + service + "/" + h.Name)
+		if p.Balancer.Avoids(service, h.Name) {
+			t.Fatalf("HAProxy avoids %s before its fault", h.Name)
+		}
 		repair, began := fault(h), time.Now()
 		await.True(t, platform.Bound, "HAProxy avoids "+h.Name, func() bool { return p.Balancer.Avoids(service, h.Name) })
 		t.Logf("HAProxy avoided %s after %v", h.Name, time.Since(began).Round(time.Second/10))

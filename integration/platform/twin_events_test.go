@@ -161,9 +161,10 @@ func (s *side) addUser(user string) {
 }
 
 // fallAsleep stands for minutes without a client. After 100 s, Postfix ends its idle processes with
-// their connections to the database, and a reload does that at once. Then Roster's checks run.
+// their connections to the database, and a reload does that at once. A retry of queued mail would
+// connect again, so the queue is emptied. Then Roster's checks run.
 func (s *side) fallAsleep() {
-	onHosts("postfix reload")(s)
+	onHosts("postsuper -d ALL; postfix reload")(s)
 	pause.For(s.T.Context(), checksTake) // nothing happens on the twin
 }
 
