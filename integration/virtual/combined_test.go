@@ -97,6 +97,16 @@ func (c combined) CheckParts() []checkpart.Part {
 	return []checkpart.Part{{Name: checkpart.UserLookup, Try: try, StallAfter: check.QuickStall}}
 }
 
+// LastServed shows the agent that clients work.
+func (c combined) LastServed(context.Context) time.Time {
+	c[0].h.enter()
+	defer c[0].h.w.mu.Unlock()
+	if slices.ContainsFunc(c, func(d *mailDaemon) bool { return d.state() == judge.Works && !d.lacksStore() }) {
+		return time.Now()
+	}
+	return time.Time{}
+}
+
 func (c combined) Set(ctx context.Context, want daemon.Set) (err error) {
 	for _, d := range c {
 		err = errors.Join(err, driver{d}.Set(ctx, want))

@@ -28,6 +28,8 @@ var mailFaults = map[string]fault{"greylist": deferring, "unreachable": noReceiv
 // deliveryError returns why a delivery fails now, or "".
 func (h *host) deliveryError() string {
 	switch {
+	case h.has(noSocket) && h.ID == "mail-2":
+		return "host 127.0.0.1[127.0.0.1] said: 451 4.5.0 Error in processing"
 	case h.has(noSocket):
 		return "connect to mail[private/lmtp]: No such file or directory"
 	case h.has(noReceiver):
