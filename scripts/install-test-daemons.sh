@@ -17,7 +17,7 @@ set -u -o pipefail
 
 packages=(make gcc libc6-dev shellcheck pyflakes3 openssl dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl jq iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap ansible-core python3-apt chromium python3-grpcio python3-protobuf protobuf-compiler-grpc libprotobuf-dev)
 # What the mail hosts of integration/rig/platform depend on.
-packages+=(postgresql mariadb-server slapd dovecot-{pgsql,mysql,ldap,sqlite,sieve} postfix-{pgsql,mysql,ldap,sqlite} sqlite3 opendkim rspamd postgrey fail2ban)
+packages+=(postgresql mariadb-server slapd dovecot-{pgsql,mysql,ldap,sqlite,sieve,auth-lua} postfix-{pgsql,mysql,ldap,sqlite} sqlite3 opendkim rspamd postgrey fail2ban)
 # The fences of the manual, a simulated IPMI board, and a simulated hypervisor.
 packages+=(fence-agents ipmitool openipmi libvirt-clients)
 # `make lint` checks the types of the Python examples.

@@ -25,6 +25,7 @@ func CopyRecords(d *filev1.DaemonConfig, from, to daemon.Spec) {
 	copyFile(from, to, mailcert.RecordFile)
 	copyFile(from, to, mailcert.TrustFile)
 	copyFile(from, to, checkpart.RecordFile)
+	copyFile(from, to, checkpart.ServersFile)
 }
 
 // copyRecord copies the record of a daemon, if it can be read. Without it, the driver does not

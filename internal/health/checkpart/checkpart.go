@@ -47,6 +47,9 @@ func Names() []string {
 // `roster agent check` works on a copy.
 const RecordFile = "check-place.json"
 
+// ServersFile is like RecordFile, for the servers that the parts have reached.
+const ServersFile = "check-servers.json"
+
 // Provider has the default check of a daemon.
 type Provider interface {
 	// CheckParts must be quick, and must not ask the daemon.

@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/host/hosttool"
-	"roster/agent/internal/mailserver/dovecot/authsocket"
+	"roster/agent/internal/mailserver/dovecot/databases"
 	"roster/agent/internal/mailserver/dovecot/doveconf"
 	"roster/agent/internal/mailserver/dovecot/mailstore"
 )
@@ -20,51 +20,87 @@ import (
 // unknownUser is the exit code of doveadm for a user that does not exist.
 const unknownUser = 67
 
+var errLookupFailed = errors.New("the lookup of a user has failed")
+
 // finder implements mailstore.Finder.
 type finder struct {
 	server *Server
-	// listed has some users of the database. A listing is costly, so it is asked for only once.
+	users  *databases.Asker
+	// listed has some users of the database. A listing is costly, so it is kept.
 	listed    []string
 	hasListed bool
 }
 
 func (f *finder) Stamp(ctx context.Context) string { return f.server.conf().Stamp(ctx) }
 
-func (f *finder) doveadm(ctx context.Context, args ...string) (string, error) {
-	return hosttool.With(f.server.daemon.Runner())(ctx, f.server.conf().Tool("doveadm", args...)...)
+func (s *Server) doveadm(ctx context.Context, args ...string) (string, error) {
+	return hosttool.With(s.daemon.Runner())(ctx, s.conf().Tool("doveadm", args...)...)
 }
 
-// Users returns the users that have a session. If none has, it returns the first ones of the database.
-func (f *finder) Users(ctx context.Context) (names []string) {
+// usersWithSessions returns nothing if Dovecot does not run, or if the agent may not ask.
+func (s *Server) usersWithSessions(ctx context.Context) (names []string) {
 	if os.Geteuid() != 0 {
-		return nil // Dovecot would refuse their lookups, and log errors
+		return nil
 	}
-	text, err := f.doveadm(ctx, "-f", "tab", "who")
+	text, err := s.doveadm(ctx, "-f", "tab", "who")
 	if err != nil {
-		return nil // Dovecot does not run
+		return nil
 	}
 	for _, line := range strings.Split(text, "\n")[1:] {
 		if name, _, has := strings.Cut(line, "\t"); has {
 			names = append(names, name)
 		}
 	}
-	if len(names) > 0 {
-		return names
+	return names
+}
+
+// Active implements mailstore.Finder.
+func (f *finder) Active(ctx context.Context) []string { return f.server.usersWithSessions(ctx) }
+
+// Listed implements mailstore.Finder.
+func (f *finder) Listed(ctx context.Context, anew bool) []string {
+	if f.hasListed && !anew {
+		return f.listed
 	}
-	socket, settings, err := f.server.authSettings(ctx)
-	if err == nil && !f.hasListed && !slices.Contains(drivers(settings, "userdb"), "static") {
-		answer, _ := authsocket.New().List(ctx, socket) // not every database can
+	setup, err := f.setup(ctx)
+	if err != nil || !setup.MayList() {
+		return nil
+	}
+	answer, err := f.users.List(ctx, setup)
+	if err == nil || ctx.Err() != nil { // not every database can list, or is quick enough
 		f.listed, f.hasListed = answer.Names, true
 	}
 	return f.listed
 }
 
+// setup returns the databases, if the agent may ask them for real users.
+func (f *finder) setup(ctx context.Context) (databases.Setup, error) {
+	setup, err := f.server.databases(ctx)
+	if err == nil && (os.Geteuid() != 0 || !setup.MayLookUpRealUser()) {
+		return setup, mailstore.ErrNoLookups
+	}
+	return setup, err
+}
+
 // OfUser returns the location of one user's mail.
 func (f *finder) OfUser(ctx context.Context, user string) (mailstore.Location, error) {
+	setup, err := f.setup(ctx)
+	if err != nil {
+		return mailstore.Location{}, err
+	}
 	if strings.ContainsAny(user, "*?") { // doveadm would list users
 		return mailstore.Location{}, mailstore.ErrNoLocation
 	}
-	text, err := f.doveadm(ctx, "user", "--", user)
+	// Only doveadm expands the paths. It starts only if the database has just answered.
+	switch answer, err := f.users.Lookup(ctx, setup, user); {
+	case err != nil:
+		return mailstore.Location{}, err
+	case answer.Failed:
+		return mailstore.Location{}, errLookupFailed
+	case !answer.Found:
+		return mailstore.Location{}, mailstore.ErrNoLocation
+	}
+	text, err := f.describe(ctx, user)
 	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == unknownUser {
 		return mailstore.Location{}, mailstore.ErrNoLocation
 	} else if err != nil {
@@ -75,6 +111,24 @@ func (f *finder) OfUser(ctx context.Context, user string) (mailstore.Location, e
 		return mailstore.Location{}, err
 	}
 	return locationOfUser(user, text, settings)
+}
+
+// describe returns the output of `doveadm user`. That runs on after ctx has ended, since the auth process of
+// 2.4.1 crashes if a client leaves before its answer.
+func (f *finder) describe(ctx context.Context, user string) (string, error) {
+	var text string
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		text, err = f.server.doveadm(context.WithoutCancel(ctx), "user", "--", user)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return text, err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
 }
 
 // locationOfUser reads the output of `doveadm user`.

@@ -1,27 +1,13 @@
 package dovecot
 
 import (
-	"errors"
-	"fmt"
-	"net"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"roster/agent/check"
-	"roster/agent/daemon"
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/dovecot/authsocket"
 	"roster/agent/internal/mailserver/dovecot/doveconf"
-	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
-	filev1 "roster/proto/roster/file/v1"
 )
 
 func TestTheCheckedFolderIsOutsideEveryMailbox(t *testing.T) {
@@ -52,84 +38,13 @@ func TestTheCheckedFolderIsOutsideEveryMailbox(t *testing.T) {
 	}
 }
 
-// checkedDovecot is a real Dovecot. Only its user database knows where the mail is.
-type checkedDovecot struct {
-	t     *testing.T
-	dir   string
-	parts []checkpart.Part
-}
-
-func (d *checkedDovecot) sh(script string) {
-	d.t.Helper()
-	cmd := exec.Command("sh", "-ec", script)
-	cmd.Dir = d.dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		d.t.Fatalf("%s: %v: %s", script, err, out)
-	}
-}
-
-func startCheckedDovecot(t *testing.T) *checkedDovecot {
-	require.Root(t)
-	require.Processes(t)
-	version, err := exec.Command("dovecot", "--version").Output()
-	if err != nil {
-		t.Skip("Dovecot is not installed; run make setup")
-	}
-	dir, err := os.MkdirTemp("", "dovecot")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = unix.Unmount(dir+"/store", unix.MNT_DETACH)
-		_ = os.RemoveAll(dir)
-	})
-	config, database := "mail_location = maildir:~/Maildir\n", "%[1]s {\ndriver = passwd-file\nargs = $PWD/%[1]s\n}\n"
-	if !strings.HasPrefix(string(version), "2.3") {
-		config = "dovecot_config_version = 2.4.1\ndovecot_storage_version = 2.4.1\nmail_driver = maildir\nmail_path = ~/Maildir\n"
-		database = "%[1]s passwd-file {\npasswd_file_path = $PWD/%[1]s\n}\n"
-	}
-	config += "base_dir = $PWD/run\nstate_dir = $PWD/state\nlog_path = $PWD/log\nssl = no\nprotocols =\nauth_cache_size = 1M\n"
-	d := &checkedDovecot{t: t, dir: dir}
-	d.sh("cat >dovecot.conf <<END\n" + config + fmt.Sprintf(database, "userdb") + fmt.Sprintf(database, "passdb") + "END")
-	d.sh(`chmod 755 .; install -d -o 5000 store; mount -t tmpfs -o size=64k,mode=700 none store
-		mkdir store/example.org; chown -R 5000 store
-		echo "ann@example.org:{PLAIN}pw:5000:5000::$PWD/store/example.org/ann" | tee userdb >passdb; chmod 644 userdb passdb`)
-	master := exec.Command("dovecot", "-F", "-c", dir+"/dovecot.conf")
-	if err := master.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = master.Process.Signal(unix.SIGTERM)
-		_ = master.Wait()
-	})
-	d.restartAgent()
-	return d
-}
-
-func (d *checkedDovecot) restartAgent() {
-	config := &filev1.DaemonConfig{Process: &filev1.ProcessConfig{Argv: []string{"dovecot", "-c", d.dir + "/dovecot.conf"}}}
-	d.parts = New(mailserver.Daemon{Config: config, Spec: daemon.Spec{Node: "mail-1", Dir: d.dir}}).CheckParts()
-}
-
-func (d *checkedDovecot) gives(part string, attempt checkpart.Attempt, want error) {
-	d.t.Helper()
-	await.Within(d.t, time.Minute, 100*time.Millisecond, fmt.Sprint(part, " gives ", want), func() error {
-		for _, p := range d.parts {
-			if p.Name != part {
-				continue
-			}
-			if got := p.Try(d.t.Context(), attempt); !errors.Is(got, want) {
-				return errors.Join(errors.New("it gives another result"), got)
-			}
-			return nil
-		}
-		return errors.New("there is no such part")
-	})
-}
-
 func TestTheCheckOfARealDovecotFindsEachFault(t *testing.T) {
 	require.Real(t)
-	d, acts := startCheckedDovecot(t), checkpart.Attempt{}
+	d, acts := newCheckedDovecot(t), checkpart.Attempt{}
+	d.mountStore()
+	d.sh(`mkdir store/example.org; chown -R 5000 store; chmod 700 store
+		echo "ann@example.org:{PLAIN}pw:5000:5000::$PWD/store/example.org/ann" | tee userdb >passdb`)
+	d.start(passwdFile("passdb", "$PWD/passdb") + passwdFile("userdb", "$PWD/userdb") + "auth_cache_size = 1M\n")
 	for _, c := range []struct {
 		part, fault, repair string
 		want                error
@@ -159,34 +74,4 @@ func TestTheCheckOfARealDovecotFindsEachFault(t *testing.T) {
 	d.gives(checkpart.StoreWrite, acts, checkpart.ErrNotTried)
 	d.sh("rm " + checkpart.RecordFile)
 	d.gives(checkpart.StoreWrite, acts, nil)
-}
-
-func TestALookupThatEndsTheAuthProcessIsNotRepeated(t *testing.T) {
-	socket := fmt.Sprint("@roster-test-auth-", os.Getpid())
-	listener, err := net.Listen("unix", socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		conn, err := listener.Accept()
-		_ = listener.Close()
-		if err == nil {
-			_, _ = conn.Read(make([]byte, 1024))
-			_ = conn.Close()
-		}
-	}()
-	l := &lookup{kind: authsocket.PassDB, client: authsocket.New(), socket: socket, knownUser: func() string { return "" }}
-	for range 2 { // a second connection would be refused, and that is a failure
-		if err := l.ask(t.Context()); !errors.Is(err, checkpart.ErrNotTried) {
-			t.Error(err)
-		}
-	}
-}
-
-func TestNoPasswordIsLookedUpInSQL(t *testing.T) {
-	for config, want := range map[string]bool{"passdb {\ndriver = sql\n}": true, "passdb sql {\n}": true, "passdb ldap {\n}\nuserdb sql {\n}": false} {
-		if got := passwordsInSQL(doveconf.Parse(config)); got != want {
-			t.Errorf("%q: %v", config, got)
-		}
-	}
 }

@@ -18,12 +18,13 @@ const (
 	// greetsWithin is how long the auth process may take to greet. That needs no database.
 	greetsWithin = 4 * time.Second
 	// answersWithin is how long a request stays connected, also after its caller has left. The auth process
-	// of 2.4.1 crashes if a client leaves before a passdb has reported its failure.
+	// of 2.4.1 crashes if a client leaves before its answer.
 	answersWithin = 3 * time.Minute
 	// maxWaiting limits the requests that wait for a silent database.
 	maxWaiting = 3
-	// maxNames is how many users of a listing are kept.
-	maxNames = 200
+	// maxNames is how many users of a listing are kept. With maxOfDomain, they belong to several customers.
+	maxNames    = 200
+	maxOfDomain = 20
 )
 
 // The kinds of lookups.
@@ -39,8 +40,9 @@ type Answer struct {
 	fields []string
 	// Reason may say why it has failed.
 	Reason string
-	// Names has the first users of a listing.
-	Names []string
+	// Names has some users of a listing. ofDomain counts them.
+	Names    []string
+	ofDomain map[string]int
 }
 
 // Has reports whether the user has a field.
@@ -78,26 +80,30 @@ func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error
 	case <-ctx.Done():
 		return Answer{}, ctx.Err()
 	}
+	conn, err := net.DialTimeout("unix", socket, greetsWithin)
+	if err != nil {
+		<-c.waiting
+		return Answer{}, err
+	}
 	var answer Answer
-	done := make(chan error, 1)
+	var failure error
+	ended, end := context.WithCancel(context.Background())
 	go func() {
-		defer func() { <-c.waiting }()
-		done <- exchange(socket, request, &answer)
+		failure = exchange(conn, request, &answer)
+		_ = conn.Close()
+		<-c.waiting
+		end()
 	}()
 	select {
-	case err := <-done:
-		return answer, err
+	case <-ended.Done():
+		return answer, failure
 	case <-ctx.Done():
+		holdOpen(ended, conn)
 		return Answer{}, ctx.Err()
 	}
 }
 
-func exchange(socket, request string, answer *Answer) error {
-	conn, err := net.DialTimeout("unix", socket, greetsWithin)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
+func exchange(conn net.Conn, request string, answer *Answer) error {
 	_ = conn.SetDeadline(time.Now().Add(greetsWithin))
 	if _, err := fmt.Fprintf(conn, "VERSION\t1\t0\n%s\n", request); err != nil {
 		return err
@@ -121,8 +127,8 @@ func (a *Answer) add(fields []string) (last bool) {
 	case "NOTFOUND", "DONE":
 		return true
 	case "LIST":
-		if len(fields) > 2 && len(a.Names) < maxNames {
-			a.Names = append(a.Names, fields[2])
+		if len(fields) > 2 {
+			a.addName(fields[2])
 		}
 	case "FAIL":
 		a.Failed = true
@@ -134,4 +140,17 @@ func (a *Answer) add(fields []string) (last bool) {
 		return true
 	}
 	return false
+}
+
+func (a *Answer) addName(name string) {
+	_, domain, _ := strings.Cut(name, "@")
+	domainHasEnough := domain != "" && a.ofDomain[domain] == maxOfDomain
+	if len(a.Names) == maxNames || domainHasEnough {
+		return
+	}
+	if a.ofDomain == nil {
+		a.ofDomain = map[string]int{}
+	}
+	a.ofDomain[domain]++
+	a.Names = append(a.Names, name)
 }

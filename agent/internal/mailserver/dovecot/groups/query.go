@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"roster/agent/internal/mailserver/dovecot/doveconf"
 )
 
 // query is what the text of a passdb or userdb shows about its answers.
@@ -45,16 +45,16 @@ func readQuery(db database, around settings) (q query) {
 	switch driver := cmp.Or(set["driver"], db.Name); driver {
 	case "sql":
 		key := map[string]string{"passdb": "password_query", "userdb": "user_query"}[db.Kind]
-		text = cmp.Or(set.first("query", "sql_query"), around[db.Kind+"_sql_query"], settingsIn(set["args"])[key])
+		text = cmp.Or(set.first("query", "sql_query"), around[db.Kind+"_sql_query"], doveconf.ReadFile(set["args"])[key])
 		q = parseSQL(text)
 	case "ldap":
-		file, prefix := settingsIn(set["args"]), strings.TrimSuffix(db.Kind, "db")
+		file, prefix := settings(doveconf.ReadFile(set["args"])), strings.TrimSuffix(db.Kind, "db")
 		q.condition = cmp.Or(set.first("filter", "ldap_filter"), around[db.Kind+"_ldap_filter"], file[prefix+"_filter"])
 		fields += file[prefix+"_attrs"]
 	case "passwd-file":
 		args := set["args"]
 		q.condition = cmp.Or(set.first("passwd_file_path", "path"), around["passwd_file_path"], args[strings.LastIndex(args, " ")+1:])
-		text = readAll(variable.ReplaceAllString(q.condition, "*"))
+		text = doveconf.ReadAll(variable.ReplaceAllString(q.condition, "*"))
 		q.renames = fileRenames(db.Kind, text)
 	case "static":
 		fields += set["args"]
@@ -98,39 +98,4 @@ func fileRenames(kind, text string) (renames bool) {
 		renames = true
 	}
 	return renames
-}
-
-// readAll returns the text of the files that match a pattern. Dovecot itself reports one that is missing.
-func readAll(pattern string) string {
-	var all strings.Builder
-	paths, _ := filepath.Glob(pattern)
-	for _, path := range paths {
-		text, _ := os.ReadFile(path)
-		all.Write(append(text, '\n'))
-	}
-	return all.String()
-}
-
-var (
-	continued = regexp.MustCompile(`\\[ \t]*\n`)
-	comment   = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
-	included  = regexp.MustCompile(`(?m)^[ \t]*!include(_try)?[ \t]+\S+`)
-)
-
-// settingsIn reads a file such as dovecot-sql.conf.ext, and those that it includes itself.
-func settingsIn(path string) settings {
-	text := included.ReplaceAllStringFunc(readAll(path), func(line string) string {
-		pattern := strings.Fields(line)[1]
-		if !filepath.IsAbs(pattern) {
-			pattern = filepath.Join(filepath.Dir(path), pattern)
-		}
-		return readAll(pattern)
-	})
-	text = continued.ReplaceAllString(comment.ReplaceAllString(text, ""), " ")
-	set := make(settings)
-	for line := range strings.Lines(text) {
-		key, value, _ := strings.Cut(line, "=")
-		set[strings.TrimSpace(key)] = strings.TrimSpace(value)
-	}
-	return set
 }

@@ -1,6 +1,6 @@
 // Package mailstore checks the store on which the users' mail is. It finds one folder there that is
 // outside every mailbox, and remembers it. It then opens that folder, and writes one file into it, as the
-// mail's owner.
+// mail's owner. That folder may belong to one customer, so a failure is tried against other users first.
 //
 // The package must not know how Dovecot is asked. Begin reading at Store.Parts.
 package mailstore
@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -47,6 +46,8 @@ type Store struct {
 	// hangs is true if the last read did not end in time.
 	hangs bool
 	user  atomic.Pointer[string]
+	// readDoubt and writeDoubt are about the present failure of each part.
+	readDoubt, writeDoubt doubt
 
 	// mu protects the search.
 	mu sync.Mutex
@@ -75,7 +76,11 @@ func (s *Store) Parts() []checkpart.Part {
 var errNoPlace = checkpart.NotTried("the place of the users' mail is not known yet; it is found when a user has a session")
 
 func (s *Store) read(ctx context.Context, attempt checkpart.Attempt) error {
-	p := s.current(ctx, attempt)
+	try := func(p place) error { return s.open(ctx, p, attempt) }
+	return s.sample(ctx, attempt, &s.readDoubt, try, s.judgeRead)
+}
+
+func (s *Store) open(ctx context.Context, p place, attempt checkpart.Attempt) error {
 	if p.Folder == "" {
 		return errNoPlace
 	}
@@ -97,7 +102,7 @@ func (s *Store) read(ctx context.Context, attempt checkpart.Attempt) error {
 		}
 	}
 	s.hangs = errors.Is(err, context.DeadlineExceeded)
-	return s.judgeRead(p, err)
+	return err
 }
 
 func (s *Store) judgeRead(p place, err error) error {
@@ -106,11 +111,13 @@ func (s *Store) judgeRead(p place, err error) error {
 	case err == nil:
 		s.remember(p, func(p *place) { p.WasRead = true })
 		return nil
+	case errors.Is(err, checkpart.ErrNotTried):
+		return err
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: its mail store %s does not answer", check.ErrUnhealthy, p.Folder)
 	case missing && !p.WasRead:
 		return checkpart.NotTried("%s does not exist yet", p.Folder)
-	case missing, errors.Is(err, errMountIsGone):
+	case missing, errors.Is(err, errUnmounted):
 		return fmt.Errorf("%w: its mail store %s: %w; if that is intended, remove %s", check.ErrUnhealthy, p.Folder, err, s.cfg.Record)
 	}
 	return fmt.Errorf("%w: its mail store %s: %w", check.ErrUnhealthy, p.Folder, err)
@@ -120,25 +127,28 @@ func (s *Store) write(ctx context.Context, attempt checkpart.Attempt) error {
 	if attempt.Observes {
 		return checkpart.NotTried("the agent only observes, so it only reads")
 	}
-	p := s.current(ctx, attempt)
+	try := func(p place) error { return s.writeTo(ctx, p) }
+	return s.sample(ctx, attempt, &s.writeDoubt, try, s.judgeWrite)
+}
+
+func (s *Store) writeTo(ctx context.Context, p place) error {
 	if p.Folder == "" || p.Owner == nil {
 		return errNoPlace
 	}
-	path := filepath.Join(p.Folder, ".roster-check-"+s.cfg.Node)
-	err := s.writes.Do(ctx, *p.Owner, func() error {
+	return s.writes.Do(ctx, *p.Owner, func() error {
 		if p.open(false) != nil { // the file must not go to the disk below a lost mount
 			return checkpart.NotTried("%s cannot be read", p.Folder)
 		}
-		err := filetrial.Write(path)
-		if errors.Is(err, fs.ErrExist) { // `roster agent check` and the agent have met
-			err = filetrial.Write(path)
-		}
+		err := p.write(s.cfg.Node)
 		if errors.Is(err, unix.EDQUOT) && !ownedBy(p.Folder, *p.Owner) {
-			return checkpart.NotTried("the quota of the user %s is used up", p.User)
+			return errOwnQuota(p)
 		}
 		return err
 	})
-	return s.judgeWrite(p, err)
+}
+
+func errOwnQuota(p place) error {
+	return checkpart.NotTried("the disk quota of the user %s is used up", p.User)
 }
 
 func (s *Store) judgeWrite(p place, err error) error {

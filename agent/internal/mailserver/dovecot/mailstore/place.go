@@ -27,17 +27,23 @@ type place struct {
 	WasWritten bool
 }
 
-var errMountIsGone = errors.New("is no longer mounted")
+var errUnmounted = errors.New("is not mounted")
 
 // after returns the place for a new location.
 func (p place) after(at Location) place {
-	if p.WasRead && within(at.Above, p.Folder) {
-		// Dovecot makes new mailboxes on the disk below a lost mount, and makes a deleted folder again.
-		if _, err := os.Stat(at.Above); err != nil || p.open(false) != nil {
-			return p
-		}
+	// Dovecot makes new mailboxes on the disk below a lost mount, and makes a deleted folder again.
+	inside := within(at.Above, p.Folder)
+	onSameVolume := p.Mount != "" && within(at.Above, p.Mount)
+	if p.WasRead && (inside || onSameVolume) && errors.Is(p.open(false), errUnmounted) {
+		return p
+	}
+	if _, err := os.Stat(at.Above); p.WasRead && inside && err != nil {
+		return p
 	}
 	next := place{Location: at, Folder: at.Above, WasRead: p.WasRead}
+	if p.User != "" && at.User == "" && !inside {
+		next.WasRead = false // the user database may override the config for all users
+	}
 	if at.Owner == nil {
 		next.Owner = ownerOf(at.Above)
 	}
@@ -55,11 +61,14 @@ func (p place) open(mustBeWritable bool) error {
 	table, _ := os.ReadFile("/etc/fstab") // not every host has one
 	for _, mount := range mountsAbove(p.Folder, string(table)) {
 		if isUnmounted(mount) {
-			return fmt.Errorf("%s is not mounted", mount)
+			return fmt.Errorf("%s %w", mount, errUnmounted)
 		}
 	}
 	if p.Mount != "" && isUnmounted(p.Mount) {
-		return fmt.Errorf("%s %w", p.Mount, errMountIsGone)
+		if _, err := os.Lstat(p.Mount); err != nil {
+			return err // a customer's own volume is deleted with its mount point
+		}
+		return fmt.Errorf("%s %w", p.Mount, errUnmounted)
 	}
 	var system unix.Statfs_t
 	if err := unix.Statfs(p.Folder+"/.", &system); err != nil { // NFS never answers this from its cache
@@ -69,6 +78,21 @@ func (p place) open(mustBeWritable bool) error {
 		return unix.EROFS
 	}
 	return nil
+}
+
+// write writes a file into the folder. A file without a name cannot get into a backup, or keep somebody
+// from deleting the folder. NFS has no such files.
+func (p place) write(node string) error {
+	err := filetrial.WriteUnnamed(p.Folder)
+	if !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	path := filepath.Join(p.Folder, ".roster-check-"+node)
+	err = filetrial.Write(path)
+	if errors.Is(err, os.ErrExist) { // `roster agent check` and the agent have met
+		err = filetrial.Write(path)
+	}
+	return err
 }
 
 // mountsAbove returns the mount points of an fstab that lead to a folder.

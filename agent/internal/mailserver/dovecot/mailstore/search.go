@@ -5,12 +5,12 @@ import (
 	"errors"
 	"os"
 	"reflect"
-	"slices"
 	"time"
 
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/jsonfile"
 	"roster/internal/health/checkpart"
+	"roster/internal/slice"
 )
 
 const (
@@ -32,15 +32,21 @@ type Location struct {
 	Owner *filetrial.Owner
 }
 
-// ErrNoLocation means that a user does not exist, or that the mail is in no known folder.
-var ErrNoLocation = errors.New("no location of mail")
+var (
+	// ErrNoLocation means that a user does not exist, or that the mail is in no known folder.
+	ErrNoLocation = errors.New("no location of mail")
+	// ErrNoLookups means that no user can be looked up on this host.
+	ErrNoLookups = errors.New("users cannot be looked up")
+)
 
 // Finder asks the mail server. Its methods are never called at the same time.
 type Finder interface {
 	// Stamp changes with the server's config.
 	Stamp(context.Context) string
-	// Users returns some users who may have mail.
-	Users(context.Context) []string
+	// Active returns the users who have a session.
+	Active(context.Context) []string
+	// Listed returns some users of the database, if that can list them. Without anew, the list may be old.
+	Listed(ctx context.Context, anew bool) []string
 	OfUser(ctx context.Context, user string) (Location, error)
 	OfConfig(context.Context) (Location, error)
 }
@@ -51,9 +57,11 @@ type search struct {
 	// saved is true if the record has the place.
 	saved bool
 	// stamp and time are those of the last search. tried counts the users that were looked up.
-	stamp  string
-	time   time.Time
-	tried  int
+	stamp string
+	time  time.Time
+	tried int
+	// listed is when a failure last caused a listing.
+	listed time.Time
 	trials filetrial.Runner
 }
 
@@ -83,19 +91,21 @@ func (s *Store) current(ctx context.Context, attempt checkpart.Attempt) place {
 func (s *Store) find(ctx context.Context, attempt checkpart.Attempt) place {
 	asking, cancel := context.WithTimeout(ctx, searchWithin)
 	defer cancel()
-	if user := s.place.User; user != "" {
-		at, err := s.cfg.Finder.OfUser(asking, user)
-		if err == nil {
+	followsConfig := s.place.User == ""
+	if !followsConfig {
+		switch at, err := s.cfg.Finder.OfUser(asking, s.place.User); {
+		case err == nil:
 			return s.movedTo(ctx, at)
-		}
-		if !errors.Is(err, ErrNoLocation) {
+		case errors.Is(err, ErrNoLookups):
+			followsConfig = true
+		case !errors.Is(err, ErrNoLocation):
 			return s.place
 		}
 	}
 	if at, found := s.findUser(asking, attempt); found {
 		return s.movedTo(ctx, at)
 	}
-	if at, err := s.cfg.Finder.OfConfig(ctx); err == nil && s.place.User == "" {
+	if at, err := s.cfg.Finder.OfConfig(ctx); err == nil && followsConfig {
 		return s.movedTo(ctx, at)
 	}
 	return s.place
@@ -103,25 +113,36 @@ func (s *Store) find(ctx context.Context, attempt checkpart.Attempt) place {
 
 // findUser returns the location of a user whose mail exists, or will be made in a folder of its owner.
 func (s *Store) findUser(ctx context.Context, attempt checkpart.Attempt) (_ Location, found bool) {
-	names := slices.Clone(s.cfg.Finder.Users(ctx))
-	if attempt.Owns != nil {
-		names = slices.DeleteFunc(names, func(name string) bool { return !attempt.Owns(name) })
+	names := s.cfg.Finder.Active(ctx)
+	if len(names) == 0 {
+		names = s.cfg.Finder.Listed(ctx, false)
 	}
+	names = owned(names, attempt)
 	for range min(len(names), maxTried) {
 		at, err := s.cfg.Finder.OfUser(ctx, names[s.tried%len(names)])
 		s.tried++
-		exists := func() error {
-			if ownedBy(at.Above, *at.Owner) {
-				return nil
-			}
-			_, err := os.Stat(at.Mail)
-			return err
-		}
-		if err == nil && s.look(ctx, at, exists) == nil {
+		if err == nil && s.look(ctx, at, at.exists) == nil {
 			return at, true
 		}
 	}
 	return Location{}, false
+}
+
+// owned returns the names that this node may look up.
+func owned(names []string, attempt checkpart.Attempt) []string {
+	if attempt.Owns == nil {
+		return names
+	}
+	return slice.Filter(names, attempt.Owns)
+}
+
+// exists returns nil if the mail of a user exists, or will be made in a folder of its owner.
+func (at Location) exists() error {
+	if ownedBy(at.Above, *at.Owner) {
+		return nil
+	}
+	_, err := os.Stat(at.Mail)
+	return err
 }
 
 // look runs a trial as the owner of a location, or else as the agent.
@@ -165,7 +186,12 @@ func (s *Store) remember(was place, change func(*place)) {
 
 func (s *Store) put(next place) {
 	unchanged := s.saved && reflect.DeepEqual(next, s.place)
-	if s.place = next; !unchanged && next.Folder != "" {
+	s.place = next
+	switch {
+	case unchanged:
+	case next.Folder != "":
 		s.saved = jsonfile.Write(s.cfg.Record, next) == nil
+	case s.saved:
+		s.saved = os.Remove(s.cfg.Record) != nil
 	}
 }
