@@ -110,21 +110,22 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 		back = slices.DeleteFunc(back, func(m *v1.Move) bool { return m.GetService() == r.Service })
 	}
 	d.moveNode(n, back)
+	mayReplace := func(id string, got time.Time) bool { return id != n.GetId() && got.After(since) }
 	for _, pool := range sortedKeys(slots) {
-		if replacement := d.newestReplacement(pool, n.GetId(), since); replacement != nil {
+		if replacement := d.newestReplacement(pool, mayReplace); replacement != nil {
 			d.makeStandIn(replacement, pool, n.GetId())
 		}
 	}
 }
 
 // newestReplacement returns the node that most recently got a slot in a pool, or nil. It
-// ignores slots from before since, and the node whose id is except.
-func (d *draft) newestReplacement(pool, except string, since time.Time) (newest *v1.Node) {
+// ignores a node unless mayReplace is true for it and for the time at which it got the service.
+func (d *draft) newestReplacement(pool string, mayReplace func(id string, got time.Time) bool) (newest *v1.Node) {
 	var at time.Time
 	for _, n := range d.nodes.list() {
 		for _, a := range n.GetAssignments() {
 			got := a.GetChangeTime().AsTime()
-			if n.GetId() == except || a.GetPool() != pool || a.GetStandIn() || a.GetWanted() != v1.Wanted_WANTED_SERVING || !got.After(since) {
+			if a.GetPool() != pool || !hasSlot(a) || !mayReplace(n.GetId(), got) {
 				continue
 			}
 			if newest == nil || got.After(at) {

@@ -39,7 +39,10 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		if d.nodes.get(id) == nil {
 			return noNode(id)
 		}
-		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime(), AllowStop: slices.Contains(c.GetOutages(), id)})
+		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{
+			Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime(), AllowStop: slices.Contains(c.GetOutages(), id),
+			Pools: d.formerPools(d.nodes.get(id)),
+		})
 	}
 	if d.since(schema3) {
 		d.noteUnchecked(m)

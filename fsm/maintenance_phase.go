@@ -14,6 +14,9 @@ import (
 
 // enterPhase begins a phase, and makes the node's drain fit it.
 func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
+	if e.GetPhase() == maintenance.Pending && d.since(schema5) {
+		d.notePools(e)
+	}
 	e.Phase, e.ChangeTime = phase, d.env.GetTime()
 	e.DeadlineTime, e.ReadyTime, e.Failure, e.Waiting = nil, nil, nil, nil
 	switch phase {
@@ -24,7 +27,9 @@ func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
 		e.NoReboot = false
 		d.emit(&v1.Event{Kind: EventMaintenanceGranted, Node: e.GetNode()})
 	case maintenance.Baking:
+		drain := d.nodes.get(e.GetNode()).GetSettings().GetDrain()
 		d.releaseNode(e)
+		d.freeSlots(e, drain)
 	case maintenance.Done:
 		d.emit(&v1.Event{Kind: EventMaintenanceNodeDone, Node: e.GetNode()})
 	}

@@ -58,7 +58,7 @@ func (d *draft) slots() []*v1.Slot {
 	for _, n := range d.nodes.list() {
 		of := map[string]bool{}
 		for _, a := range n.GetAssignments() {
-			if a.GetPool() != "" && !a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING && !of[a.GetPool()] {
+			if hasSlot(a) && !of[a.GetPool()] {
 				of[a.GetPool()] = true
 				slots = append(slots, &v1.Slot{Pool: a.GetPool(), Node: n.GetId()})
 			}

@@ -145,6 +145,11 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.QueueMove.allow_other_tls":              {schema: schema5},
 	"roster.v1.QueueMove.allow_other_transport":        {schema: schema5},
 	"roster.v1.QueueStay.allowable":                    {schema: schema5},
+	"roster.v1.MaintenanceNode.pools":                  {schema: schema5},
+	"roster.store.v1.ReportVerifier.mailboxes":         {schema: schema5},
+	"roster.v1.Verifier.mailboxes":                     {schema: schema5},
+	"roster.v1.VerifyPath.owner_node":                  {schema: schema5},
+	"roster.v1.VerifyPath.own_pass_time":               {schema: schema5},
 	"roster.v1.SafeMode.caused_by_checks":              {schema: schema5},
 }
 

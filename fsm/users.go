@@ -65,6 +65,7 @@ func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
 		slices.SortFunc(d.userTables, func(a, b *v1.UserTable) int { return cmp.Compare(a.GetStore(), b.GetStore()) })
 	}
 	d.emitUserChanges(before, after, off)
+	d.followMailboxes(after)
 	for _, h := range slices.Concat(before.GetHosts(), after.GetHosts()) {
 		d.countUserGroups(d.nodes.get(h.GetNode()))
 	}

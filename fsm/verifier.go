@@ -13,6 +13,7 @@ import (
 	"roster/internal/evidence"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -57,7 +58,7 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 	v := &v1.Verifier{
 		Name: c.GetName(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(), Interval: c.GetInterval(),
 		OwnStartTime: round.GetStartTime(), RoundTime: before.GetRoundTime(), Paths: before.GetPaths(),
-		DeliveryTime: before.GetDeliveryTime(), DeliveryDuration: before.GetDeliveryDuration(),
+		DeliveryTime: before.GetDeliveryTime(), DeliveryDuration: before.GetDeliveryDuration(), Mailboxes: before.GetMailboxes(),
 	}
 	if proto.Equal(before.GetOwnStartTime(), round.GetStartTime()) { // a repeated report is not a second failure
 		v.Failure, v.Failures = before.GetFailure(), before.GetFailures()
@@ -70,10 +71,40 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 	canServe := func(id, service string) bool { return node.Claim(d.nodes.get(id), service) != nil }
 	v.RoundTime = timestamppb.New(d.now().Add(-c.GetAge().AsDuration()))
 	v.Paths = evidence.AddRound(before.GetPaths(), round.GetResults(), v.GetRoundTime(), canServe)
+	v.Mailboxes = d.reportedMailboxes(before, c)
+	evidence.NoteOwners(v, v.GetRoundTime().AsTime(), d.nodes.get)
 	if round.GetDeliveryDuration() != nil {
 		v.DeliveryTime, v.DeliveryDuration = d.env.GetTime(), round.GetDeliveryDuration()
 	}
 	return v
+}
+
+// reportedMailboxes returns the mailboxes of a report with their owners, at most one for each store.
+func (d *draft) reportedMailboxes(before *v1.Verifier, c *storev1.ReportVerifier) (all []*v1.VerifyMailbox) {
+	for _, t := range d.userTables {
+		groups := usergroup.From(slice.Find(c.GetMailboxes(), (*v1.VerifyMailbox).GetStore, t.GetStore()).GetGroups())
+		if !groups.Empty() {
+			old := slice.Find(before.GetMailboxes(), (*v1.VerifyMailbox).GetStore, t.GetStore())
+			all = append(all, evidence.Locate(old, groups.Bytes(), t, d.env.GetTime()))
+		}
+	}
+	return all
+}
+
+// followMailboxes notes the moves of verifiers' mailboxes in a new table.
+func (d *draft) followMailboxes(t *v1.UserTable) {
+	for _, v := range d.verifiers.list() {
+		for i, before := range v.GetMailboxes() {
+			if before.GetStore() != t.GetStore() {
+				continue
+			}
+			if after := evidence.Locate(before, before.GetGroups(), t, d.env.GetTime()); after != before {
+				changed := proto.CloneOf(v)
+				changed.Mailboxes[i] = after
+				d.verifiers.put(changed)
+			}
+		}
+	}
 }
 
 func checkVerifierReport(c *storev1.ReportVerifier) error {

@@ -71,3 +71,35 @@ func TestABadRoundIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAVerifierKnowsSinceWhenANodeHasItsMailbox(t *testing.T) {
+	b := initialised(t)
+	version := uint64(0)
+	give := func(owner string, groups byte) *v1.VerifyMailbox {
+		b.now = b.now.Add(time.Minute)
+		b.mustDo(&storev1.PutUserTable{ExpectedVersion: version, Table: &v1.UserTable{
+			Store: "nfs", Epoch: b.m.State().Cluster().GetEpoch(), Version: version + 1, Grouping: v1.Grouping_GROUPING_BY_NAME,
+			Hosts: []*v1.UserHost{{Node: owner, Owned: []byte{groups}}},
+		}})
+		version++
+		report := failedRound("office", owner, int64(version))
+		report.Mailboxes = []*v1.VerifyMailbox{{Store: "nfs", Groups: []byte{3}, OwnerNode: "forged"}, {Store: "other", Groups: []byte{1}}}
+		b.now = b.now.Add(time.Minute)
+		b.mustDo(report)
+		mailboxes := b.m.State().Verifiers()[0].GetMailboxes()
+		if len(mailboxes) != 1 {
+			t.Fatalf("the mailboxes are %v", mailboxes)
+		}
+		return mailboxes[0]
+	}
+	first := give("node-1", 3)
+	if again := give("node-1", 7); again.GetOwnerNode() != "node-1" || !again.GetChangeTime().AsTime().Equal(first.GetChangeTime().AsTime()) {
+		t.Errorf("another group has changed %v to %v", first, again)
+	}
+	if moved := give("node-2", 3); moved.GetOwnerNode() != "node-2" || b.now.Sub(moved.GetChangeTime().AsTime()) < time.Minute {
+		t.Errorf("a minute after its move, it is %v", moved)
+	}
+	if split := give("node-2", 1); split.GetOwnerNode() != "" {
+		t.Errorf("with half of its groups, it is %v", split)
+	}
+}

@@ -10,7 +10,7 @@ import (
 // keepVerifying makes rounds and reports them, until ctx ends.
 func (v *verifier) keepVerifying(ctx context.Context) error {
 	watch := &verify.Watch{
-		Name: v.name, Interval: v.interval, Round: verify.New(v.config).Round,
+		Name: v.name, Interval: v.interval, Round: verify.New(v.config).Round, Logins: verify.Logins(v.config.Accounts),
 		Log: slog.New(slog.NewTextHandler(v.sh.err, nil)),
 	}
 	v.sh.connect.RunAsService(watch.Log)

@@ -37,7 +37,7 @@ type cluster struct {
 	orderHeld bool // see View
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
 	refusals [][]eligible.Code
-	// prefer is View.Prefer by pool, then node id. It is nil unless a rollout is aborted.
+	// prefer is View.Prefer by pool, then node id. It is nil if that is empty.
 	prefer []map[string]bool
 }
 

@@ -55,7 +55,8 @@ type View struct {
 	Floors map[string]uint32
 	// Floors in force over parts of the nodes, in any order.
 	Parts []Part
-	// While a rollout is being aborted, Prefer has the slots from before it; otherwise nil.
+	// Prefer has the slots that nodes should get back: from before a rollout that is being
+	// aborted, or from before the drain of a maintenance.
 	Prefer []*v1.Slot
 	// Frozen reports whether a freeze covers a node. A frozen node keeps its services
 	// and gets no new ones. nil: no node is frozen.

@@ -62,7 +62,7 @@ func (c *cluster) poolNames(pools []int) []string {
 	return slice.Map(pools, func(k int) string { return c.pools[k].GetName() })
 }
 
-// preferred returns the members that an aborted rollout should restore.
+// preferred returns the members that should get their slots back.
 func (c *cluster) preferred(slots []*v1.Slot) []map[string]bool {
 	if len(slots) == 0 {
 		return nil

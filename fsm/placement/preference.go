@@ -184,8 +184,8 @@ func worseForStart(x *choice, i, k int) (worst int64) {
 // worseGrade decides between nodes that need the same moves, as in a pool that shrinks.
 func worseGrade(x *choice, i, k int) int64 { return int64(x.nodes[i].worst(x.pools[k].services)) }
 
-// differsFromAbort returns 1 if a rollout is being aborted, and node i was not in pool k
-// before that rollout.
+// differsFromAbort returns 1 if some nodes should get their slots back, and node i in pool k
+// is not one of them.
 func differsFromAbort(x *choice, i, k int) int64 {
 	return oneIf(x.prefer != nil && !x.prefer[k][x.nodes[i].GetId()])
 }

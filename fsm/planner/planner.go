@@ -42,6 +42,7 @@ func Cluster(s *fsm.State, effective *v1.Topology, now time.Time) *whatif.Cluste
 			c.Prefer = order.GetStartSlots()
 		}
 	}
+	c.Prefer = slices.Concat(c.Prefer, s.SlotsForBakes())
 	return c
 }
 

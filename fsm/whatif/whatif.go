@@ -67,8 +67,7 @@ type Cluster struct {
 	// Planning index of the state that the cluster was copied from; 0 for an invented
 	// cluster.
 	PlanningIndex uint64
-	// The slots from before the current rollout, if it is being aborted; otherwise
-	// nil.
+	// The slots that nodes should get back; see placement.View.
 	Prefer []*v1.Slot
 	// Sizes in force of the pools with `scale`, sorted by pool.
 	Sizes []*v1.PoolSize

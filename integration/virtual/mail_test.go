@@ -111,8 +111,9 @@ func (d *mailDaemon) interruptDeliveries(how judge.Kind) {
 
 // strand notes that Roster leaves the queue to itself.
 func (d *mailDaemon) strand(how string) {
+	keeps := mayKeepMail(d.h.w.state().Maintenance(), d.h.ID)
 	for _, m := range d.queue {
-		d.h.w.log.note(judge.Fact{Kind: judge.Stranded, Node: d.h.ID, Message: m.number, What: how})
+		d.h.w.log.note(judge.Fact{Kind: judge.Stranded, Node: d.h.ID, Message: m.number, What: how, KeepsMail: keeps})
 	}
 }
 

@@ -122,7 +122,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Unconfirmed: n == nil || n.GetUnconfirmed(),
 		Move:        w.moveOf(n.GetQueueMove()),
-		FailsUnseen: h.has(failsUnseen) || h.brokenByWork(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
+		FailsUnseen: h.failsUnseen(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
 	}
 	seen.LosesChecks, seen.Reserved = h.has(noResult("check")), slices.ContainsFunc(n.GetAssignments(), w.reserves)
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)

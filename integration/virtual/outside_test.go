@@ -29,6 +29,8 @@ const (
 const (
 	verifierName     = "office"
 	verifierInterval = 15 * time.Second
+	// verifierUser is the only account of the verifier. It is one of mailUsers.
+	verifierUser = "u0@d0.test"
 )
 
 // watchFromOutside starts a verifier, and a second HAProxy with a renderer that reports.
@@ -142,19 +144,37 @@ func (w *world) verifyRound(ctx context.Context, members grpc.ClientConnInterfac
 	return round, nil
 }
 
+func (h *host) failsUnseen() bool { return h.has(failsUnseen) || h.brokenByWork() }
+
 func (d *mailDaemon) verify() *v1.VerifyResult {
-	r := &v1.VerifyResult{Node: d.h.ID, Service: d.service, Outcome: v1.VerifyOutcome_VERIFY_OUTCOME_FAILED}
-	unseen := d.h.has(failsUnseen) || d.h.brokenByWork()
+	r := &v1.VerifyResult{Node: d.h.ID, Service: d.service, User: verifierUser, Outcome: v1.VerifyOutcome_VERIFY_OUTCOME_FAILED}
 	switch state := d.state(); {
 	case state != judge.Works && state != judge.Sick:
 		r.Outcome, r.Step = v1.VerifyOutcome_VERIFY_OUTCOME_NOT_TRIED, v1.VerifyStep_VERIFY_STEP_CONNECT
 		r.Obstacle = v1.VerifyObstacle_VERIFY_OBSTACLE_UNREACHABLE
-	case unseen && story.Queues(d.service):
+	case d.isDovecot() && state == judge.Works:
+		d.verifyAtOwner(r)
+	case d.h.failsUnseen() && story.Queues(d.service):
 		r.Step = v1.VerifyStep_VERIFY_STEP_ARRIVE
-	case unseen || state == judge.Sick:
+	case d.h.failsUnseen() || state == judge.Sick:
 		r.Step = v1.VerifyStep_VERIFY_STEP_LOGIN
 	default:
 		r.Outcome = v1.VerifyOutcome_VERIFY_OUTCOME_PASSED
 	}
 	return r
+}
+
+// verifyAtOwner completes the result of a Dovecot that may pass the session on. An unseen fault then harms
+// only the sessions that end on its host.
+func (d *mailDaemon) verifyAtOwner(r *v1.VerifyResult) {
+	login, route := d.login(verifierUser)
+	switch owner := d.h.w.host(route[len(route)-1]); {
+	case login == judge.LoginWaits:
+		r.Outcome, r.Step = v1.VerifyOutcome_VERIFY_OUTCOME_NOT_TRIED, v1.VerifyStep_VERIFY_STEP_LOGIN
+		r.Obstacle = v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT
+	case login != judge.LoginWorks || owner.failsUnseen():
+		r.Step = v1.VerifyStep_VERIFY_STEP_LOGIN
+	default:
+		r.Outcome = v1.VerifyOutcome_VERIFY_OUTCOME_PASSED
+	}
 }

@@ -31,6 +31,8 @@ func fenceFault(how string) fault { return fault("its fence: " + how) }
 
 var fenceFaults = []fault{fenceFault("exit"), fenceFault("hang"), fenceFault("late"), fenceFault("killed"), fenceFault("slow")}
 
+var groupings = []v1.Grouping{v1.Grouping_GROUPING_BY_NAME, v1.Grouping_GROUPING_BY_DOMAIN}
+
 // observeUsers lets each user log in through each host that takes clients.
 func (w *world) observeUsers(look *judge.Observation) {
 	if w.story.Cluster.Users == "" {
@@ -41,6 +43,8 @@ func (w *world) observeUsers(look *judge.Observation) {
 		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
 		for _, name := range mailUsers {
 			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0, Stops: map[string]judge.Stop{}}
+			u.WithVerifier = slices.ContainsFunc(groupings, func(by v1.Grouping) bool { return usergroup.Of(by, name) == usergroup.Of(by, verifierUser) })
+			u.IsVerifier = name == verifierUser
 			for _, h := range doors {
 				login, route := h.daemon("imap").login(name)
 				if login > u.Login {

@@ -35,7 +35,10 @@ func (r Reports) notAwaited(v *v1.Verifier) (keys []string) {
 		last := p.GetLast()
 		a := node.Assignment(r.Node(last.GetNode()), last.GetService())
 		hadItsChance := ShouldServe(a) && v.GetRoundTime().AsTime().After(StartOf(a))
-		if hadItsChance || !AnyPathOf(v, last.GetService(), passes) {
+		switch {
+		case OwnerFails(v, p):
+			keys = append(keys, PathKey("missed-owner", v, p))
+		case hadItsChance || !AnyPathOf(v, last.GetService(), passes):
 			keys = append(keys, PathKey("missed", v, p))
 		}
 	}

@@ -70,7 +70,7 @@ func weight(r *v1.VerifyResult) int {
 }
 
 func nextPath(old *v1.VerifyPath, r *v1.VerifyResult, began *timestamppb.Timestamp) *v1.VerifyPath {
-	p := &v1.VerifyPath{Last: proto.CloneOf(r), PassTime: old.GetPassTime()}
+	p := &v1.VerifyPath{Last: proto.CloneOf(r), PassTime: old.GetPassTime(), OwnPassTime: old.GetOwnPassTime()}
 	if r.GetOutcome() == Passed {
 		p.PassTime = began
 		return p

@@ -27,7 +27,11 @@ func (r Reports) FailedPaths(v *v1.Verifier, rounds uint32) (all List) {
 		case last.GetStep() == v1.VerifyStep_VERIFY_STEP_ARRIVE: // any node on the message's way may have lost it
 			i.Key = keyOf("arrival", v.GetName())
 		default:
-			i.Key, i.Node = PathKey("verifier", v, p), last.GetNode()
+			i.Node = last.GetNode()
+			if OwnerFails(v, p) {
+				i.Node, i.Why.Args["nodes"] = p.GetOwnerNode(), p.GetOwnerNode()
+			}
+			i.Key = keyOf("verifier", v.GetName(), last.GetService(), i.Node)
 		}
 		all = append(all, i)
 	}

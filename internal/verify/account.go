@@ -29,6 +29,15 @@ func (a Account) planned() plan.Account { return plan.Account{Address: a.Address
 
 func (a Account) login() string { return cmp.Or(a.Login, a.Address) }
 
+// Logins returns the names for logins, by address.
+func Logins(accounts []Account) map[string]string {
+	names := make(map[string]string)
+	for _, a := range accounts {
+		names[a.Address] = a.login()
+	}
+	return names
+}
+
 // ReadPassword returns the only line of a file, as any editor saves it. Spaces belong to the password.
 func ReadPassword(path string) (string, error) {
 	const longest = 1024

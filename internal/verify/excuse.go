@@ -72,11 +72,28 @@ func mayBeFault(r *v1.VerifyResult) bool {
 	return r.GetOutcome() == failed
 }
 
-// excuse turns a failure into "not tried" if a change of the cluster during the round explains it.
-func excuse(results []*v1.VerifyResult, before, after cluster) []*v1.VerifyResult {
+// mostExcused is how many failures of a path in a row a change can explain. A daemon that crashes at each
+// login also restarts in each round, and must not stay excused.
+const mostExcused = 2
+
+// faultCounts has the rounds in a row in which each path has failed, with or without an excuse.
+type faultCounts map[pathKey]int
+
+func keyOf(r *v1.VerifyResult) pathKey { return pathKey{r.GetService(), r.GetAddress()} }
+
+func (c faultCounts) after(results []*v1.VerifyResult) faultCounts {
+	next := make(faultCounts)
+	for _, r := range slice.Filter(results, mayBeFault) {
+		next[keyOf(r)] = c[keyOf(r)] + 1
+	}
+	return next
+}
+
+// excuse turns a new failure into "not tried" if a change of the cluster during the round explains it.
+func excuse(results []*v1.VerifyResult, faults faultCounts, before, after cluster) []*v1.VerifyResult {
 	return slice.Map(results, func(r *v1.VerifyResult) *v1.VerifyResult {
 		why := explanation(r, before, after)
-		if why == "" || !mayBeFault(r) {
+		if why == "" || !mayBeFault(r) || faults[keyOf(r)] > mostExcused {
 			return r
 		}
 		r = proto.CloneOf(r)

@@ -61,6 +61,7 @@ type Verifier struct {
 	logins map[plan.Account]*loginHistory
 	// passed has the paths that passed when they were last tried, and whether they got a PROXY header.
 	passed map[pathKey]bool
+	faults faultCounts
 }
 
 // New returns a verifier.
@@ -108,9 +109,10 @@ func (v *Verifier) Round(ctx context.Context, members grpc.ClientConnInterface) 
 			round.DeliveryDuration = durationpb.New(p.took)
 		}
 	}
+	v.faults = v.faults.after(round.GetResults())
 	if slices.ContainsFunc(round.GetResults(), mayBeFault) {
 		if after, err := v.readCluster(ctx, members); err == nil { // without a member, the failures stand
-			round.Results = excuse(round.GetResults(), before, after)
+			round.Results = excuse(round.GetResults(), v.faults, before, after)
 		}
 	}
 	return round, nil

@@ -158,8 +158,27 @@ func TestOnlyARestartOrAMoveExcusesAFailure(t *testing.T) {
 		"the group has moved":      {"b", state(1, "b", ""), notTried},
 	} {
 		failure := &v1.VerifyResult{Node: c.node, Service: plan.IMAP, User: address, Outcome: failed, Step: stepRead}
-		if got := excuse([]*v1.VerifyResult{failure}, state(1, "a", ""), c.after)[0]; got.GetOutcome() != c.want {
+		if got := excuse([]*v1.VerifyResult{failure}, nil, state(1, "a", ""), c.after)[0]; got.GetOutcome() != c.want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestAPathThatFailsInEachRoundIsNotExcusedForEver(t *testing.T) {
+	restarted := func(pid int64) cluster {
+		return cluster{
+			open:  map[door]bool{{"a", plan.IMAP}: true},
+			nodes: map[string]*v1.Node{"a": {Reports: []*v1.ServiceReport{{Service: plan.IMAP, Pid: pid}}}},
+		}
+	}
+	var faults faultCounts
+	for i, round := range []struct{ got, want v1.VerifyOutcome }{
+		{failed, notTried}, {failed, notTried}, {failed, failed}, {failed, failed}, {passed, passed}, {failed, notTried},
+	} {
+		results := []*v1.VerifyResult{{Node: "a", Service: plan.IMAP, Outcome: round.got, Step: stepRead}}
+		faults = faults.after(results)
+		if got := excuse(results, faults, restarted(1), restarted(2))[0].GetOutcome(); got != round.want {
+			t.Errorf("round %d: %v", i+1, got)
 		}
 	}
 }

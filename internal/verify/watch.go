@@ -22,6 +22,8 @@ const (
 	// usualRound is how long a round may delay the next report. After it, the last report is repeated,
 	// so that a verifier that waits for silent servers does not count as silent itself.
 	usualRound = 20 * time.Second
+	// mostAwaited limits the early rounds that members may ask for in a row. Their wait may have a lasting cause.
+	mostAwaited = 6
 )
 
 // Watch repeats rounds, and reports them to the members. Its only clock is package time.
@@ -31,6 +33,8 @@ type Watch struct {
 	Interval time.Duration
 	// Round makes one round, as Verifier.Round does.
 	Round func(context.Context, grpc.ClientConnInterface) (*v1.VerifyRound, error)
+	// Logins has the login names of the accounts, by address. Members find the accounts' groups with them.
+	Logins map[string]string
 	// Log gets each change. It may be nil.
 	Log *slog.Logger
 
@@ -38,9 +42,11 @@ type Watch struct {
 	last                  *v1.VerifyRound
 	began, ended          time.Time
 	nextRound, nextReport time.Time
-	open                  map[door]bool
-	opened                chan struct{}
-	logged                map[string]string
+	// awaited counts the reports in a row after which members have asked for a further round.
+	awaited int
+	open    map[door]bool
+	opened  chan struct{}
+	logged  map[string]string
 }
 
 // Run works until ctx ends.
@@ -144,7 +150,7 @@ func resultsToConfirm(round *v1.VerifyRound) map[resultToConfirm]bool {
 	}
 	for _, r := range round.GetResults() {
 		if left := r.GetObstacle() == v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT; left || mayBeFault(r) {
-			all[resultToConfirm{pathKey{r.GetService(), r.GetAddress()}, r.GetNode(), left}] = true
+			all[resultToConfirm{keyOf(r), r.GetNode(), left}] = true
 		}
 	}
 	return all
@@ -173,11 +179,17 @@ func (w *Watch) report(ctx context.Context, members grpc.ClientConnInterface) {
 	defer cancel()
 	longest := w.Interval + usualRound
 	w.nextReport = time.Now().Add(longest)
-	_, err := v1.NewVerifyServiceClient(members).ReportVerifier(call, &v1.ReportVerifierRequest{
-		Name: w.Name, Round: w.last, Age: durationpb.New(time.Since(w.began)), Interval: durationpb.New(longest),
+	answer, err := v1.NewVerifyServiceClient(members).ReportVerifier(call, &v1.ReportVerifierRequest{
+		Name: w.Name, Round: w.last, Age: durationpb.New(time.Since(w.began)), Interval: durationpb.New(longest), Logins: w.Logins,
 	})
-	if err != nil {
+	switch {
+	case err != nil:
 		w.nextReport = time.Now().Add(shortPause)
+	case !answer.GetAwaited():
+		w.awaited = 0
+	case w.awaited < mostAwaited:
+		w.awaited++
+		w.hurry()
 	}
 	if ctx.Err() == nil {
 		w.logCall("reporting to the members", err)

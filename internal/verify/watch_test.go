@@ -23,8 +23,10 @@ import (
 type story struct {
 	// The members are lost from 50 to lostUntil. The second round takes slow.
 	failsFrom, opensAt, lostUntil, slow int
-	rounds, reports                     []int
-	logLines                            int
+	// The members await a further round until awaitedUntil.
+	awaitedUntil    int
+	rounds, reports []int
+	logLines        int
 }
 
 type watchedMembers struct {
@@ -42,11 +44,12 @@ func (m *watchedMembers) lost() error {
 	return nil
 }
 
-func (m *watchedMembers) Invoke(_ context.Context, _ string, request, _ any, _ ...grpc.CallOption) error {
+func (m *watchedMembers) Invoke(_ context.Context, _ string, request, response any, _ ...grpc.CallOption) error {
 	if err := m.lost(); err != nil {
 		return err
 	}
 	m.reports = append(m.reports, m.now())
+	response.(*v1.ReportVerifierResponse).Awaited = m.now() < m.awaitedUntil
 	if age := request.(*v1.ReportVerifierRequest).GetAge(); !slices.Contains(m.rounds, m.now()-int(age.GetSeconds())) {
 		m.t.Errorf("no round began %v before second %d", age, m.now())
 	}
@@ -99,6 +102,8 @@ func TestWhenAWatchMakesRoundsAndReports(t *testing.T) {
 		"a node returns":         {opensAt: 33, rounds: []int{0, 33, 93, 153}, logLines: 1},
 		"it returns at once":     {opensAt: 3, rounds: []int{0, 10, 70, 130, 190}, logLines: 1},
 		"the members are lost":   {lostUntil: 65, rounds: []int{0, 70, 130, 190}, logLines: 3},
+		"a proof is awaited":     {awaitedUntil: 25, rounds: []int{0, 10, 20, 30, 90, 150}, logLines: 1},
+		"it stays awaited":       {awaitedUntil: 200, rounds: []int{0, 10, 20, 30, 40, 50, 60, 120, 180}, logLines: 1},
 		"a round is slow":        {slow: 110, rounds: []int{0, 60}, reports: []int{0, 80, 160, 170}, logLines: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

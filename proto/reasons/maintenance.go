@@ -34,6 +34,7 @@ const (
 	SpareMustPass       = "SPARE_MUST_PASS"
 	NodeNotBack         = "NODE_NOT_BACK"
 	BakeTestsNothing    = "BAKE_TESTS_NOTHING"
+	SlotNotRegained     = "SLOT_NOT_REGAINED"
 	BakeFailed          = "BAKE_FAILED"
 	CheckNotRepeated    = "CHECK_NOT_REPEATED"
 	DoneNodeNotReady    = "DONE_NODE_NOT_READY"
@@ -98,6 +99,7 @@ var maintenanceTexts = map[string]string{
 	WorkFailed:          `the work on {{.node}} failed` + afterColon,
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
 	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
+	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without it: `roster node cordon {{.node}}`",
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
 		"fix: repair it and let a pool give it {{.service}}, or go on without it: `roster node cordon {{.node}}`",

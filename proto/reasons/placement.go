@@ -138,7 +138,7 @@ var placementTexts = map[string]string{
 	ObserversKeepSlots:   `nodes that only observe keep their slots`,
 	HealthyNodesFirst:    `nodes that are up and not cordoned come first`,
 	BetterGradeFirst:     `nodes with a better grade of health come first`,
-	AbortRestoresSlots:   `the aborted rollout gives slots back to the nodes that had them before`,
+	AbortRestoresSlots:   `an aborted rollout or a maintenance gives slots back to the nodes that had them before`,
 	FloorNeedsOthers:     `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
 	SpreadWorse:          `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
 	MoreStarts:           `choosing it would start {{plural .more "more service"}}`,

@@ -33,7 +33,7 @@ var samples = map[string]string{
 	"keepers": "mail-1,mail-2", "key": "nodes", "label": "egress", "labels": "rack", "least": "true", "limit": "2", "member_of": "web", "members": "2",
 	"lost": "mail-4", "others": "mail-5", "unchecked": "mail-3", "more": "4", "node": "mail-3", "nodes": "mail-3,mail-4", "part": "zone=a1", "percent": "30", "place": "zone=a1", "policy": "repair", "pool": "mailbox",
 	"pools": "files,web", "ready": "1", "registered": "5", "restarts": "jmap", "scope": "pool:web", "service": "imap", "services": "imap,jmap",
-	"incident": "3", "routes": "true", "DAEMON_FAILS held": leftOut, "again": "true", "planned": "true",
+	"VERIFY_AWAITED mailbox": "true", "incident": "3", "routes": "true", "DAEMON_FAILS held": leftOut, "again": "true", "planned": "true",
 	"sessions": "12", "messages": "7", "open": "imap=2,jmap=1", "silent": "4", "similar": "mail-1", "since": "2030-01-01T11:55:00Z", "size": "3", "slots": "1", "stand_in": "true", "stand_ins": "1",
 	"state": "down", "text": "disks are replaced", "timeout": "7m", "until": "2030-01-01T12:00:00Z", "values": "yes", "wanted": "serving", "weight": "2",
 	"weights": "6", "before": "3", "missing": "m3", "promise": "zones", "yaml": "{name: imap-elsewhere, services: [imap], count: 1}", "detail": "address in use",

@@ -29,7 +29,7 @@ var verifierTexts = map[string]string{
 		`{{else if eq .why "no_account"}}, because it has no account there{{end}}` + withAnswer +
 		"; fix: `roster verify list` shows why",
 	VerifyAwaited: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits until a test message of the verifier {{.verifier}} ` +
-		`has passed through {{.node}}` + withAnswer +
+		`has passed through {{.node}}{{if .mailbox}} as the owner of its mailbox; that node gets its other users afterwards{{end}}` + withAnswer +
 		"{{if .stuck}}; fix: repair that" + ifVerifierIsWrong + "{{end}}",
 	VerifierFailing: `the verifier {{.verifier}} cannot test mail` + withAnswer + fixVerifier,
 	VerifierSilent:  `the verifier {{.verifier}} has not reported since {{.since}}` + fixVerifier,

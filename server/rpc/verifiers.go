@@ -5,6 +5,7 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/review"
 )
 
 // verifyServer implements VerifyService.
@@ -25,15 +26,19 @@ func (s *verifyServer) ListVerifiers(ctx context.Context, r *v1.ListVerifiersReq
 
 // ReportVerifier implements VerifyService.
 func (s *verifyServer) ReportVerifier(ctx context.Context, r *v1.ReportVerifierRequest) (*v1.ReportVerifierResponse, error) {
+	state := s.Machine.State()
+	command := &storev1.ReportVerifier{
+		Name: r.GetName(), Round: r.GetRound(), Age: r.GetAge(), Interval: r.GetInterval(), Mailboxes: review.Mailboxes(state, r),
+	}
+	state.DropNewerFields(command)
 	for _, result := range r.GetRound().GetResults() {
 		result.User = "" // the log must not keep it
 	}
-	command := &storev1.ReportVerifier{Name: r.GetName(), Round: r.GetRound(), Age: r.GetAge(), Interval: r.GetInterval()}
 	result, err := s.Leader.writeOnce(ctx, command)
 	if err != nil {
 		return nil, err
 	}
-	return &v1.ReportVerifierResponse{Index: result.GetIndex()}, nil
+	return &v1.ReportVerifierResponse{Index: result.GetIndex(), Awaited: len(review.Trials(s.Machine.State())) > 0}, nil
 }
 
 // ForgetVerifier implements VerifyService.

@@ -44,15 +44,36 @@ func (t *table) beginMoves() {
 	if !slices.ContainsFunc(t.hosts, func(h *host) bool { return len(h.assignments()) > 0 }) {
 		t.take(m.leaving) // the services have ended everywhere, so Dovecot may stop
 	}
-	batch := t.batch(m)
-	if !batch.Empty() {
-		t.Moving, t.MoveTime = batch.Bytes(), timestamppb.New(t.c.Now)
-	}
-	for i, h := range m.to {
-		if groups := m.gains[i].And(m.offline.Or(batch)); !groups.Empty() {
-			h.incoming = h.incoming.Or(groups)
-			t.await(h)
+	var batch set
+	if t.mayMove(m) {
+		if h, tests := t.nextTrial(t.pools()); !tests.Empty() {
+			t.beginBatch(tests)
+			t.send(tests, h)
+			return
 		}
+		batch = t.batch(m)
+	}
+	t.beginBatch(batch)
+	for i, h := range m.to {
+		t.send(m.gains[i].And(m.offline.Or(batch)), h)
+	}
+}
+
+// mayMove reports whether a planned move may begin: nothing holds it, and each group is served.
+func (t *table) mayMove(m moves) bool {
+	return m.held == nil && len(m.to) > 0 && m.offline.Empty() && t.union(t.serves).Without(t.union(incoming)) == usergroup.All()
+}
+
+func (t *table) beginBatch(groups set) {
+	if !groups.Empty() {
+		t.Moving, t.MoveTime = groups.Bytes(), timestamppb.New(t.c.Now)
+	}
+}
+
+func (t *table) send(groups set, to *host) {
+	if !groups.Empty() {
+		to.incoming = to.incoming.Or(groups)
+		t.await(to)
 	}
 }
 
@@ -64,9 +85,6 @@ func (t *table) awaitsStarts() bool {
 
 // batch returns the groups whose planned move begins now.
 func (t *table) batch(m moves) set {
-	if m.held != nil || len(m.to) == 0 || !m.offline.Empty() || t.union(t.serves).Without(t.union(incoming)) != usergroup.All() {
-		return set{}
-	}
 	if !m.leaving.Empty() {
 		return m.overdue.Or(m.leaving.First(drainBatch))
 	}
@@ -75,7 +93,7 @@ func (t *table) batch(m moves) set {
 		if h.standsInWithoutUsers() && slices.ContainsFunc(t.hosts, t.recovers) {
 			continue // it will probably leave again
 		}
-		if record.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
+		if !t.onTrial(h) && record.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
 			due = due.Or(m.gains[i])
 		}
 	}
@@ -90,6 +108,7 @@ func (t *table) plan() (m moves) {
 	var has []set
 	arriving, pools, placed := t.union(incoming), t.pools(), t.union(incoming)
 	to, well := t.receivers(pools)
+	unproven := slices.ContainsFunc(to, t.onTrial)
 	for _, h := range t.hosts {
 		groups := h.routed.Without(arriving)
 		if !t.completes(h) {
@@ -105,7 +124,7 @@ func (t *table) plan() (m moves) {
 			m.held = cmp.Or(m.held, why)
 		case why == nil && well && t.givesUp(h, leaves):
 			m.offline = m.offline.Or(groups)
-		case leaves:
+		case leaves && (!unproven || h.drainedByOperator()):
 			m.addLeaving(h, groups, t.c.Now)
 		}
 	}
@@ -142,17 +161,27 @@ func (m *moves) addLeaving(h *host, groups set, now time.Time) {
 // receivers returns the best hosts for groups. Unless they are well, they get only groups without an owner.
 // The other hosts of the pool keep what they have, so a worse grade alone moves no user.
 func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
-	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && t.inPool(h, pools) })
-	working := slice.Filter(able, func(h *host) bool { return !h.fails() })
-	ready := slice.Filter(working, func(h *host) bool { return t.holds(h) == nil })
-	if stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil }); len(stay) > 0 {
-		return bestGraded(stay), true
+	able := t.candidates(pools)
+	ready := t.ready(able)
+	stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil })
+	proven := slice.Filter(stay, func(h *host) bool { return !t.onTrial(h) })
+	for _, hosts := range [][]*host{proven, stay, ready} {
+		if len(hosts) > 0 {
+			return bestGraded(hosts), true
+		}
 	}
-	if len(ready) > 0 {
-		return bestGraded(ready), true
-	}
-	if len(working) > 0 {
+	if working := slice.Filter(able, func(h *host) bool { return !h.fails() }); len(working) > 0 {
 		return working, false
 	}
 	return able, false
+}
+
+// candidates returns the hosts that should have groups, and can take them.
+func (t *table) candidates(pools []*v1.Pool) []*host {
+	return slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && t.inPool(h, pools) })
+}
+
+// ready returns those hosts that work, and whose groups may change.
+func (t *table) ready(hosts []*host) []*host {
+	return slice.Filter(hosts, func(h *host) bool { return !h.fails() && t.holds(h) == nil })
 }

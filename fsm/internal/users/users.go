@@ -29,7 +29,9 @@ type Cluster struct {
 	Epoch, Revision uint64
 	// RolledBack is true if that revision comes from a rollback or an abort.
 	RolledBack bool
-	Now        time.Time
+	// Trials has the changed nodes that a verifier must still prove, each with the groups of the test accounts.
+	Trials map[string]set
+	Now    time.Time
 }
 
 // Next returns the next version of the first table that must change, or nil.

@@ -12,9 +12,14 @@ type bakeState struct {
 	servesFrom map[Start]time.Time
 	// workedOn has when work was last granted on each node.
 	workedOn map[string]time.Time
+	// servedBefore has the nodes that served when the current maintenance began.
+	servedBefore map[string]bool
 }
 
 func (c *checker) bakes() {
+	if c.look.Maintenance.ID != c.before.Maintenance.ID {
+		c.noteWhoServes()
+	}
 	for node, h := range c.look.Hosts {
 		if h.Work || slices.Contains(c.look.Maintenance.Away, node) {
 			c.workedOn[node] = c.now
@@ -35,6 +40,15 @@ func (c *checker) bakes() {
 	c.bakeOfCanary()
 }
 
+func (c *checker) noteWhoServes() {
+	c.servedBefore = map[string]bool{}
+	for node, h := range c.before.Hosts {
+		sets := c.sets[node]
+		standsIn := len(sets) > 0 && len(sets[len(sets)-1].StandIns) > 0
+		c.servedBefore[node] = !standsIn && h.anyService(func(i Instance) bool { return i.Wants == Serving && i.State == Works })
+	}
+}
+
 // bakeOfMaintenance judges the nodes that count as done since the last observation.
 func (c *checker) bakeOfMaintenance() {
 	is, was := c.look.Maintenance, c.before.Maintenance
@@ -42,8 +56,11 @@ func (c *checker) bakeOfMaintenance() {
 		if is.ID != was.ID || !slices.Contains(slices.Concat(was.Away, was.Back), node) {
 			continue
 		}
-		began := later(c.workedOn[node], c.firstToServe(c.workedOn[node], func(s Start) bool { return s.Node == node }))
-		c.mustHaveBaked("maintenance", node, began, c.look.Hosts[node].Bake)
+		served := c.firstToServe(c.workedOn[node], func(s Start) bool { return s.Node == node })
+		if served.IsZero() && c.servedBefore[node] && !c.excused(c.given(FaultyHost, !c.calmWork)) {
+			c.breaks(RuleWork, "never-served-again", "%s served before the maintenance, and is done without having served again", node)
+		}
+		c.mustHaveBaked("maintenance", node, later(c.workedOn[node], served), c.look.Hosts[node].Bake)
 	}
 }
 

@@ -105,6 +105,8 @@ type Fact struct {
 	Drain    Drainer
 	// Outage is true if the operator has accepted that the users of its node have no other one.
 	Outage bool
+	// KeepsMail is as in Host, for stranded mail. The turn of its host may be newer than the last observation.
+	KeepsMail bool
 	// Observes is true if the agent of a set only observes, so that the set starts nothing.
 	Observes bool
 	// StandIns has the services for which a set makes its node a stand-in.

@@ -134,6 +134,7 @@ type checker struct {
 	mailState
 	workState
 	bakeState
+	outsideState
 	replacementState
 	consentState
 	progressState

@@ -37,7 +37,7 @@ func (c *checker) mail(f Fact) {
 		}
 	case Stranded:
 		forWork := f.What == "daemon-stopped" || f.What == "host-granted"
-		if forWork && c.excused(c.keepsMail(f.Node)) {
+		if forWork && c.excused(c.keepsMail(f.Node), c.given(KeptMail, f.KeepsMail)) {
 			return
 		}
 		c.breaks(RuleMail, "left-behind/"+f.What, "message %d is still in the queue of %s", f.Message, m.node)

@@ -8,7 +8,14 @@ import (
 // Some faults show only from outside. While a verifier or a balancer reports, status names them and
 // planned work does not spread them. Neither raises an alarm without a fault.
 
+type outsideState struct {
+	// verifiedWork is true if a verifier has run since the current maintenance began. calmWork is true if
+	// no host or member has had a fault since, and the operator has given no other order.
+	verifiedWork, calmWork bool
+}
+
 func (c *checker) outside() {
+	c.noteWork()
 	blind := c.while(Rounds, "verifier", !c.look.Verified || !c.look.Leader || c.look.Epoch != c.before.Epoch)
 	for _, a := range c.look.Attempts {
 		if a.Path != List {
@@ -19,6 +26,7 @@ func (c *checker) outside() {
 		}
 	}
 	c.spreadsUnseenFault()
+	c.usersOfBrokenHosts()
 
 	faults := c.while(Rounds, "faults", c.look.Faults || !c.quiet(sortedKeys(c.look.Hosts)...))
 	if c.said != nil && c.said.FailsFromOutside && !c.excused(faults, blind) {
@@ -26,14 +34,51 @@ func (c *checker) outside() {
 	}
 }
 
+func (c *checker) noteWork() {
+	if c.look.Maintenance.ID != c.before.Maintenance.ID {
+		c.verifiedWork, c.calmWork = true, true
+	}
+	c.verifiedWork = c.verifiedWork && c.look.Verified
+	c.calmWork = c.calmWork && c.quiet(sortedKeys(c.look.Hosts)...) && c.recentChanges() == 0
+	for _, h := range c.look.Hosts {
+		c.calmWork = c.calmWork && h.Drain != ByOperator && !h.Cordoned && !h.Outage
+	}
+}
+
 func (c *checker) unseenFault(a Attempt, node string, blind ground) {
 	type unseen clientOn
 	key, h := unseen{a.Client, node}, c.look.Hosts[node]
-	if !h.FailsUnseen && !h.BansBalancer {
+	// With `users`, a verifier cannot see the fault of a host that only passes its sessions on.
+	passesOn := a.Service == "imap" && h.Dovecot.Grouped && !c.opensTestMailbox(node)
+	if (!h.FailsUnseen || passesOn) && !h.BansBalancer {
 		return
 	}
 	f := failure{key: key, cause: "unseen", text: fmt.Sprintf("%s fails on %s, which passes its checks", a.Client, node)}
 	c.mustShow(f, ground{Rounds, later(c.since(key), c.faultAt[node])}, blind, c.wrongClock)
+}
+
+func (c *checker) opensTestMailbox(node string) bool {
+	return slices.ContainsFunc(c.look.Users, func(u User) bool { return u.IsVerifier && u.isOpenOn(node) })
+}
+
+func (u User) isOpenOn(node string) bool {
+	return slices.ContainsFunc(u.Open, func(o Opening) bool { return o.Node == node && o.Alone })
+}
+
+// usersOfBrokenHosts judges who has a mailbox on a host that the work has broken. Beside a verifier, that
+// is only the group of its account, unless the others have needed that host.
+func (c *checker) usersOfBrokenHosts() {
+	m := c.look.Maintenance
+	if !m.Active || !c.verifiedWork {
+		return
+	}
+	for _, node := range slices.Concat(m.Back, m.Done) {
+		h := c.look.Hosts[node]
+		suffers := func(u User) bool { return !u.WithVerifier && u.isOpenOn(node) }
+		if h.BrokenByWork && slices.ContainsFunc(c.look.Users, suffers) && !c.excused(c.given(FaultyHost, !c.calmWork)) {
+			c.breaks(RuleUsers, "broken-host-gets-users", "%s has users, although the work has broken it, and a verifier watches", node)
+		}
+	}
 }
 
 // spreadsUnseenFault judges the grants since the last observation.
@@ -42,7 +87,7 @@ func (c *checker) spreadsUnseenFault() {
 	harms := func(node string) bool {
 		h := c.look.Hosts[node]
 		serves := h.anyService(func(i Instance) bool { return i.Wants == Serving && i.State == Works })
-		return h.BrokenByWork && serves && h.Drain == "" && !h.Cordoned
+		return h.BrokenByWork && (serves || c.servedBefore[node]) && h.Drain == "" && !h.Cordoned
 	}
 	for _, node := range m.Away {
 		isNew := !slices.Contains(c.before.Maintenance.Away, node)

@@ -19,6 +19,8 @@ type User struct {
 	Route []string
 	// NoHost is true if no host takes clients, so that no login was tried.
 	NoHost bool
+	// IsVerifier is true for the account of a verifier. WithVerifier is true for the users who may be in its group.
+	IsVerifier, WithVerifier bool
 	// Stops has the logins that do not work, by the host at which they enter.
 	Stops map[string]Stop
 }

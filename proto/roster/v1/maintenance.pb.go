@@ -468,8 +468,11 @@ type MaintenanceNode struct {
 	// The grades that are enough after the work, by service. Other services must be
 	// good.
 	AcceptedGrades map[string]Grade `protobuf:"bytes,16,rep,name=accepted_grades,json=acceptedGrades,proto3" json:"accepted_grades,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=roster.v1.Grade"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The pools in which it had a slot before its drain. It gets these slots back
+	// for its bake.
+	Pools         []string `protobuf:"bytes,17,rep,name=pools,proto3" json:"pools,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MaintenanceNode) Reset() {
@@ -610,6 +613,13 @@ func (x *MaintenanceNode) GetUncheckedServices() []string {
 func (x *MaintenanceNode) GetAcceptedGrades() map[string]Grade {
 	if x != nil {
 		return x.AcceptedGrades
+	}
+	return nil
+}
+
+func (x *MaintenanceNode) GetPools() []string {
+	if x != nil {
+		return x.Pools
 	}
 	return nil
 }
@@ -1621,7 +1631,7 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
 	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\x121\n" +
-	"\x05queue\x18\b \x01(\x0e2\x1b.roster.v1.MaintenanceQueueR\x05queue\"\xa6\x06\n" +
+	"\x05queue\x18\b \x01(\x0e2\x1b.roster.v1.MaintenanceQueueR\x05queue\"\xbc\x06\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1642,7 +1652,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
 	"allow_stop\x18\x0e \x01(\bR\tallowStop\x12-\n" +
 	"\x12unchecked_services\x18\x0f \x03(\tR\x11uncheckedServices\x12W\n" +
-	"\x0faccepted_grades\x18\x10 \x03(\v2..roster.v1.MaintenanceNode.AcceptedGradesEntryR\x0eacceptedGrades\x1aS\n" +
+	"\x0faccepted_grades\x18\x10 \x03(\v2..roster.v1.MaintenanceNode.AcceptedGradesEntryR\x0eacceptedGrades\x12\x14\n" +
+	"\x05pools\x18\x11 \x03(\tR\x05pools\x1aS\n" +
 	"\x13AcceptedGradesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
 	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\x99\x04\n" +

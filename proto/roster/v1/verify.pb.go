@@ -446,7 +446,13 @@ type VerifyPath struct {
 	// When the last round began in which it passed; the leader's time.
 	PassTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=pass_time,json=passTime,proto3" json:"pass_time,omitempty"`
 	// The same for its last failure. Null if it has passed since.
-	FailTime      *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=fail_time,json=failTime,proto3" json:"fail_time,omitempty"`
+	FailTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=fail_time,json=failTime,proto3" json:"fail_time,omitempty"`
+	// With `users`: the node that had the account's mailbox during the whole last
+	// round. Empty if no single node had it.
+	OwnerNode string `protobuf:"bytes,6,opt,name=owner_node,json=ownerNode,proto3" json:"owner_node,omitempty"`
+	// Like pass_time, for the last round in which the path's own node was the owner.
+	// Null if it did not pass then.
+	OwnPassTime   *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=own_pass_time,json=ownPassTime,proto3" json:"own_pass_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -516,6 +522,92 @@ func (x *VerifyPath) GetFailTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *VerifyPath) GetOwnerNode() string {
+	if x != nil {
+		return x.OwnerNode
+	}
+	return ""
+}
+
+func (x *VerifyPath) GetOwnPassTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OwnPassTime
+	}
+	return nil
+}
+
+// VerifyMailbox says where a verifier's account is, on a store with `users`.
+type VerifyMailbox struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Store string                 `protobuf:"bytes,1,opt,name=store,proto3" json:"store,omitempty"`
+	// The groups of the account's address and login, as in UserHost.owned.
+	Groups []byte `protobuf:"bytes,2,opt,name=groups,proto3" json:"groups,omitempty"`
+	// The node that owns all of them, or empty.
+	OwnerNode string `protobuf:"bytes,3,opt,name=owner_node,json=ownerNode,proto3" json:"owner_node,omitempty"`
+	// When the groups or the owner last changed; the leader's time.
+	ChangeTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyMailbox) Reset() {
+	*x = VerifyMailbox{}
+	mi := &file_roster_v1_verify_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyMailbox) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyMailbox) ProtoMessage() {}
+
+func (x *VerifyMailbox) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_verify_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyMailbox.ProtoReflect.Descriptor instead.
+func (*VerifyMailbox) Descriptor() ([]byte, []int) {
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *VerifyMailbox) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *VerifyMailbox) GetGroups() []byte {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *VerifyMailbox) GetOwnerNode() string {
+	if x != nil {
+		return x.OwnerNode
+	}
+	return ""
+}
+
+func (x *VerifyMailbox) GetChangeTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ChangeTime
+	}
+	return nil
+}
+
 // Verifier is what members keep of the reports of `roster verify --watch`.
 type Verifier struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -535,14 +627,16 @@ type Verifier struct {
 	Failure  string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
 	Failures uint32 `protobuf:"varint,10,opt,name=failures,proto3" json:"failures,omitempty"`
 	// Sorted by node, public address and service.
-	Paths         []*VerifyPath `protobuf:"bytes,11,rep,name=paths,proto3" json:"paths,omitempty"`
+	Paths []*VerifyPath `protobuf:"bytes,11,rep,name=paths,proto3" json:"paths,omitempty"`
+	// Sorted by store.
+	Mailboxes     []*VerifyMailbox `protobuf:"bytes,12,rep,name=mailboxes,proto3" json:"mailboxes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Verifier) Reset() {
 	*x = Verifier{}
-	mi := &file_roster_v1_verify_proto_msgTypes[3]
+	mi := &file_roster_v1_verify_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +648,7 @@ func (x *Verifier) String() string {
 func (*Verifier) ProtoMessage() {}
 
 func (x *Verifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[3]
+	mi := &file_roster_v1_verify_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +661,7 @@ func (x *Verifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verifier.ProtoReflect.Descriptor instead.
 func (*Verifier) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Verifier) GetName() string {
@@ -647,6 +741,13 @@ func (x *Verifier) GetPaths() []*VerifyPath {
 	return nil
 }
 
+func (x *Verifier) GetMailboxes() []*VerifyMailbox {
+	if x != nil {
+		return x.Mailboxes
+	}
+	return nil
+}
+
 // VerifierStatus is the row of a verifier in the status.
 type VerifierStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -667,7 +768,7 @@ type VerifierStatus struct {
 
 func (x *VerifierStatus) Reset() {
 	*x = VerifierStatus{}
-	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	mi := &file_roster_v1_verify_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +780,7 @@ func (x *VerifierStatus) String() string {
 func (*VerifierStatus) ProtoMessage() {}
 
 func (x *VerifierStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	mi := &file_roster_v1_verify_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +793,7 @@ func (x *VerifierStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifierStatus.ProtoReflect.Descriptor instead.
 func (*VerifierStatus) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *VerifierStatus) GetName() string {
@@ -766,7 +867,7 @@ type ListVerifiersRequest struct {
 
 func (x *ListVerifiersRequest) Reset() {
 	*x = ListVerifiersRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[5]
+	mi := &file_roster_v1_verify_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +879,7 @@ func (x *ListVerifiersRequest) String() string {
 func (*ListVerifiersRequest) ProtoMessage() {}
 
 func (x *ListVerifiersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[5]
+	mi := &file_roster_v1_verify_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +892,7 @@ func (x *ListVerifiersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVerifiersRequest.ProtoReflect.Descriptor instead.
 func (*ListVerifiersRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListVerifiersRequest) GetStale() bool {
@@ -828,7 +929,7 @@ type ListVerifiersResponse struct {
 
 func (x *ListVerifiersResponse) Reset() {
 	*x = ListVerifiersResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[6]
+	mi := &file_roster_v1_verify_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +941,7 @@ func (x *ListVerifiersResponse) String() string {
 func (*ListVerifiersResponse) ProtoMessage() {}
 
 func (x *ListVerifiersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[6]
+	mi := &file_roster_v1_verify_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +954,7 @@ func (x *ListVerifiersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVerifiersResponse.ProtoReflect.Descriptor instead.
 func (*ListVerifiersResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListVerifiersResponse) GetVerifiers() []*Verifier {
@@ -885,14 +986,17 @@ type ReportVerifierRequest struct {
 	// How long ago the round began.
 	Age *durationpb.Duration `protobuf:"bytes,3,opt,name=age,proto3" json:"age,omitempty"`
 	// The longest time until the next report, at most 24 hours.
-	Interval      *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	Interval *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	// The names with which the accounts log in, by address. Members do not store
+	// them.
+	Logins        map[string]string `protobuf:"bytes,5,rep,name=logins,proto3" json:"logins,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportVerifierRequest) Reset() {
 	*x = ReportVerifierRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[7]
+	mi := &file_roster_v1_verify_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +1008,7 @@ func (x *ReportVerifierRequest) String() string {
 func (*ReportVerifierRequest) ProtoMessage() {}
 
 func (x *ReportVerifierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[7]
+	mi := &file_roster_v1_verify_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +1021,7 @@ func (x *ReportVerifierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifierRequest.ProtoReflect.Descriptor instead.
 func (*ReportVerifierRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReportVerifierRequest) GetName() string {
@@ -948,17 +1052,26 @@ func (x *ReportVerifierRequest) GetInterval() *durationpb.Duration {
 	return nil
 }
 
+func (x *ReportVerifierRequest) GetLogins() map[string]string {
+	if x != nil {
+		return x.Logins
+	}
+	return nil
+}
+
 // The index of the report.
 type ReportVerifierResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// A changed node gets its users only after a further round.
+	Awaited       bool `protobuf:"varint,2,opt,name=awaited,proto3" json:"awaited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportVerifierResponse) Reset() {
 	*x = ReportVerifierResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[8]
+	mi := &file_roster_v1_verify_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1083,7 @@ func (x *ReportVerifierResponse) String() string {
 func (*ReportVerifierResponse) ProtoMessage() {}
 
 func (x *ReportVerifierResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[8]
+	mi := &file_roster_v1_verify_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1096,7 @@ func (x *ReportVerifierResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifierResponse.ProtoReflect.Descriptor instead.
 func (*ReportVerifierResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportVerifierResponse) GetIndex() uint64 {
@@ -991,6 +1104,13 @@ func (x *ReportVerifierResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *ReportVerifierResponse) GetAwaited() bool {
+	if x != nil {
+		return x.Awaited
+	}
+	return false
 }
 
 // The verifier to forget.
@@ -1004,7 +1124,7 @@ type ForgetVerifierRequest struct {
 
 func (x *ForgetVerifierRequest) Reset() {
 	*x = ForgetVerifierRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[9]
+	mi := &file_roster_v1_verify_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1136,7 @@ func (x *ForgetVerifierRequest) String() string {
 func (*ForgetVerifierRequest) ProtoMessage() {}
 
 func (x *ForgetVerifierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[9]
+	mi := &file_roster_v1_verify_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1149,7 @@ func (x *ForgetVerifierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifierRequest.ProtoReflect.Descriptor instead.
 func (*ForgetVerifierRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForgetVerifierRequest) GetRequestId() string {
@@ -1056,7 +1176,7 @@ type ForgetVerifierResponse struct {
 
 func (x *ForgetVerifierResponse) Reset() {
 	*x = ForgetVerifierResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[10]
+	mi := &file_roster_v1_verify_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1188,7 @@ func (x *ForgetVerifierResponse) String() string {
 func (*ForgetVerifierResponse) ProtoMessage() {}
 
 func (x *ForgetVerifierResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[10]
+	mi := &file_roster_v1_verify_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1201,7 @@ func (x *ForgetVerifierResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifierResponse.ProtoReflect.Descriptor instead.
 func (*ForgetVerifierResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgetVerifierResponse) GetIndex() uint64 {
@@ -1114,14 +1234,24 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\x121\n" +
 	"\aresults\x18\x03 \x03(\v2\x17.roster.v1.VerifyResultR\aresults\x12F\n" +
 	"\x11delivery_duration\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x10deliveryDuration\x12\x18\n" +
-	"\afailure\x18\x05 \x01(\tR\afailure\"\xdf\x01\n" +
+	"\afailure\x18\x05 \x01(\tR\afailure\"\xbe\x02\n" +
 	"\n" +
 	"VerifyPath\x12+\n" +
 	"\x04last\x18\x01 \x01(\v2\x17.roster.v1.VerifyResultR\x04last\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\rR\bfailures\x12\x16\n" +
 	"\x06misses\x18\x03 \x01(\rR\x06misses\x127\n" +
 	"\tpass_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bpassTime\x127\n" +
-	"\tfail_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bfailTime\"\x91\x04\n" +
+	"\tfail_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bfailTime\x12\x1d\n" +
+	"\n" +
+	"owner_node\x18\x06 \x01(\tR\townerNode\x12>\n" +
+	"\rown_pass_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vownPassTime\"\x99\x01\n" +
+	"\rVerifyMailbox\x12\x14\n" +
+	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
+	"\x06groups\x18\x02 \x01(\fR\x06groups\x12\x1d\n" +
+	"\n" +
+	"owner_node\x18\x03 \x01(\tR\townerNode\x12;\n" +
+	"\vchange_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"changeTime\"\xc9\x04\n" +
 	"\bVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12;\n" +
@@ -1136,7 +1266,8 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\afailure\x18\t \x01(\tR\afailure\x12\x1a\n" +
 	"\bfailures\x18\n" +
 	" \x01(\rR\bfailures\x12+\n" +
-	"\x05paths\x18\v \x03(\v2\x15.roster.v1.VerifyPathR\x05paths\"\xc7\x02\n" +
+	"\x05paths\x18\v \x03(\v2\x15.roster.v1.VerifyPathR\x05paths\x126\n" +
+	"\tmailboxes\x18\f \x03(\v2\x18.roster.v1.VerifyMailboxR\tmailboxes\"\xc7\x02\n" +
 	"\x0eVerifierStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02ok\x18\x02 \x01(\bR\x02ok\x12;\n" +
@@ -1155,14 +1286,19 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\x15ListVerifiersResponse\x121\n" +
 	"\tverifiers\x18\x01 \x03(\v2\x13.roster.v1.VerifierR\tverifiers\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xbd\x01\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xbe\x02\n" +
 	"\x15ReportVerifierRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05round\x18\x02 \x01(\v2\x16.roster.v1.VerifyRoundR\x05round\x12+\n" +
 	"\x03age\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03age\x125\n" +
-	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\".\n" +
+	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12D\n" +
+	"\x06logins\x18\x05 \x03(\v2,.roster.v1.ReportVerifierRequest.LoginsEntryR\x06logins\x1a9\n" +
+	"\vLoginsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
 	"\x16ReportVerifierResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
+	"\aawaited\x18\x02 \x01(\bR\aawaited\"J\n" +
 	"\x15ForgetVerifierRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
@@ -1215,7 +1351,7 @@ func file_roster_v1_verify_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_verify_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_roster_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_roster_v1_verify_proto_goTypes = []any{
 	(VerifyOutcome)(0),             // 0: roster.v1.VerifyOutcome
 	(VerifyStep)(0),                // 1: roster.v1.VerifyStep
@@ -1223,54 +1359,60 @@ var file_roster_v1_verify_proto_goTypes = []any{
 	(*VerifyResult)(nil),           // 3: roster.v1.VerifyResult
 	(*VerifyRound)(nil),            // 4: roster.v1.VerifyRound
 	(*VerifyPath)(nil),             // 5: roster.v1.VerifyPath
-	(*Verifier)(nil),               // 6: roster.v1.Verifier
-	(*VerifierStatus)(nil),         // 7: roster.v1.VerifierStatus
-	(*ListVerifiersRequest)(nil),   // 8: roster.v1.ListVerifiersRequest
-	(*ListVerifiersResponse)(nil),  // 9: roster.v1.ListVerifiersResponse
-	(*ReportVerifierRequest)(nil),  // 10: roster.v1.ReportVerifierRequest
-	(*ReportVerifierResponse)(nil), // 11: roster.v1.ReportVerifierResponse
-	(*ForgetVerifierRequest)(nil),  // 12: roster.v1.ForgetVerifierRequest
-	(*ForgetVerifierResponse)(nil), // 13: roster.v1.ForgetVerifierResponse
-	(*durationpb.Duration)(nil),    // 14: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
+	(*VerifyMailbox)(nil),          // 6: roster.v1.VerifyMailbox
+	(*Verifier)(nil),               // 7: roster.v1.Verifier
+	(*VerifierStatus)(nil),         // 8: roster.v1.VerifierStatus
+	(*ListVerifiersRequest)(nil),   // 9: roster.v1.ListVerifiersRequest
+	(*ListVerifiersResponse)(nil),  // 10: roster.v1.ListVerifiersResponse
+	(*ReportVerifierRequest)(nil),  // 11: roster.v1.ReportVerifierRequest
+	(*ReportVerifierResponse)(nil), // 12: roster.v1.ReportVerifierResponse
+	(*ForgetVerifierRequest)(nil),  // 13: roster.v1.ForgetVerifierRequest
+	(*ForgetVerifierResponse)(nil), // 14: roster.v1.ForgetVerifierResponse
+	nil,                            // 15: roster.v1.ReportVerifierRequest.LoginsEntry
+	(*durationpb.Duration)(nil),    // 16: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),  // 17: google.protobuf.Timestamp
 }
 var file_roster_v1_verify_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.VerifyResult.outcome:type_name -> roster.v1.VerifyOutcome
 	1,  // 1: roster.v1.VerifyResult.step:type_name -> roster.v1.VerifyStep
 	2,  // 2: roster.v1.VerifyResult.obstacle:type_name -> roster.v1.VerifyObstacle
-	14, // 3: roster.v1.VerifyResult.duration:type_name -> google.protobuf.Duration
-	15, // 4: roster.v1.VerifyRound.start_time:type_name -> google.protobuf.Timestamp
-	14, // 5: roster.v1.VerifyRound.duration:type_name -> google.protobuf.Duration
+	16, // 3: roster.v1.VerifyResult.duration:type_name -> google.protobuf.Duration
+	17, // 4: roster.v1.VerifyRound.start_time:type_name -> google.protobuf.Timestamp
+	16, // 5: roster.v1.VerifyRound.duration:type_name -> google.protobuf.Duration
 	3,  // 6: roster.v1.VerifyRound.results:type_name -> roster.v1.VerifyResult
-	14, // 7: roster.v1.VerifyRound.delivery_duration:type_name -> google.protobuf.Duration
+	16, // 7: roster.v1.VerifyRound.delivery_duration:type_name -> google.protobuf.Duration
 	3,  // 8: roster.v1.VerifyPath.last:type_name -> roster.v1.VerifyResult
-	15, // 9: roster.v1.VerifyPath.pass_time:type_name -> google.protobuf.Timestamp
-	15, // 10: roster.v1.VerifyPath.fail_time:type_name -> google.protobuf.Timestamp
-	15, // 11: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
-	14, // 12: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
-	15, // 13: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
-	15, // 14: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
-	15, // 15: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
-	14, // 16: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
-	5,  // 17: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
-	15, // 18: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
-	15, // 19: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
-	14, // 20: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
-	6,  // 21: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
-	4,  // 22: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
-	14, // 23: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
-	14, // 24: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
-	8,  // 25: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
-	10, // 26: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
-	12, // 27: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
-	9,  // 28: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
-	11, // 29: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
-	13, // 30: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
-	28, // [28:31] is the sub-list for method output_type
-	25, // [25:28] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	17, // 9: roster.v1.VerifyPath.pass_time:type_name -> google.protobuf.Timestamp
+	17, // 10: roster.v1.VerifyPath.fail_time:type_name -> google.protobuf.Timestamp
+	17, // 11: roster.v1.VerifyPath.own_pass_time:type_name -> google.protobuf.Timestamp
+	17, // 12: roster.v1.VerifyMailbox.change_time:type_name -> google.protobuf.Timestamp
+	17, // 13: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
+	16, // 14: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
+	17, // 15: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
+	17, // 16: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
+	17, // 17: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
+	16, // 18: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
+	5,  // 19: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
+	6,  // 20: roster.v1.Verifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	17, // 21: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
+	17, // 22: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
+	16, // 23: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
+	7,  // 24: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
+	4,  // 25: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
+	16, // 26: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
+	16, // 27: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
+	15, // 28: roster.v1.ReportVerifierRequest.logins:type_name -> roster.v1.ReportVerifierRequest.LoginsEntry
+	9,  // 29: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
+	11, // 30: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
+	13, // 31: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
+	10, // 32: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
+	12, // 33: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
+	14, // 34: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
+	32, // [32:35] is the sub-list for method output_type
+	29, // [29:32] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_verify_proto_init() }
@@ -1284,7 +1426,7 @@ func file_roster_v1_verify_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_verify_proto_rawDesc), len(file_roster_v1_verify_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/fsm/eligible"
 	"roster/fsm/placement"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/stop"
@@ -72,7 +74,26 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 			return notReady(n, c.GetName()), false
 		}
 	}
-	return stop.Unfit(n, v.cluster.Topology, target.Shortages), false
+	return cmp.Or(stop.Unfit(n, v.cluster.Topology, target.Shortages), v.notBackInPool(n, target)), false
+}
+
+// notBackInPool names a pool in which a node does not get its slot back, or returns nil. The work may have
+// made it unfit, and another node would hide that. A pool that has no slots left, or whose node is needed
+// in another one, does not count.
+func (v *maintenanceView) notBackInPool(n *v1.Node, target *placement.Target) *v1.Reason {
+	had := maintenance.Find(v.m, n.GetId()).GetPools()
+	gets := slice.Map(slice.Filter(target.Slots, func(s *v1.Slot) bool { return s.GetNode() == n.GetId() }), (*v1.Slot).GetPool)
+	if takenOut(n) || slices.ContainsFunc(gets, func(pool string) bool { return !slices.Contains(had, pool) }) {
+		return nil
+	}
+	for _, p := range v.cluster.Topology.GetPools() {
+		lost := slices.Contains(had, p.GetName()) && !slices.Contains(gets, p.GetName())
+		hasSlots := slice.Find(target.Slots, (*v1.Slot).GetPool, p.GetName()) != nil
+		if lost && hasSlots && eligible.Selects(p)(n) {
+			return reasons.New(reasons.SlotNotRegained, "node", n.GetId(), "pool", p.GetName())
+		}
+	}
+	return nil
 }
 
 // unreadyService is like unready, for the services that a live node has, or has lost since its undrain.
@@ -92,8 +113,8 @@ func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed boo
 	return why, false
 }
 
-// unreadyDone is like unready, for the nodes that are done. A node that baked as a spare first starts
-// its services when the next one drains. If the work has broken them, it must not reach another node.
+// unreadyDone is like unready, for the nodes that are done. A spare first starts
+// its services when another node drains. If the work has broken them, it must not reach another node.
 func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
 	for _, n := range v.doneNodes() {
 		why, failed := v.unreadyService(n)

@@ -12,6 +12,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// withoutSlotsBack is the last schema in which a node does not get its slot back for its bake.
+const withoutSlotsBack = 4
+
 // A spare keeps the slot of n1, so its bake tests nothing. Its service first starts when n2 drains.
 func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 	for name, answer := range map[string]func(*site){
@@ -22,7 +25,7 @@ func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 		"cordoned": func(s *site) { s.Must(fsm.Command(&storev1.CordonNode{Id: "n1", Cordoned: true})) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inSite(t, 5, 0, withASpare, func(s *site) {
+			inSiteWithSchema(t, withoutSlotsBack, 5, 0, withASpare, func(s *site) {
 				s.leader = ""
 				s.work = func(id string) v1.MaintenanceOutcome {
 					s.hosts[id].broken["imap"] = true
@@ -68,7 +71,7 @@ func TestNewUnknownHealthFailsTheBake(t *testing.T) {
 }
 
 func TestNewUnknownHealthOfASpareHoldsTheOthers(t *testing.T) {
-	inSite(t, 5, 0, withASpare, func(s *site) {
+	inSiteWithSchema(t, withoutSlotsBack, 5, 0, withASpare, func(s *site) {
 		s.refusingLogins()
 		s.pass(15 * time.Minute)
 		s.hasWorked("n1")
@@ -140,7 +143,7 @@ func TestWorkThatLowersTheGradeOfAnIdleNodeFailsItsBake(t *testing.T) {
 		},
 	} {
 		t.Run(signal, func(t *testing.T) {
-			inSiteServing(t, fsm.Schema, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
+			inSiteServing(t, withoutSlotsBack, 5, 0, senders, []string{"imap", "smtp-outbound"}, func(s *site) {
 				s.work = func(id string) v1.MaintenanceOutcome {
 					harm(s.hosts[id])
 					return succeeded

@@ -101,7 +101,7 @@ func TestTheBakeWaitsForAVerifierUntilItIsForgotten(t *testing.T) {
 }
 
 func TestTheNextNodeWaitsForAVerifierIfTheLastOneBakedAsASpare(t *testing.T) {
-	inSite(t, 2, 0, withoutASpare, func(s *site) {
+	inSiteWithSchema(t, withoutSlotsBack, 2, 0, withoutASpare, func(s *site) {
 		s.verify()
 		s.Apply("name: t\npools: [{name: mail, services: [imap], count: 1}]\n")
 		s.pass(time.Minute)

@@ -38,13 +38,16 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		return plan
 	}
 	v.m = &v1.Maintenance{Settings: settings}
-	// Nodes that are drained go first, since they have no clients. The leader's host goes last, so
-	// that the leadership moves only once.
+	// Nodes that are drained go first, since they have no clients. Spares follow the nodes that serve, since
+	// only those show whether the work is good. The leader's host goes last, so that the leadership moves only once.
 	rank, leader := map[*v1.Node]int{}, members.Leader()
 	for _, n := range nodes {
-		if n.GetSettings().GetDrain() != nil {
+		switch {
+		case n.GetSettings().GetDrain() != nil:
 			rank[n] = -1
-		} else if !v.hostsStay() && slices.Contains(v.site.On(n), leader) {
+		case !v.hostsStay() && slices.Contains(v.site.On(n), leader):
+			rank[n] = 2
+		case len(n.GetAssignments()) == 0:
 			rank[n] = 1
 		}
 	}

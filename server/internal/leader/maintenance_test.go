@@ -65,6 +65,7 @@ func TestASpareNodeMakesRoomForAMaintenanceAtTheFloor(t *testing.T) {
 		s.leader = ""
 		s.start(settingsOf(maintenance.Reboot, 2))
 		s.awaitState(finished)
+		s.pass(2 * time.Minute) // the spare stays for return_after
 		if slices.Sort(s.worked); s.answering()["imap"] != 2 {
 			t.Error(s.story())
 		}

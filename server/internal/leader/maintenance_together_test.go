@@ -176,7 +176,7 @@ func TestTheBakeOfANodeWithoutServicesSaysThatItTestsNothing(t *testing.T) {
 	inSite(t, 3, 0, "name: t\npools: [{name: mail, services: [imap], count: 2}]\n", func(s *site) {
 		s.leader = ""
 		s.start(settingsOf(maintenance.Reboot, 1))
-		s.await("n1 bakes as a spare", func() bool { return s.entry("n1").GetWaiting().GetCode() == reasons.BakeTestsNothing })
+		s.await("n3 bakes as a spare", func() bool { return s.entry("n3").GetWaiting().GetCode() == reasons.BakeTestsNothing })
 		s.awaitState(finished)
 	})
 }

@@ -171,13 +171,14 @@ func (p *placed) movedCloser(before, after *v1.Node) bool {
 // sameRules reports whether two states have the same records besides nodes that a wave depends on.
 func sameRules(a, b *fsm.State) bool {
 	return a.Effective() == b.Effective() && a.RolloutOrder() == b.RolloutOrder() && a.SafeMode() == b.SafeMode() && slices.Equal(a.PoolSizes(), b.PoolSizes()) &&
-		slices.Equal(a.Approvals(), b.Approvals()) && slices.Equal(a.Freezes(), b.Freezes()) && maps.Equal(a.Floors(), b.Floors())
+		slices.Equal(a.Approvals(), b.Approvals()) && slices.Equal(a.Freezes(), b.Freezes()) && maps.Equal(a.Floors(), b.Floors()) &&
+		slices.EqualFunc(a.SlotsForBakes(), b.SlotsForBakes(), equal)
 }
 
 // ofRules returns the impact of a change for which sameRules is false. view is that of state.
 func (p *placed) ofRules(state *fsm.State, view placement.View) impact {
 	was := p.view
-	if was.Topology != view.Topology || !slices.Equal(p.state.Freezes(), state.Freezes()) || !slices.Equal(was.Prefer, view.Prefer) ||
+	if was.Topology != view.Topology || !slices.Equal(p.state.Freezes(), state.Freezes()) || !slices.EqualFunc(was.Prefer, view.Prefer, equal) ||
 		!slices.EqualFunc(was.Sizes, view.Sizes, sameSize) ||
 		!p.steady() && (was.OrderHeld != view.OrderHeld || !maps.Equal(was.Floors, view.Floors) || len(was.Parts)+len(view.Parts) > 0) {
 		return newTarget

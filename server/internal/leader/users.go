@@ -12,6 +12,7 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/review"
 )
 
 // MoveUsers keeps the tables of users up to date until ctx ends. It runs beside Run, because logins
@@ -27,7 +28,9 @@ func (l *Loop) MoveUsers(ctx context.Context, members Members) error {
 			continue
 		}
 		topology, now := l.cfg.Timings.Over(state.Effective()), l.cfg.Now()
-		next := planner.Cluster(state, topology, now).Users().Next(whatif.Fencing{
+		users := planner.Cluster(state, topology, now).Users()
+		users.Trials = review.Trials(state)
+		next := users.Next(whatif.Fencing{
 			Age:             began.Sub(fenced),
 			NeededForQuorum: newMaintenanceView(ctx, state, topology, members, now).site.NeededForQuorum,
 		})

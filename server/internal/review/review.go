@@ -1,16 +1,18 @@
 // Package review draws conclusions from the evidence that package evidence lists: whether it holds a
-// canary or a maintenance, whether a verifier works, and which failing domains the agents compare. Apply
-// does not use these rules, so they may change without a schema.
+// canary or a maintenance, which changed nodes must wait for their users, whether a verifier works, and which
+// failing domains the agents compare. Apply does not use these rules, so they may change without a schema.
 //
 // The package is pure, and must not know grades, placement or traffic. Begin reading at [In] and [Work].
 package review
 
 import (
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/planner"
 	"roster/internal/evidence"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -18,11 +20,19 @@ import (
 )
 
 // Reports has the records that evidence comes from, with the questions of this package.
-type Reports struct{ evidence.Reports }
+type Reports struct {
+	evidence.Reports
+	// owners has the nodes that should have groups of users. It is empty unless a verifier has an account in one.
+	owners []string
+}
 
 // In returns the reports in a state.
 func In(s *fsm.State) Reports {
-	return Reports{evidence.Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}}
+	r := Reports{Reports: evidence.Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}}
+	if slices.ContainsFunc(r.Verifiers, func(v *v1.Verifier) bool { return len(v.GetMailboxes()) > 0 }) {
+		r.owners = planner.Cluster(s, s.Effective(), time.Time{}).Users().Owners()
+	}
+	return r
 }
 
 // Reasons returns one sentence for each fault, with all nodes and services that share it.

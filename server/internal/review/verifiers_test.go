@@ -57,7 +57,7 @@ func ready(id, service string) *v1.Node {
 	return n
 }
 
-// round reads the letters as passed, failed, lost, greylisted and unreachable. A dot is no result.
+// round reads the letters as passed, failed, lost, greylisted, unreachable and excused. A dot is no result.
 func (w *watched) round(letters string) {
 	var results []*v1.VerifyResult
 	for i, letter := range letters {
@@ -66,6 +66,7 @@ func (w *watched) round(letters string) {
 			'f': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_SEND},
 			'l': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_ARRIVE},
 			'g': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_CALLER_REFUSED},
+			'e': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT},
 			'u': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_UNREACHABLE},
 		}[letter]
 		if r != nil {
@@ -112,6 +113,11 @@ func TestWorkGoesOnOnlyAfterAMessageHasPassed(t *testing.T) {
 		{"not tried before either", "pp gp gp start change-a gp", goesOn},
 		{"a failure", "pp start change-a fp fp", holds},
 		{"a first failure after a pass", "pp start change-a pp fp", waits},
+		{"an excuse after a pass", "pp start change-a pp ep", waits},
+		{"a pass after an excuse", "pp start change-a pp ep pp", goesOn},
+		{"a failure that no pass has followed", "pp start change-a pp fp gp", stuck},
+		{"a node that is new to the verifier", ".p start change-a .p", waits},
+		{"an excuse of that node", ".p start change-a ep", waits},
 		{"a failure of another node", "pp start change-a pf pf", goesOn},
 		{"the repair of a failure", "pp fp start change-a fp fp", goesOn},
 		{"a broken node that is given up", "pp start change-a lp cordon-a drain-a .p .p", holds},

@@ -99,20 +99,22 @@ func (w Work) Disproved() *v1.Reason {
 
 // causeOf returns the last changed node that may have caused a fault, or nil.
 func (w Work) causeOf(i evidence.Item) *v1.Node {
-	if w.knows(i.Key) {
-		return nil
-	}
 	for _, n := range slices.Backward(w.changed) {
-		if i.Node == "" || i.Node == n.GetId() {
+		if w.mayHaveCaused(n, i) {
 			return n
 		}
 	}
 	return nil
 }
 
-// MayRepair reports whether there is evidence against a node. Nothing holds the work on such a node.
+func (w Work) mayHaveCaused(n *v1.Node, i evidence.Item) bool {
+	return !w.knows(i.Key) && (i.Node == "" || i.Node == n.GetId())
+}
+
+// MayRepair reports whether the queue of a node stalls. Nothing holds the work on such a node. Other
+// evidence ends with its drain, so a maintenance would take the node and give it back in a loop.
 func (r Reports) MayRepair(node string) bool {
-	return slices.ContainsFunc(r.List(), func(i evidence.Item) bool { return i.Node == node })
+	return slices.ContainsFunc(r.List(), func(i evidence.Item) bool { return i.Node == node && i.Why.GetCode() == reasons.MailStalls })
 }
 
 func (w Work) reason(code string, n *v1.Node, args ...string) *v1.Reason {

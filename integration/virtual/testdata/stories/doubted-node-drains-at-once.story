@@ -4,7 +4,7 @@ host mail-1 region=a store=a zone=a2
 host mail-2 region=a store=b zone=a1
 host mail-3 region=a store=a zone=a2
 host mail-4 region=a store=b zone=a2
-23s maintain mail-1 bake=7s deadline=28s how=restart max=3 takes=6s
+23s drain mail-1 for=25s
 36s fail-check mail-3 for=90s
 expect always reason SERVICE_CHECK_FAILS mail-3 from=60s until=90s
 expect always host mail-3 imap refused from=60s until=90s

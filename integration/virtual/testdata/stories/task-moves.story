@@ -10,7 +10,7 @@ host mail-4 region=a zone=z3
 180s power-off mail-2 for=40s
 expect event maintenance.done
 expect never working housekeeping 0 until=129s
-expect event assignment.stand_in * housekeeping from=130s
+expect always working housekeeping 1 from=145s until=168s
 expect always working housekeeping 1 from=198s until=218s
 -- t1 --
 name: t1

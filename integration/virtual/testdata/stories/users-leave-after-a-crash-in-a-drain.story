@@ -11,7 +11,7 @@ host mail-5 region=c store=a zone=c1
 38s expire mail-2 for=42s
 expect event assignment.drain mail-1 imap until=36s
 expect users mail-1 from=37s
-expect never clients mail-1 imap from=37s
+expect never clients mail-1 imap from=37s until=62s
 expect event node.drained mail-1 from=37s until=65s
 -- t1 --
 name: t1

@@ -1,5 +1,5 @@
 # mail-1 gets its service back, fails its bake, and is replaced. The operator resumes without a repair.
-# Its daemon stays stopped then, and the work must not reach mail-2.
+# It gets its slot back from the spare and fails again, so the work does not reach mail-2.
 cluster imap seed=1
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
@@ -11,7 +11,7 @@ host mail-4 region=a zone=a1
 150s resume
 expect event maintenance.stopped mail-1 until=150s
 expect command mail-1 from=150s
-expect always reason CHECK_NOT_REPEATED mail-1 from=200s until=390s
+expect always reason MAINTENANCE_STOPPED from=210s until=390s
 expect never event maintenance.node_done until=390s
 expect never command mail-2 until=390s
 -- t1 --

@@ -1,6 +1,6 @@
-# The work breaks mail-1, whose slot a spare keeps. It fails when mail-2 drains, and its daemon stops.
+# Before schema 5, a spare keeps the slot of mail-1, which the work breaks. It fails when mail-2 drains, and stops.
 # A retry ends its backoff. That does not show that it works, so the work must not reach mail-2.
-cluster imap seed=1
+cluster imap seed=1 schema=4
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
 host mail-3 region=a zone=a1

@@ -1333,8 +1333,10 @@ type ReportVerifier struct {
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Round *v1.VerifyRound        `protobuf:"bytes,2,opt,name=round,proto3" json:"round,omitempty"`
 	// How long before the command's time the round began.
-	Age           *durationpb.Duration `protobuf:"bytes,3,opt,name=age,proto3" json:"age,omitempty"`
-	Interval      *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	Age      *durationpb.Duration `protobuf:"bytes,3,opt,name=age,proto3" json:"age,omitempty"`
+	Interval *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	// Only their stores and groups count.
+	Mailboxes     []*v1.VerifyMailbox `protobuf:"bytes,5,rep,name=mailboxes,proto3" json:"mailboxes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1393,6 +1395,13 @@ func (x *ReportVerifier) GetAge() *durationpb.Duration {
 func (x *ReportVerifier) GetInterval() *durationpb.Duration {
 	if x != nil {
 		return x.Interval
+	}
+	return nil
+}
+
+func (x *ReportVerifier) GetMailboxes() []*v1.VerifyMailbox {
+	if x != nil {
+		return x.Mailboxes
 	}
 	return nil
 }
@@ -5718,12 +5727,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\"$\n" +
 	"\x0eForgetRenderer\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xb6\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xee\x01\n" +
 	"\x0eReportVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05round\x18\x02 \x01(\v2\x16.roster.v1.VerifyRoundR\x05round\x12+\n" +
 	"\x03age\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03age\x125\n" +
-	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\"q\n" +
+	"\binterval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\binterval\x126\n" +
+	"\tmailboxes\x18\x05 \x03(\v2\x18.roster.v1.VerifyMailboxR\tmailboxes\"q\n" +
 	"\fNoteIncident\x12/\n" +
 	"\bincident\x18\x01 \x01(\v2\x13.roster.v1.IncidentR\bincident\x12\x16\n" +
 	"\x06begins\x18\x02 \x01(\bR\x06begins\x12\x18\n" +
@@ -6152,33 +6162,34 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*v1.UnusableServers)(nil),     // 75: roster.v1.UnusableServers
 	(*v1.VerifyRound)(nil),         // 76: roster.v1.VerifyRound
 	(*durationpb.Duration)(nil),    // 77: google.protobuf.Duration
-	(*v1.Incident)(nil),            // 78: roster.v1.Incident
-	(*v1.PoolSize)(nil),            // 79: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 80: roster.v1.Cluster
-	(*v1.Member)(nil),              // 81: roster.v1.Member
-	(*v1.Topology)(nil),            // 82: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 83: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 84: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 85: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 86: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 87: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 88: roster.v1.Reason
-	(v1.NodeState)(0),              // 89: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 90: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 91: roster.v1.Approval
-	(*v1.Pause)(nil),               // 92: roster.v1.Pause
-	(*v1.Slot)(nil),                // 93: roster.v1.Slot
-	(*v1.Canary)(nil),              // 94: roster.v1.Canary
-	(*v1.Move)(nil),                // 95: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 96: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 97: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 98: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 99: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 100: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 101: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 102: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 103: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 104: roster.v1.LabelValues
+	(*v1.VerifyMailbox)(nil),       // 78: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 79: roster.v1.Incident
+	(*v1.PoolSize)(nil),            // 80: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 81: roster.v1.Cluster
+	(*v1.Member)(nil),              // 82: roster.v1.Member
+	(*v1.Topology)(nil),            // 83: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 84: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 85: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 86: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 87: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 88: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 89: roster.v1.Reason
+	(v1.NodeState)(0),              // 90: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 91: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 92: roster.v1.Approval
+	(*v1.Pause)(nil),               // 93: roster.v1.Pause
+	(*v1.Slot)(nil),                // 94: roster.v1.Slot
+	(*v1.Canary)(nil),              // 95: roster.v1.Canary
+	(*v1.Move)(nil),                // 96: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 97: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 98: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 99: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 100: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 101: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 102: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 103: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 104: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 105: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
@@ -6241,77 +6252,78 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	76,  // 57: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
 	77,  // 58: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
 	77,  // 59: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	78,  // 60: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	79,  // 61: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	80,  // 62: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	81,  // 63: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	82,  // 64: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	83,  // 65: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	84,  // 66: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	85,  // 67: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	86,  // 68: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	21,  // 69: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	20,  // 70: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	87,  // 71: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	88,  // 72: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	89,  // 73: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	88,  // 74: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	72,  // 75: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	74,  // 76: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	77,  // 77: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	90,  // 78: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	77,  // 79: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	74,  // 80: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	77,  // 81: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	91,  // 82: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	88,  // 83: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	88,  // 84: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	92,  // 85: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	93,  // 86: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	94,  // 87: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	74,  // 88: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	88,  // 89: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	45,  // 90: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	46,  // 91: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	50,  // 92: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	46,  // 93: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	95,  // 94: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	89,  // 95: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	88,  // 96: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	47,  // 97: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	49,  // 98: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	88,  // 99: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	73,  // 100: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	48,  // 101: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	74,  // 102: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	54,  // 103: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	77,  // 104: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	74,  // 105: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	53,  // 106: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	96,  // 107: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	56,  // 108: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	77,  // 109: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	97,  // 110: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	88,  // 111: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	98,  // 112: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	99,  // 113: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	100, // 114: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	101, // 115: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	101, // 116: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	74,  // 117: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	74,  // 118: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	88,  // 119: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	88,  // 120: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	66,  // 121: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	28,  // 122: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	102, // 123: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	103, // 124: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	104, // 125: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	126, // [126:126] is the sub-list for method output_type
-	126, // [126:126] is the sub-list for method input_type
-	126, // [126:126] is the sub-list for extension type_name
-	126, // [126:126] is the sub-list for extension extendee
-	0,   // [0:126] is the sub-list for field type_name
+	78,  // 60: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	79,  // 61: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	80,  // 62: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	81,  // 63: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	82,  // 64: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	83,  // 65: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	84,  // 66: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	85,  // 67: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	86,  // 68: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	87,  // 69: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	21,  // 70: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	20,  // 71: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	88,  // 72: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	89,  // 73: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	90,  // 74: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	89,  // 75: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	72,  // 76: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	74,  // 77: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	77,  // 78: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	91,  // 79: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	77,  // 80: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	74,  // 81: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 82: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	92,  // 83: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	89,  // 84: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	89,  // 85: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	93,  // 86: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	94,  // 87: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	95,  // 88: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	74,  // 89: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	89,  // 90: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	45,  // 91: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	46,  // 92: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	50,  // 93: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	46,  // 94: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	96,  // 95: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	90,  // 96: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	89,  // 97: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	47,  // 98: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	49,  // 99: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	89,  // 100: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	73,  // 101: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	48,  // 102: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	74,  // 103: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	54,  // 104: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	77,  // 105: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	74,  // 106: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	53,  // 107: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	97,  // 108: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	56,  // 109: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	77,  // 110: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	98,  // 111: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	89,  // 112: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	99,  // 113: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	100, // 114: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	101, // 115: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	102, // 116: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	102, // 117: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	74,  // 118: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	74,  // 119: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	89,  // 120: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	89,  // 121: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	66,  // 122: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	28,  // 123: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	103, // 124: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	104, // 125: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	105, // 126: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	127, // [127:127] is the sub-list for method output_type
+	127, // [127:127] is the sub-list for method input_type
+	127, // [127:127] is the sub-list for extension type_name
+	127, // [127:127] is the sub-list for extension extendee
+	0,   // [0:127] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }

@@ -1,0 +1,54 @@
+package users
+
+import (
+	"slices"
+
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
+
+// A host that only passes sessions on has not shown that it can open a mailbox. So after planned work, a
+// host is on trial: it gets the groups of a verifier's accounts first, and the others after the proof.
+// It keeps the groups that it has. It also gets those that would otherwise stay offline.
+
+// Owners returns the nodes that should have groups.
+func (c Cluster) Owners() (ids []string) {
+	for _, t := range slice.Filter(c.inUse(), (*table).on) {
+		pools := t.pools()
+		for _, h := range t.hosts {
+			if t.inPool(h, pools) {
+				ids = append(ids, h.GetNode())
+			}
+		}
+	}
+	return ids
+}
+
+func (t *table) onTrial(h *host) bool {
+	_, is := t.c.Trials[h.GetNode()]
+	return is
+}
+
+// nextTrial returns the host that should get the groups of the test accounts now, and those that it lacks.
+// One account serves all hosts in turn, so a host keeps it until its trial ends.
+func (t *table) nextTrial(pools []*v1.Pool) (*host, set) {
+	waiting := slice.Filter(t.ready(t.candidates(pools)), t.onTrial)
+	if len(waiting) == 0 {
+		return nil, set{}
+	}
+	hasBegun := func(h *host) bool { return !h.routed.And(t.c.Trials[h.GetNode()]).Empty() }
+	next := waiting[max(0, slices.IndexFunc(waiting, hasBegun))]
+	lacks := t.c.Trials[next.GetNode()].Without(next.routed)
+	for _, h := range t.hosts {
+		if t.holds(h) != nil {
+			lacks = lacks.Without(h.routed)
+		}
+	}
+	return next, lacks
+}
+
+// drainedByOperator reports whether an operator has drained a host. No verifier holds that drain.
+func (h *host) drainedByOperator() bool {
+	drain := h.node.GetSettings().GetDrain()
+	return drain != nil && (drain.GetMaintenance() == 0 || drain.GetOutlastsMaintenance())
+}

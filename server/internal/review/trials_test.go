@@ -1,0 +1,126 @@
+package review
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/evidence"
+	"roster/internal/users/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+var testGroup = usergroup.Set{}.With(7).Bytes()
+
+// playWithUsers is like play, for two Dovecots with `users`. "owner-a" moves the verifier's mailbox to a,
+// and "slow" lets the next round begin before the last word. A round has a letter each for a and b.
+func playWithUsers(history string) *watched {
+	w := play("")
+	w.Nodes, w.owners = []*v1.Node{ready("a", "imap"), ready("b", "imap")}, []string{"a", "b"}
+	for _, n := range w.Nodes {
+		n.Claims.Services[0].Daemon = "dovecot"
+		n.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{Store: "nfs"}}}
+	}
+	v, slow := w.Verifiers[0], time.Duration(0)
+	for word := range strings.FieldsSeq(history) {
+		w.now = w.now.Add(time.Minute / 4)
+		switch verb, id, _ := strings.Cut(word, "-"); verb {
+		case "start":
+			w.maintenance = &v1.Maintenance{KnownEvidence: w.Known()}
+		case "change":
+			w.Node(id).Assignments[0].ChangeTime, w.changed = timestamppb.New(w.now), append(w.changed, id)
+		case "door":
+			w.owners = slices.DeleteFunc(w.owners, func(owner string) bool { return owner == id })
+		case "owner":
+			table := &v1.UserTable{Store: "nfs", Grouping: v1.Grouping_GROUPING_BY_NAME, Hosts: []*v1.UserHost{{Node: id, Owned: testGroup}}}
+			v.Mailboxes = []*v1.VerifyMailbox{evidence.Locate(nil, testGroup, table, timestamppb.New(w.now))}
+		case "slow":
+			slow = 35 * time.Second
+		default:
+			w.imapRound(word, w.now.Add(-slow))
+			slow = 0
+		}
+	}
+	return w
+}
+
+// imapRound reads the letters as passed, failed after the login, not greeted, and excused.
+func (w *watched) imapRound(letters string, began time.Time) {
+	var results []*v1.VerifyResult
+	for i, letter := range letters {
+		r := map[rune]*v1.VerifyResult{
+			'p': {Outcome: evidence.Passed},
+			'f': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_READ},
+			'g': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_GREETING},
+			'e': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT},
+		}[letter]
+		r.Service, r.Node = "imap", w.Nodes[i].GetId()
+		results = append(results, r)
+	}
+	v := w.Verifiers[0]
+	v.ReportTime, v.RoundTime = timestamppb.New(w.now), timestamppb.New(began)
+	v.Paths = evidence.AddRound(v.GetPaths(), results, v.GetRoundTime(), func(string, string) bool { return true })
+	evidence.NoteOwners(v, began, w.Node)
+}
+
+func TestAChangedNodeMustOpenTheMailboxItself(t *testing.T) {
+	const (
+		goesOn = ""
+		waits  = reasons.VerifyAwaited
+		holds  = reasons.EvidenceHolds
+	)
+	for _, c := range []struct{ name, history, want, onTrial string }{
+		{"a pass through it", "owner-b pp start change-a pp", waits, "a"},
+		{"its own pass", "owner-b pp start change-a owner-a pp", goesOn, ""},
+		{"its own pass before the change", "owner-a pp start owner-b change-a pp", waits, "a"},
+		{"a round that began before the move", "owner-b pp start change-a pp owner-a slow pp", waits, "a"},
+		{"the mailbox has gone on", "owner-b pp start change-a owner-a pp owner-b pp", goesOn, ""},
+		{"an excuse after its own pass", "owner-b pp start change-a owner-a pp ee", waits, "a"},
+		{"a failure, and then a pass through it", "owner-b pp start change-a owner-a pp ff owner-b pp", waits, "a"},
+		{"two failures", "owner-b pp start change-a owner-a ff ff", holds, "a"},
+		{"an owner that the work has not changed fails", "owner-b pp start change-a owner-a pp owner-b ff ff", goesOn, ""},
+		{"two nodes share one account", "owner-b pp start change-a change-b owner-a pp", waits, "b"},
+		{"a node that owns no users", "door-a owner-b pp start change-a pp", goesOn, ""},
+		{"the repair of the owner", "owner-a pp ff start change-a ff ff", goesOn, ""},
+		{"another node during that repair", "owner-b pp ff start change-a owner-a ff ff", holds, "a"},
+		{"a node without users during that repair", "door-a owner-b pp ff start change-a ff ff", goesOn, ""},
+	} {
+		w, trials := playWithUsers(c.history), map[string]usergroup.Set{}
+		work := w.Maintenance(w.maintenance, w.changed...)
+		work.addTrials(trials)
+		got, onTrial := cmp.Or(work.NewFault(), work.Awaited(w.now)).GetCode(), strings.Join(slices.Sorted(maps.Keys(trials)), ",")
+		if got != c.want || onTrial != c.onTrial {
+			t.Errorf("%s: got %q with %q on trial, want %q with %q", c.name, got, onTrial, c.want, c.onTrial)
+		}
+	}
+}
+
+func TestACanaryOfAnotherDaemonMovesNoUsers(t *testing.T) {
+	w, trials := playWithUsers("change-a owner-b pp"), map[string]usergroup.Set{}
+	canary := &v1.Canary{Nodes: []string{"a"}, StartTime: timestamppb.New(w.now)}
+	if w.Canary(canary, nil).addTrials(trials); len(trials) > 0 {
+		t.Errorf("without a start of Dovecot, the trials are %v", trials)
+	}
+	w.Node("a").Assignments[0].RestartTime = timestamppb.New(w.now.Add(time.Second))
+	if w.Canary(canary, nil).addTrials(trials); trials["a"] != usergroup.From(testGroup) {
+		t.Errorf("after its restart, the trials are %v", trials)
+	}
+}
+
+func TestStatusNamesTheOwnerIfNoWayToItWorks(t *testing.T) {
+	for history, want := range map[string]string{"owner-b ff ff": "b", "owner-b fp fp": "a", "owner-b gf gf": "a b", "ff ff": "a,b"} {
+		var named []string
+		for _, r := range playWithUsers(history).Reasons() {
+			named = append(named, r.GetArgs()["nodes"])
+		}
+		if got := strings.Join(named, " "); got != want {
+			t.Errorf("%s: %q is named, want %q", history, got, want)
+		}
+	}
+}
