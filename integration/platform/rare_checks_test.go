@@ -169,7 +169,7 @@ func (s balancerSide) suffers(t *testing.T, service, node string, every time.Dur
 	return fmt.Sprintf("%d clients had no greeting within %v; the node was left %s", len(failed), patience, left)
 }
 
-// The own check of the port is off, so only the agent or the renderer can tell HAProxy.
+// HAProxy's own check goes to the healthy host, so only the agent or the renderer can tell HAProxy.
 func TestHAProxyLeavesASilentHostAndAHungDaemonWithoutItsOwnCheck(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
@@ -180,15 +180,16 @@ func TestHAProxyLeavesASilentHostAndAHungDaemonWithoutItsOwnCheck(t *testing.T) 
 	const service = "submission"
 	for i, fault := range []platform.Fault{daemonsHang, platform.Frozen} {
 		h := p.Hosts[i]
-		p.Balancer.Order("disable health " + service + "/" + h.Name)
-		if p.Balancer.Avoids(service, h.Name) {
-			t.Fatalf("HAProxy avoids %s before its fault", h.Name)
-		}
+		p.Balancer.CheckAt(service, h.Name, p.Hosts[1-i].Net.Address)
+		await.True(t, platform.Bound, "HAProxy uses "+h.Name, func() bool { return !p.Balancer.Avoids(service, h.Name) })
+		before := p.Balancer.TimesDown(service)
 		repair, began := fault(h), time.Now()
-		await.True(t, platform.Bound, "HAProxy avoids "+h.Name, func() bool { return p.Balancer.Avoids(service, h.Name) })
+		await.True(t, platform.Bound, "HAProxy avoids "+h.Name, func() bool {
+			return p.Balancer.Avoids(service, h.Name) || p.Balancer.TimesDown(service) > before
+		})
 		t.Logf("HAProxy avoided %s after %v", h.Name, time.Since(began).Round(time.Second/10))
 		repair()
-		p.Balancer.Order("enable health " + service + "/" + h.Name)
+		p.Balancer.CheckAt(service, h.Name, h.Net.Address)
 		p.Balancer.Await(service, p.Names()...)
 	}
 }

@@ -46,13 +46,13 @@ type operation struct {
 	err error
 }
 
-type idleSession struct{ ended atomic.Bool }
+// idleSession says when and how it has ended.
+type idleSession struct{ ended atomic.Pointer[string] }
 
 // harm is what happened on one side during an event.
 type harm struct {
-	failures []error
-	ended    int
-	crashes  []string
+	failures       []error
+	ended, crashes []string
 }
 
 func idleUser(i int) string { return fmt.Sprintf("idle%d@%s", i, accounts.Domain) }
@@ -79,8 +79,8 @@ func (s *side) openIdle(i int) error {
 	session := &idleSession{}
 	s.idle[i] = session
 	go func() {
-		_ = conn.AwaitEnd() // any end counts
-		session.ended.Store(true)
+		err := conn.AwaitEnd()
+		session.ended.Store(new(fmt.Sprintf("%s at %s: %v", idleUser(i), time.Now().Format(time.TimeOnly), err)))
 	}()
 	return nil
 }
@@ -93,13 +93,21 @@ func (s *side) end() (h harm) {
 		}
 	}
 	for i, session := range s.idle {
-		if session != nil && session.ended.Load() {
-			h.ended++
+		if session != nil && session.ended.Load() != nil {
+			h.ended = append(h.ended, *session.ended.Load()+"\n"+s.lastLines(idleUser(i)))
 			s.idle[i] = nil
 		}
 	}
 	h.crashes = slices.DeleteFunc(s.crashes(), func(line string) bool { return slices.Contains(s.crashesBefore, line) })
 	return h
+}
+
+// lastLines returns what each Dovecot has last said about a user.
+func (s *side) lastLines(user string) (text string) {
+	for _, h := range s.Hosts {
+		text += h.Sh("grep -F " + user + " /var/log/dovecot.log | tail -n 2")
+	}
+	return text
 }
 
 func (s *side) crashes() (lines []string) {

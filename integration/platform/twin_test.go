@@ -156,7 +156,7 @@ func (w *pair) compare(t *testing.T, e event) string {
 	roster, twin := w.roster.end(), w.twin.end()
 	w.judgeHarm(t, roster, twin)
 	return fmt.Sprintf("%s\t%d\t%d, %d\t%d, %d\t%d, %d\t%s\t%.0f", e.name, len(w.twin.operations), len(roster.failures), len(twin.failures),
-		roster.ended, twin.ended, len(roster.crashes), len(twin.crashes), worst, time.Since(began).Seconds())
+		len(roster.ended), len(twin.ended), len(roster.crashes), len(twin.crashes), worst, time.Since(began).Seconds())
 }
 
 // awaitCalm waits until the clients of both sides work again, and Roster has no alarm. If the alarm
@@ -180,8 +180,8 @@ func (w *pair) judgeHarm(t *testing.T, roster, twin harm) {
 	if len(roster.crashes) > len(twin.crashes) {
 		t.Errorf("%d processes crashed, and %d on the twin:\n%s", len(roster.crashes), len(twin.crashes), strings.Join(roster.crashes, "\n"))
 	}
-	if roster.ended > twin.ended {
-		t.Errorf("%d sessions ended, and %d on the twin", roster.ended, twin.ended)
+	if len(roster.ended) > len(twin.ended) {
+		t.Errorf("%d sessions ended, and %d on the twin:\n%s", len(roster.ended), len(twin.ended), strings.Join(roster.ended, ""))
 	}
 	if !w.busy && len(roster.failures) > len(twin.failures) {
 		t.Errorf("%d operations failed, and %d on the twin", len(roster.failures), len(twin.failures))

@@ -217,9 +217,8 @@ func (p *Proxy) Avoids(service, server string) bool {
 	}
 	for line := range strings.Lines(text) {
 		if row := strings.Split(line, ","); row[0] == service && row[1] == server {
-			isUp := strings.HasPrefix(row[status], "UP") || row[status] == "no check"
 			// Without an agent, all servers have the weight 1.
-			return !isUp || row[agentStatus] != "" && row[weight] == "1"
+			return !strings.HasPrefix(row[status], "UP") || row[agentStatus] != "" && row[weight] == "1"
 		}
 	}
 	return true

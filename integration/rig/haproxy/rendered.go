@@ -73,3 +73,11 @@ func (p *Proxy) Order(command string) {
 		p.t.Fatalf("%s: %q, %v", command, answer, err)
 	}
 }
+
+// CheckAt sends HAProxy's own checks of a server to an IP address.
+func (p *Proxy) CheckAt(service, server, address string) {
+	p.t.Helper()
+	if answer, err := p.socket.Ask(p.t.Context(), "set server "+service+"/"+server+" check-addr "+address); err != nil {
+		p.t.Fatalf("%q, %v", answer, err)
+	}
+}
