@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -315,6 +316,30 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// expectOfProcess demands a result of user-lookup from a new process of some account.
+func (d *checkedDovecot) expectOfProcess(uid uint32, want result) {
+	d.t.Helper()
+	d.sh(fmt.Sprintf("install /proc/%d/exe program", os.Getpid()))
+	once := exec.Command(d.dir + "/program")
+	once.Dir, once.Env = d.dir, append(os.Environ(), checkOnceIn+"="+d.dir)
+	once.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
+	if out, err := once.Output(); err != nil || result(out) != want {
+		d.t.Errorf("a check by the account %d: %s (%v), want: %s", uid, out, err, want)
+	}
+}
+
+func TestAnAgentWithoutRootAsksOnlyWhatDovecotTellsIt(t *testing.T) {
+	require.Real(t)
+	files := usualSetups()[0]
+	anyName := block("userdb", "static", "args = uid=5000 gid=5000 allow_all_users=yes", "allow_all_users = yes")
+	for more, want := range map[string]result{"": passes, anyName: notTried} {
+		d := startSite(t, setup{config: files.config + more})
+		d.gives(checkpart.UserLookup, checkpart.Attempt{}, nil)
+		d.expectOfProcess(65534, want)
+		d.mustNotLog(errorLine)
+	}
+}
+
 // The auth process of 2.4.1 crashes if a client has left before its answer.
 func TestALockedDatabaseCrashesNoProcessOfDovecot24(t *testing.T) {
 	require.Long(t)
@@ -328,11 +353,7 @@ func TestALockedDatabaseCrashesNoProcessOfDovecot24(t *testing.T) {
 	d.cable.held.Lock()
 	d.sh("echo >>dovecot.conf") // the store's check then looks its user up
 	d.expect(checkpart.StoreRead, passes)
-	once := exec.Command(os.Args[0])
-	once.Env = append(os.Environ(), checkOnceIn+"="+d.dir)
-	if out, err := once.Output(); err != nil || result(out) != fails {
-		t.Errorf("a check by another process: %s, %v", out, err)
-	}
+	d.expectOfProcess(0, fails)
 	d.cable.held.Unlock()
 
 	d.gives(checkpart.UserLookup, checkpart.Attempt{}, nil)
