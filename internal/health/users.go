@@ -99,6 +99,27 @@ func (u UserServer) Confirmed(p Peers) bool {
 	return !slices.ContainsFunc(u.Assignments, func(a *v1.Assignment) bool { return !p.Confirmed(u.node, a.GetService()) })
 }
 
+// recoversWithin is how much later than a peer a Dovecot may find its database again. It pauses that long between
+// two attempts to connect.
+const recoversWithin = 25 * time.Second
+
+// RecoversAfter reports whether the daemon may be about to recover from a fault that a peer has had too: a check that
+// fails here has just begun to pass again there. It ignores a time in the future, since that agent's clock is wrong.
+func (u UserServer) RecoversAfter(peer *v1.Node, now time.Time) bool {
+	for _, a := range u.Assignments {
+		ofPeer := node.Report(peer, a.GetService())
+		for _, failed := range FailedParts(u.report(a)) {
+			there := Reported(ofPeer, failed.GetName())
+			passesSince := there.GetChangeTime().AsTime()
+			passesAgain := there.GetValue() == True && passesSince.After(ofPeer.GetChangeTime().AsTime()) // not since its start
+			if passesAgain && !passesSince.After(now) && now.Sub(passesSince) < recoversWithin {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Overdue returns its services that have not been ready for downAfter. After a restart, a daemon that
 // greets and waits for its first check is not known to fail. It gets startDeadline, if that is longer.
 func (u UserServer) Overdue(now time.Time, downAfter, startDeadline time.Duration) (services []string) {

@@ -65,13 +65,14 @@ func (t *table) holds(h *host) *v1.Reason {
 }
 
 // givesUp reports whether a host is so sick that all its groups move at once. That is when the
-// rule for clients ends its sessions, or when its peers cannot reach it.
-func (t *table) givesUp(h *host, leaves bool) bool {
+// rule for clients ends its sessions, or when its peers cannot reach it. to has the hosts that would get them.
+func (t *table) givesUp(h *host, to []*host, leaves bool) bool {
 	server := h.server()
+	wasSpared := func(peer *host) bool { return !server.RecoversAfter(peer.node, t.c.Now) }
 	switch {
 	case !server.Fails():
 		return t.cutOff(h)
-	case !server.Confirmed(t.clients().Peers):
+	case !server.Confirmed(t.clients().Peers), !slices.ContainsFunc(to, wasSpared):
 		return false
 	case leaves || !server.WasReady():
 		return true

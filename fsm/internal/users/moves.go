@@ -122,7 +122,7 @@ func (t *table) plan() (m moves) {
 		case groups.Empty():
 		case why != nil && (leaves || h.GetSilent()): // a silent host would keep its old routes
 			m.held = cmp.Or(m.held, why)
-		case why == nil && well && t.givesUp(h, leaves):
+		case why == nil && well && t.givesUp(h, to, leaves):
 			m.offline = m.offline.Or(groups)
 		case leaves && (!unproven || h.drainedByOperator()):
 			m.addLeaving(h, groups, t.c.Now)
