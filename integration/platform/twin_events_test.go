@@ -85,7 +85,7 @@ var ordinaryLife = []event{
 	{name: "mariadb-dump", happen: func(s *side) {
 		s.Backend.Sh("set -o pipefail; mariadb-dump --lock-all-tables mail | (sleep 12; cat >/run/dump.sql)")
 	}},
-	{name: "mariadb-write-lock", outage: true, atNight: true, happen: query("LOCK TABLES users WRITE, aliases WRITE, domains WRITE; DO SLEEP(20)")},
+	{name: "mariadb-write-lock", outage: true, happen: query("LOCK TABLES users WRITE, aliases WRITE, domains WRITE; DO SLEEP(20)")},
 	{name: "mariadb-short-restart", outage: true, atNight: true, happen: func(s *side) { s.Database().Restart() }},
 	{name: "mariadb-long-restart", outage: true, atNight: true, happen: func(s *side) {
 		s.Database().Stop()
@@ -160,10 +160,11 @@ func (s *side) addUser(user string) {
 	s.Database().Query(fmt.Sprintf("INSERT INTO users VALUES ('%s', '{PLAIN}%s', 1000000000, true)", user, accounts.Password))
 }
 
-// fallAsleep stands for minutes without a client. After 100 s, Postfix ends its idle processes with
-// their connections to the database, and a reload does that at once. A retry of queued mail would
-// connect again, so the queue is emptied. Then Roster's checks run.
+// fallAsleep stands for minutes without a client, in which Postfix closes its idle connections to the
+// database. A reload does that at once. A retry of queued mail would connect again, so the queue is emptied.
+// Roster's checks run before and after that, as they would all night.
 func (s *side) fallAsleep() {
+	pause.For(s.T.Context(), 3*checksTake/2) // a check may follow the last client
 	onHosts("postsuper -d ALL; postfix reload")(s)
 	pause.For(s.T.Context(), checksTake) // nothing happens on the twin
 }
