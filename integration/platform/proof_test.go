@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/rig/accounts"
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/platform"
@@ -25,11 +26,13 @@ const (
 
 func TestAChangeIsProvenOnItsNode(t *testing.T) {
 	require.Slow(t)
-	t.Run("users", func(t *testing.T) {
-		const forUsers = `printf '%s\n' 'protocols = imap lmtp pop3 sieve' 'doveadm_password = test-word' >>/etc/dovecot/local.conf`
-		if p := boot(t, platform.Options{Hosts: 3, Configure: forUsers}); p != nil {
-			p.proveWithUsers()
+	t.Run("users", func(t *testing.T) { proveWithUsers(t, cluster.Binary(t)) })
+	t.Run("verifier-of-0.4.0", func(t *testing.T) {
+		if os.Getenv("ROSTER_TEST_RELEASED") == "" { // the test runs again in its own network
+			released, _ := cluster.Release(t, "../..", "0.4.0")
+			t.Setenv("ROSTER_TEST_RELEASED", released)
 		}
+		proveWithUsers(t, os.Getenv("ROSTER_TEST_RELEASED"))
 	})
 	t.Run("spare", func(t *testing.T) {
 		if p := start(t, platform.Options{Hosts: 3}); p != nil {
@@ -38,10 +41,16 @@ func TestAChangeIsProvenOnItsNode(t *testing.T) {
 	})
 }
 
-func (p *fixture) proveWithUsers() {
+func proveWithUsers(t *testing.T, verifier string) {
+	const forUsers = `printf '%s\n' 'protocols = imap lmtp pop3 sieve' 'doveadm_password = test-word' >>/etc/dovecot/local.conf`
+	p := boot(t, platform.Options{Hosts: 3, Configure: forUsers})
+	if p == nil {
+		return
+	}
 	p.turnUsersOn()
 	p.Balance()
-	p.watchMail()
+	watch := p.BackgroundOf(verifier, "verifier", p.verifyCommand(accounts.Password, "--watch", "--name", "outside")...)
+	await.True(t, platform.Bound, "a round has passed", func() bool { return strings.Contains(watch.Output(), "state=OK") })
 	p.maintainCalmly()
 
 	mostGroups := 0
@@ -49,7 +58,7 @@ func (p *fixture) proveWithUsers() {
 		mostGroups = max(mostGroups, p.groupsOf(changed))
 	})
 	if mostGroups != 1 {
-		p.T.Errorf("%s had %d groups of users after its work", first, mostGroups)
+		t.Errorf("%s had %d groups of users after its work", first, mostGroups)
 	}
 }
 
