@@ -14,7 +14,6 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/internal/evidence"
-	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,7 +36,16 @@ func In(s *fsm.State) Reports {
 
 // Reasons returns one sentence for each fault, with all nodes and services that share it.
 func (r Reports) Reasons() []*v1.Reason {
-	return merged(slice.Map(r.List(), func(i evidence.Item) *v1.Reason { return i.Why }))
+	var all []*v1.Reason
+	named := map[string]bool{}
+	for _, i := range r.List() {
+		// Each way to a mailbox's owner may show its one fault with other words.
+		if i.Node == "" || i.Why.GetCode() != reasons.VerifyFails || !named[i.Key] {
+			all = append(all, i.Why)
+		}
+		named[i.Key] = true
+	}
+	return merged(all)
 }
 
 // merged makes one reason of those that differ only in their nodes, and then only in their services.

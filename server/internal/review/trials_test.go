@@ -60,7 +60,7 @@ func (w *watched) imapRound(letters string, began time.Time) {
 			'g': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_GREETING},
 			'e': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT},
 		}[letter]
-		r.Service, r.Node = "imap", w.Nodes[i].GetId()
+		r.Service, r.Node, r.Answer = "imap", w.Nodes[i].GetId(), "an error at "+w.Nodes[i].GetId()
 		results = append(results, r)
 	}
 	v := w.Verifiers[0]
@@ -114,7 +114,7 @@ func TestACanaryOfAnotherDaemonMovesNoUsers(t *testing.T) {
 }
 
 func TestStatusNamesTheOwnerIfNoWayToItWorks(t *testing.T) {
-	for history, want := range map[string]string{"owner-b ff ff": "b", "owner-b fp fp": "a", "owner-b gf gf": "a b", "ff ff": "a,b"} {
+	for history, want := range map[string]string{"owner-b ff ff": "b", "owner-b fp fp": "a", "owner-b gf gf": "a b", "ff ff": "a b"} {
 		var named []string
 		for _, r := range playWithUsers(history).Reasons() {
 			named = append(named, r.GetArgs()["nodes"])
