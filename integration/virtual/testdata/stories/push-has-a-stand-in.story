@@ -9,7 +9,8 @@ host mail-3 region=a zone=z3
 200s maintain mail-1 mail-2 mail-3 bake=2s deadline=30s how=reboot max=1 takes=5s
 190s restore after=100s
 expect event assignment.stand_in * push until=82s
-expect always working push 1 from=75s until=118s
+expect always working push 1 from=75s until=82s
+expect always working push 1 from=88s until=118s
 expect event assignment.stand_in * push from=120s until=140s
 expect always working push 1 from=168s until=198s
 -- t1 --
