@@ -108,7 +108,7 @@ func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Contex
 // attempt adds what depends on the daemon to the circumstances of a part.
 func (w *Worker) attempt() checkpart.Attempt {
 	is := w.host.attempt()
-	is.LastClient = w.meter.LastClient
+	is.LastClient, is.FailsBeside = w.meter.LastClient, w.health.FailsBeside
 	is.MayReplace = func() bool {
 		goal, _ := w.host.Goals.GoalOf(w.name)
 		return goal.AllowsReplacement(w.host.NeverStop)

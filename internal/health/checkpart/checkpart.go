@@ -94,6 +94,8 @@ type Attempt struct {
 	// LastClient returns when the last short session of a service has ended, without health checks. It returns
 	// the present time if the agent cannot see sessions. It is nil outside a running agent.
 	LastClient func(service string) time.Time
+	// FailsBeside reports whether a service fails another part than the named one. It is nil if LastClient is.
+	FailsBeside func(service, part string) bool
 	// MayReplace reports whether a driver may now replace the daemon's process to repair it. It is nil
 	// outside a running agent.
 	MayReplace func() bool

@@ -57,17 +57,11 @@ type Advice struct {
 	Untried string
 	// Forbidden says why no recipient may be named.
 	Forbidden error
-	// Database is set if the lookup of a recipient leaves the server's connections to a database open, or
-	// marked as failed. Either can fail the next clients.
-	Database *Database
-}
-
-// Database has what decides whether a recipient is named; see port.recipientIsDue.
-type Database struct {
+	// AsksSQL means that a recipient may make the server, or a daemon that it needs, ask an SQL server. The check
+	// then names one sparingly; see port.recipientIsDue.
+	AsksSQL bool
 	// Stamp changes with the server's config, and with each start of the server.
 	Stamp string
-	// Away is true if it has just failed to answer a lookup beside the server.
-	Away bool
 }
 
 // Witness is a mail server that shows which messages it accepts.

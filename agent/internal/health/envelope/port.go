@@ -36,7 +36,7 @@ type port struct {
 	ofFirst result
 	until   time.Time
 	// whole is the result of the last attempt that was allowed to name a recipient. began and stamp are its
-	// time, and its Database.Stamp.
+	// time, and its Advice.Stamp.
 	whole result
 	began time.Time
 	stamp string
@@ -72,12 +72,9 @@ func dialingFrom(source net.Addr, usual *probe.Prober) *probe.Prober {
 
 func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	to := p.advice(ctx, attempt)
-	if p.recipientIsDue(to.Database, attempt) {
-		p.began = time.Now()
+	if p.recipientIsDue(to, attempt) {
+		p.began, p.stamp = time.Now(), to.Stamp
 		p.whole = p.fromEitherSource(ctx, to)
-		if to.Database != nil {
-			p.stamp = to.Database.Stamp
-		}
 	} else {
 		to.Forbidden = errNotDue
 		if r := converse(ctx, p.source, p.endpoint, to); !checkpart.Passed(r.err) {
@@ -96,16 +93,16 @@ var errNotDue = errors.New("no client has named one lately")
 // recipientIsDue reports whether a session goes on to the recipient. Otherwise the last answer to one stands.
 //
 // An idle Postfix closes its connections to an SQL server, and so never notices a restart of that server.
-// If it does notice one, it refuses all mail for a minute. So the check must not keep these connections in
-// use. It follows the clients, who have the same effect. Those of submission mostly fail at the login.
-func (p *port) recipientIsDue(db *Database, attempt checkpart.Attempt) bool {
-	if db == nil || attempt.LastClient == nil {
+// If it does notice one, it refuses all mail for a minute. A lookup during the restart can also crash Dovecot.
+// So the check follows the clients, who have the same effects. Those of submission mostly fail at the login.
+func (p *port) recipientIsDue(to Advice, attempt checkpart.Attempt) bool {
+	if !to.AsksSQL || attempt.LastClient == nil {
 		return true
 	}
 	service := p.cfg.Service.GetName()
 	followsClient := service != submission && attempt.LastClient(service).After(p.began)
-	isUntried := p.whole.recipient == "" || db.Stamp != p.stamp
-	mayHaveRecovered := errors.Is(p.whole.err, check.ErrUnhealthy) && !db.Away
+	isUntried := p.whole.recipient == "" || to.Stamp != p.stamp
+	mayHaveRecovered := errors.Is(p.whole.err, check.ErrUnhealthy) && !attempt.FailsBeside(service, checkpart.Envelope)
 	return followsClient || isUntried || mayHaveRecovered
 }
 

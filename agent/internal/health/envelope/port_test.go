@@ -20,8 +20,10 @@ type site struct {
 	dir     string
 	service string
 	// blind means that it is no Witness.
-	blind            bool
-	database         *Database
+	blind bool
+	// stamp is set for a server with SQL. away means that another part fails.
+	stamp            string
+	away             bool
 	recipient        string
 	stranger, client time.Time
 }
@@ -45,14 +47,17 @@ func (s *site) restartAgent() {
 func (s *site) LastStranger() (time.Time, bool) { return s.stranger, true }
 
 func (s *site) Envelope(context.Context, *v1.Endpoint) Advice {
-	return Advice{Recipient: s.recipient, Database: s.database}
+	return Advice{Recipient: s.recipient, AsksSQL: s.stamp != "", Stamp: s.stamp}
 }
 
 // expect runs one attempt against some replies.
 func (s *site) expect(when string, all replies, want error) {
 	s.t.Helper()
 	s.check.ports[0].endpoint = s.listen(s.t, s.service, all)
-	got := s.check.try(s.t.Context(), checkpart.Attempt{LastClient: func(string) time.Time { return s.client }})
+	got := s.check.try(s.t.Context(), checkpart.Attempt{
+		LastClient:  func(string) time.Time { return s.client },
+		FailsBeside: func(_, _ string) bool { return s.away },
+	})
 	if !errors.Is(got, want) {
 		s.t.Errorf("%s: %v, want %v", when, got, want)
 	}
@@ -143,7 +148,7 @@ func TestWithoutAWitnessOnlyANewDeferralLeavesNoResult(t *testing.T) {
 }
 
 func TestWithADatabaseARecipientOnlyFollowsAClientOrAChange(t *testing.T) {
-	s := newSite(t, func(s *site) { s.database = &Database{Stamp: "first"} })
+	s := newSite(t, func(s *site) { s.stamp = "first" })
 	names := func(when string, all replies, result error, want bool) {
 		t.Helper()
 		before := s.count("RCPT")
@@ -154,12 +159,12 @@ func TestWithADatabaseARecipientOnlyFollowsAClientOrAChange(t *testing.T) {
 	fails := replies{"RCPT": lookupFails}
 	names("at first", replies{}, nil, true)
 	names("on a quiet night", fails, nil, false)
-	s.database.Stamp = "second"
+	s.stamp = "second"
 	names("after a change", replies{}, nil, true)
-	s.client, s.database.Away = time.Now(), true
+	s.client, s.away = time.Now(), true
 	names("after a client", fails, check.ErrUnhealthy, true)
 	names("while the database is away", fails, check.ErrUnhealthy, false)
-	s.database.Away = false
+	s.away = false
 	names("when it is back", replies{}, nil, true)
 	names("with a lost milter", replies{"MAIL": "451 4.7.1 Service unavailable"}, check.ErrUnhealthy, false)
 	names("with the milter", replies{}, nil, true)

@@ -160,7 +160,7 @@ func TestAPartThatHasNeverPassedOnlyWarnsOnceClientsHaveWorked(t *testing.T) {
 			time.Sleep(time.Minute)
 			m.mu.Lock()
 			defer m.mu.Unlock()
-return health.OfReport(imap.report).Grade
+			return health.OfReport(imap.report).Grade
 		}
 		if got := gradeLater(); got != health.Unknown {
 			t.Errorf("with a client from before the failure: %v", got)

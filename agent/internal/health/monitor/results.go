@@ -34,6 +34,15 @@ func (d *Daemon) checksFor(service string) (all []*daemonCheck) {
 	return all
 }
 
+// FailsBeside is checkpart.Attempt.FailsBeside.
+func (d *Daemon) FailsBeside(service, part string) bool {
+	d.m.mu.Lock()
+	defer d.m.mu.Unlock()
+	return slices.ContainsFunc(d.checksFor(service), func(c *daemonCheck) bool {
+		return c.cfg.Part.Name != part && c.mode.runsCheck() && c.state.Status == check.Fails
+	})
+}
+
 // resultsFor returns the results of checksFor.
 func (d *Daemon) resultsFor(service string) (all report.Checks) {
 	if i := slices.IndexFunc(d.needs, func(other *Daemon) bool { return other.down }); i >= 0 {

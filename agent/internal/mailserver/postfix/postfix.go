@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/host/hosttool"
@@ -46,8 +45,6 @@ type Server struct {
 	conf func() *postconf.Reader
 	// tables has the answers of lookup tables.
 	tables *memo.Table[bool]
-	// tablesFail is true if the part tables has passed, and has failed at its last attempt.
-	tablesFail atomic.Bool
 	// intake has the mail that it has accepted lately.
 	intake deliveries.Intake
 	// counts runs the quick counts of the queue.

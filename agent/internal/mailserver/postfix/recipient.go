@@ -27,7 +27,9 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	if err != nil {
 		return envelope.Advice{Forbidden: err}
 	}
-	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, Database: s.database(port.Values)}
+	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, AsksSQL: s.asksSQL(port.Values)}
+	started := filepath.Join(port.Values["queue_directory"], "pid", "master.pid")
+	advice.Stamp = memo.Stamp(append(s.conf().Files(), started)...)
 	if verifiesRecipients(port.Values) {
 		advice.Forbidden = errVerifies
 		return advice
@@ -44,13 +46,10 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	return advice
 }
 
-// database returns nil if a port has no table in SQL.
-func (s *Server) database(port postconf.Values) *envelope.Database {
-	if !slices.ContainsFunc(slices.Collect(maps.Values(port)), sqlTable.MatchString) {
-		return nil
-	}
-	started := filepath.Join(port["queue_directory"], "pid", "master.pid")
-	return &envelope.Database{Stamp: memo.Stamp(append(s.conf().Files(), started)...), Away: s.tablesFail.Load()}
+// asksSQL reports whether a port has a table in SQL, or a policy server that may be a part of a needed daemon.
+func (s *Server) asksSQL(port postconf.Values) bool {
+	mayAskNeededDaemon := len(s.daemon.Config.GetNeeds()) > 0 && hasRestriction(port, "check_policy_service")
+	return mayAskNeededDaemon || slices.ContainsFunc(slices.Collect(maps.Values(port)), sqlTable.MatchString)
 }
 
 // LastStranger implements envelope.Witness.

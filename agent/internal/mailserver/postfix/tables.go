@@ -40,7 +40,6 @@ var (
 )
 
 func (s *Server) tablesPart(service *v1.ServiceClaim) checkpart.Part {
-	hasPassed := false
 	return checkpart.Part{
 		Name: checkpart.Tables, Service: service.GetName(), Does: "the tables for addresses answer",
 		Interval: envelope.Interval, StallAfter: check.QuickStall,
@@ -49,11 +48,7 @@ func (s *Server) tablesPart(service *v1.ServiceClaim) checkpart.Part {
 			if attempt.Observes || os.Geteuid() != 0 {
 				return checkpart.NotTried("it needs an agent that acts, and runs as root")
 			}
-			err := s.askTables(ctx, service.GetEndpoints())
-			if hasPassed = hasPassed || err == nil; hasPassed {
-				s.tablesFail.Store(errors.Is(err, check.ErrUnhealthy))
-			}
-			return err
+			return s.askTables(ctx, service.GetEndpoints())
 		},
 	}
 }
@@ -87,7 +82,7 @@ func (s *Server) askTables(ctx context.Context, endpoints []*v1.Endpoint) error 
 }
 
 // takeProxiedSQL takes those tables out of some lists that Postfix's proxymap would ask in SQL. A lookup through
-// it would use the clients' connections; see envelope.Advice.Database. So postmap opens its own, with the same account.
+// it would use the clients' connections; see envelope.Advice.AsksSQL. So postmap opens its own, with the same account.
 func takeProxiedSQL(lists []string) (others, proxied []string) {
 	const noTable = "static:unused"
 	for _, list := range lists {
