@@ -61,7 +61,6 @@ var ordinaryLife = []event{
 		return unless(s.logIn(checker, accounts.Password) != nil, "the user has logged in")
 	}},
 	{name: "full-mailbox", happen: func(s *side) {
-		s.Database().Query("UPDATE users SET quota = 5000 WHERE email = '" + ann + "'")
 		s.Hosts[0].Sh("cd /var/vmail/example.test/ann/Maildir; install -d -o 5000 cur new tmp; seq 2000 >new/1; chown 5000 new/1")
 	}, shows: refuses(552, platform.Far, ann)},
 	{name: "rspamd-rule-and-reload", happen: onHosts(newSpamRule), shows: func(s *side) error {
@@ -149,6 +148,7 @@ func (s *side) addCustomers() {
 	for i := range idleSessions {
 		s.addUser(idleUser(i))
 	}
+	s.Database().Query("UPDATE users SET quota = 5000 WHERE email = '" + ann + "'")
 }
 
 func (s *side) addDomain(name string) {
