@@ -8,6 +8,7 @@ package mailflow
 import (
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	v1 "roster/proto/roster/v1"
@@ -135,7 +136,7 @@ func (h *History) Heard(now time.Time, domains []*v1.FailingDomain) {
 func (h *History) Listed(now time.Time, all []Message) {
 	h.noteProgress(now, all)
 	h.listed, h.waiting, h.failures = now, map[string]Message{}, nil
-	unmoved, read := map[Stage]time.Time{}, places{own: h.ownAddresses, known: map[attempt]place{}}
+	unmoved, read := map[Stage]time.Time{}, places{own: slices.Concat(h.ownAddresses, h.filtersIn(all)), known: map[attempt]place{}}
 	for _, m := range all {
 		if m.Stage != Deferred {
 			h.waiting[m.ID] = m
@@ -158,6 +159,28 @@ func (h *History) Listed(now time.Time, all []Message) {
 	maps.DeleteFunc(h.delivered, isOld)
 	maps.DeleteFunc(h.reached, isOld)
 	maps.DeleteFunc(h.filtered, isOld)
+}
+
+// waitsForFilter is false for an id that Postfix has used again, after its first message has left.
+func (h *History) waitsForFilter(m Message) bool {
+	seen, filtered := h.filtered[m.ID]
+	return filtered && !seen.Before(m.Arrival)
+}
+
+// filtersIn returns the addresses of the content filters that have deferred mail. They tell which other
+// messages wait there, since the sample is late and has only some.
+func (h *History) filtersIn(all []Message) (addresses []netip.Addr) {
+	for _, m := range all {
+		if !h.waitsForFilter(m) {
+			continue
+		}
+		for _, text := range m.Errors {
+			if ip, found := addressIn(text); found && !slices.Contains(addresses, ip) {
+				addresses = append(addresses, ip)
+			}
+		}
+	}
+	return addresses
 }
 
 // noteProgress compares a listing with the one before.
@@ -194,11 +217,8 @@ func (h *History) noteFailures(now time.Time, m Message, read places) {
 	if m.Stage != Deferred && !hangs {
 		return
 	}
-	// Postfix uses the id of a message again, once that has left.
-	seen, filtered := h.filtered[m.ID]
-	filtered = filtered && !seen.Before(m.Arrival)
 	for domain, text := range m.Errors {
-		if where := read.of(attempt{text, filtered}); where == atReceiver {
+		if where := read.of(attempt{text, h.waitsForFilter(m)}); where == atReceiver {
 			raise(h.reached, domain, m.Arrival)
 		} else {
 			h.failures = append(h.failures, failure{domain: domain, text: text, place: where, arrival: m.Arrival})

@@ -114,14 +114,15 @@ func TestAFaultOfTheNodeIsReportedUntilItsRepair(t *testing.T) {
 		"only it defers":         {[]event{waits(Deferred, "deferred transport", "a"), peerDelivers}, alone, 45, end},
 		"local socket":           {[]event{waits(Deferred, noSocket, "a"), leaves("b")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
 		"a remote filter defers": {[]event{waitsForFilter(Deferred, greylisted)}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
-		"a filter hangs":         {[]event{waitsForFilter(Active, "")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
-		"nothing leaves":         {[]event{manyFail}, v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, 45, end},
-		"a peer delivers":        {[]event{oneFails, leaves("b"), peerDelivers}, alone, 45, end},
-		"deliveries hang":        {[]event{oneIsSlow, peerDelivers}, alone, 45, end},
-		"the peer restarts":      {[]event{oneFails, during(0, 100, peerDelivers), during(150, end, peerDelivers)}, alone, 45, end},
-		"the peer fails too":     {[]event{oneFails, during(0, 100, peerDelivers)}, alone, 45, 220},
-		"repair with new mail":   {[]event{during(0, 100, oneFails), during(100, end, leaves("a")), peerDelivers}, alone, 45, 100},
-		"repair without mail":    {[]event{during(0, 100, oneFails), peerDelivers}, alone, 45, 225},
+		"a filter defers more than the sample has": {[]event{waitsForFilter(Deferred, greylisted), waits(Deferred, greylisted, "a")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
+		"a filter hangs":       {[]event{waitsForFilter(Active, "")}, v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, 45, end},
+		"nothing leaves":       {[]event{manyFail}, v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, 45, end},
+		"a peer delivers":      {[]event{oneFails, leaves("b"), peerDelivers}, alone, 45, end},
+		"deliveries hang":      {[]event{oneIsSlow, peerDelivers}, alone, 45, end},
+		"the peer restarts":    {[]event{oneFails, during(0, 100, peerDelivers), during(150, end, peerDelivers)}, alone, 45, end},
+		"the peer fails too":   {[]event{oneFails, during(0, 100, peerDelivers)}, alone, 45, 220},
+		"repair with new mail": {[]event{during(0, 100, oneFails), during(100, end, leaves("a")), peerDelivers}, alone, 45, 100},
+		"repair without mail":  {[]event{during(0, 100, oneFails), peerDelivers}, alone, 45, 225},
 	} {
 		for second, report := range play(c.events...) {
 			var want v1.MailStallKind

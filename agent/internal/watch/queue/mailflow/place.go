@@ -32,7 +32,8 @@ var (
 	noTransport = regexp.MustCompile(`^[a-z :]*\btransport\b[a-z ]*$`)
 )
 
-// placeOf reads the error of a delivery. filtered means that the message waits for a content filter.
+// placeOf reads the error of a delivery. filtered means that the message waits for a content filter. own has
+// the addresses of this host, and of its filters.
 func placeOf(text string, filtered bool, own []netip.Addr) place {
 	switch {
 	case aboutMailbox.MatchString(text):
@@ -62,8 +63,18 @@ func namesThisHost(text string, own []netip.Addr) bool {
 	if port == ":25" { // the MX record of a parked domain often leads to a loopback address
 		return false
 	}
-	ip, err := netip.ParseAddr(address)
-	return err == nil && (ip.IsLoopback() || slices.Contains(own, ip))
+	ip, found := addressIn(text)
+	return found && (ip.IsLoopback() || slices.Contains(own, ip))
+}
+
+// addressIn returns that of the next hop in an error.
+func addressIn(text string) (_ netip.Addr, found bool) {
+	hop := nextHop.FindStringSubmatch(text)
+	if hop == nil {
+		return netip.Addr{}, false
+	}
+	ip, err := netip.ParseAddr(hop[1])
+	return ip, err == nil
 }
 
 // places caches placeOf, since thousands of messages can have the same error.
