@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -28,6 +29,17 @@ func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 	// The maintenance began before schema 4, which recorded only the checks without a clear result.
 	unclear := healthNotice(subjectOf(n, service).report) != nil
 	return unclear && !slices.Contains(e.GetUncheckedServices(), service)
+}
+
+// doubtFailsAfter is how long a changed node keeps its clients although its check has lost its result.
+const doubtFailsAfter = 30 * time.Second
+
+// StaysInDoubt reports whether the check of a service has had no result for too long in its bake. The work may have
+// made it refuse all mail, and clients can use its peers.
+func StaysInDoubt(n *v1.Node, service string, e *v1.MaintenanceNode, now time.Time) bool {
+	works := worstOfWorks(node.Report(n, service))
+	since := later(e.GetChangeTime().AsTime(), works.since)
+	return Working(n, service) && Worse(n, service, e) && works.value == NoResult && now.Sub(since) >= doubtFailsAfter
 }
 
 // AwaitsStart reports whether a service has its grade from a check that failed before its daemon

@@ -52,7 +52,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	if why, failed = v.unreadyService(n); failed {
 		return why, true
 	}
-	if failure := v.workOn(n).Disproved(); failure != nil {
+	if failure := cmp.Or(v.workOn(n).Disproved(), v.lastingDoubt(n)); failure != nil {
 		return failure, true
 	}
 	why = cmp.Or(why, v.unhealthy(n), v.workOn(n).NewFault())
@@ -75,6 +75,16 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 		}
 	}
 	return cmp.Or(stop.Unfit(n, v.cluster.Topology, target.Shortages), v.notBackInPool(n, target)), false
+}
+
+// lastingDoubt returns why a baking node must lose its clients although no check fails, or nil.
+func (v *maintenanceView) lastingDoubt(n *v1.Node) *v1.Reason {
+	for _, a := range n.GetAssignments() {
+		if health.StaysInDoubt(n, a.GetService(), maintenance.Find(v.m, n.GetId()), v.now) {
+			return health.Why(n, a.GetService())
+		}
+	}
+	return nil
 }
 
 // notBackInPool names a pool in which a node does not get its slot back, or returns nil. The work may have
