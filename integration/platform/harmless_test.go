@@ -23,6 +23,10 @@ func TestOnAQuietNightARestartOfTheDatabaseRefusesNoMail(t *testing.T) {
 		return
 	}
 	time.Sleep(80 * time.Second) // the night: Postfix closes a connection that was idle for a minute
+	for _, h := range p.Hosts {
+		h.Sh("postfix reload") // new processes have no cache, as after each hundredth connection
+	}
+	time.Sleep(10 * time.Second) // each check runs within it
 
 	p.Database().Stop()
 	cluster.Until(t, platform.Bound, "status is not OK", func() error { return unless(p.StatusOK() != nil, "it is OK") })

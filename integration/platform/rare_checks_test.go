@@ -116,7 +116,7 @@ func TestBenchRareChecksBesideFrequentOnes(t *testing.T) {
 				h := p.Hosts[rand.N(len(p.Hosts))]
 				p.awaitAllInUse(sides)
 				p.Balancer.AwaitFullWeight("smtp-inbound", p.Names()...) // so that both sides give it the same share
-				pause.For(t.Context(), rand.N(4*time.Second)) // so that the fault comes at any phase of the checks
+				pause.For(t.Context(), rand.N(4*time.Second))            // so that the fault comes at any phase of the checks
 				defer f.fault(h)()
 				var measuring sync.WaitGroup
 				for _, side := range sides {

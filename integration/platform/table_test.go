@@ -95,7 +95,10 @@ var table = []row{
 	{name: "own-address-is-deferred", fault: ownAddressGets("DEFER"), on: eachHost, want: harmless},
 	{name: "content-filter-is-dead", fault: contentFilter("127.0.0.1", ""), on: eachHost, want: reported, usersRead: true},
 	{name: "content-filter-defers-all", fault: contentFilter("127.0.0.1", defersAll), on: eachHost, want: reported, usersRead: true},
+	{name: "remote-filter-defers-all", fault: remoteFilterDefers, on: eachHost, want: reported, usersRead: true},
+	{name: "domain-has-a-typo", fault: typo, on: eachHost, want: reported, usersRead: true},
 	{name: "remote-filter-is-dead", fault: contentFilter("$BACKEND", ""), on: eachHost, want: reported, usersRead: true},
+	{name: "filter-before-the-queue-is-dead", fault: setting("smtpd_proxy_filter", "127.0.0.1:10024", "smtpd_proxy_options=speed_adjust"), want: unseen},
 	{name: "filter-discards-all", fault: setting("header_checks", "static:DISCARD", ""), want: unseen},
 }
 
@@ -119,7 +122,15 @@ func ownAddressGets(action string) platform.Fault {
 }
 
 // defersAll starts a filter that answers each message with 451.
-const defersAll = "setsid -f smtp-sink -u nobody -r . -b '451 4.5.0 Error in processing' 127.0.0.1:10024 10"
+const defersAll = "setsid -f smtp-sink -u nobody -r . -b '451 4.5.0 Error in processing' :10024 10"
+
+func remoteFilterDefers(h *platform.Host) (repair func()) {
+	h.Platform.Backend.Sh("pgrep -f '^smtp-sink.*:10024' || " + defersAll)
+	return contentFilter("$BACKEND", "")(h)
+}
+
+var typo = platform.Commands("postconf virtual_mailbox_domains=example.tset; postfix reload",
+	"postconf virtual_mailbox_domains=example.test; postfix reload")
 
 // contentFilter passes all mail to a port, after a command that may listen there. The repair lets the waiting
 // mail skip the filter.

@@ -58,10 +58,13 @@ type Advice struct {
 	// Forbidden says why no recipient may be named.
 	Forbidden error
 	// AsksSQL means that a recipient may make the server, or a daemon that it needs, ask an SQL server. The check
-	// then names one sparingly; see port.recipientIsDue.
+	// then sends an envelope sparingly; see port.envelopeIsDue.
 	AsksSQL bool
 	// Stamp changes with the server's config, and with each start of the server.
 	Stamp string
+
+	// onlyGreets ends the session before the sender.
+	onlyGreets bool
 }
 
 // Witness is a mail server that shows which messages it accepts.

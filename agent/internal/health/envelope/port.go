@@ -35,7 +35,7 @@ type port struct {
 	// ofFirst is the last result of the first source. It is not used again before a time.
 	ofFirst result
 	until   time.Time
-	// whole is the result of the last attempt that was allowed to name a recipient. began and stamp are its
+	// whole is the result of the last attempt that was allowed to name a sender. began and stamp are its
 	// time, and its Advice.Stamp.
 	whole result
 	began time.Time
@@ -72,15 +72,12 @@ func dialingFrom(source net.Addr, usual *probe.Prober) *probe.Prober {
 
 func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	to := p.advice(ctx, attempt)
-	if p.recipientIsDue(to, attempt) {
+	if p.envelopeIsDue(to, attempt) {
 		p.began, p.stamp = time.Now(), to.Stamp
 		p.whole = p.fromEitherSource(ctx, to)
-	} else {
-		to.Forbidden = errNotDue
-		if r := converse(ctx, p.source, p.endpoint, to); !checkpart.Passed(r.err) {
-			p.whole = r
-			return r
-		}
+	} else if r := converse(ctx, p.source, p.endpoint, Advice{Hello: to.Hello, onlyGreets: true}); r.err != nil {
+		p.stamp = "" // the next attempt goes the whole way
+		return r
 	}
 	if p.cfg.Service.GetName() != inbound {
 		return p.whole
@@ -88,20 +85,19 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	return p.besideRealMail(p.whole)
 }
 
-var errNotDue = errors.New("no client has named one lately")
-
-// recipientIsDue reports whether a session goes on to the recipient. Otherwise the last answer to one stands.
+// envelopeIsDue reports whether a session names a sender and a recipient. Otherwise the last result stands. For a
+// milter, Postfix looks even the null sender up.
 //
 // An idle Postfix closes its connections to an SQL server, and so never notices a restart of that server.
 // If it does notice one, it refuses all mail for a minute. A lookup during the restart can also crash Dovecot.
-// So the check follows the clients, who have the same effects. Those of submission mostly fail at the login.
-func (p *port) recipientIsDue(to Advice, attempt checkpart.Attempt) bool {
+// So the check follows the clients, who have the same effects.
+func (p *port) envelopeIsDue(to Advice, attempt checkpart.Attempt) bool {
 	if !to.AsksSQL || attempt.LastClient == nil {
 		return true
 	}
 	service := p.cfg.Service.GetName()
-	followsClient := service != submission && attempt.LastClient(service).After(p.began)
-	isUntried := p.whole.recipient == "" || to.Stamp != p.stamp
+	followsClient := attempt.LastClient(service).After(p.began)
+	isUntried := !p.whole.greeted || to.Stamp != p.stamp
 	mayHaveRecovered := errors.Is(p.whole.err, check.ErrUnhealthy) && !attempt.FailsBeside(service, checkpart.Envelope)
 	return followsClient || isUntried || mayHaveRecovered
 }
@@ -157,8 +153,7 @@ func (p *port) besideRealMail(r result) result {
 			number, errInDoubt, own.reply, useRealAddress)
 	case verdict == unsettled && !errors.Is(r.err, check.ErrUnhealthy):
 		r.err = diagnosis.Errorf("port %d: %w: no mail has arrived since it began to tell this host %q; "+
-			"fix: send it a message from outside, and check its blocklists, tables and resolver if that fails; if it is meant for this host, remove %s",
-			number, errInDoubt, own.reply, p.refusals.record)
+			"fix: send it a message from outside; if that fails, drain the node, and read its log", number, errInDoubt, own.reply)
 	}
 	return r
 }
@@ -169,6 +164,14 @@ var errInDoubt = errors.New("it may refuse clients")
 // defaultRecipient is for a server that gives no advice. Every SMTP server must know it (RFC 5321).
 const defaultRecipient = "postmaster"
 
+// Many clients of submission only guess passwords, and cause no lookup. So a recipient must not follow them.
+var errSparesSubmission = errors.New("the part " + checkpart.Tables + " does its lookups")
+
+func domainOf(address string) string {
+	_, domain, _ := strings.Cut(strings.ToLower(address), "@")
+	return domain
+}
+
 // advice returns what to send.
 func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice) {
 	if p.cfg.Adviser != nil {
@@ -176,6 +179,12 @@ func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice)
 	}
 	if p.cfg.Recipient != "" {
 		a.Recipient, a.Untried, a.Forbidden = p.cfg.Recipient, "", nil
+	} else if earlier := p.refusals.localRecipient(); earlier != "" && domainOf(earlier) != domainOf(a.Recipient) {
+		// The advice follows the config. After a typo there, it would name a domain that no client writes to.
+		a.Recipient, a.Untried = earlier, ""
+	}
+	if a.AsksSQL && p.cfg.Service.GetName() == submission {
+		a.Forbidden = errSparesSubmission
 	}
 	if a.Forbidden == nil {
 		a.Recipient, a.Forbidden = attempt.OwnedName(cmp.Or(a.Recipient, defaultRecipient))

@@ -20,7 +20,8 @@ type site struct {
 	dir     string
 	service string
 	// blind means that it is no Witness.
-	blind bool
+	blind     bool
+	forbidden error
 	// stamp is set for a server with SQL. away means that another part fails.
 	stamp            string
 	away             bool
@@ -47,7 +48,7 @@ func (s *site) restartAgent() {
 func (s *site) LastStranger() (time.Time, bool) { return s.stranger, true }
 
 func (s *site) Envelope(context.Context, *v1.Endpoint) Advice {
-	return Advice{Recipient: s.recipient, AsksSQL: s.stamp != "", Stamp: s.stamp}
+	return Advice{Recipient: s.recipient, AsksSQL: s.stamp != "", Stamp: s.stamp, Forbidden: s.forbidden}
 }
 
 // expect runs one attempt against some replies.
@@ -119,6 +120,40 @@ func TestOnlyAnotherRefusalIsNew(t *testing.T) {
 	s.expect("another recipient, who is unknown", replies{"RCPT": unknownUser}, checkpart.ErrPartly)
 }
 
+func TestTheRecipientLeavesItsDomainOnlyAfterRealMail(t *testing.T) {
+	const noRelay = "454 4.7.1 Relay access denied"
+	s := newSite(t, asUsual)
+	s.expect("before", replies{}, nil)
+	s.recipient = "postmaster@exmaple.org"
+	s.restartAgent()
+	s.expect("after a typo in the config", replies{"RCPT": noRelay}, errInDoubt)
+	if s.count("exmaple") > 0 {
+		t.Error("it has followed the config")
+	}
+	s.stranger = time.Now()
+	s.expect("after a message", replies{"RCPT": noRelay}, checkpart.ErrPartly)
+	s.endPause()
+	if s.expect("with the new domain", replies{}, nil); s.count("exmaple") == 0 {
+		t.Error("it has stayed with the old domain")
+	}
+}
+
+func TestASessionWithoutARecipientChangesNoVerdict(t *testing.T) {
+	s := newSite(t, asUsual)
+	withoutRecipient := func() {
+		s.endPause()
+		s.forbidden = errors.New("it owns no user")
+		s.expect("without a recipient", replies{}, checkpart.ErrPartly)
+		s.forbidden = nil
+	}
+	withoutRecipient()
+	s.expect("the first refusal", blocked, checkpart.ErrPartly)
+	withoutRecipient()
+	s.expect("the same refusal", blocked, checkpart.ErrPartly)
+	withoutRecipient()
+	s.expect("another refusal", deferred, errInDoubt)
+}
+
 func TestTheOperatorCanAcceptARefusal(t *testing.T) {
 	s := newSite(t, asUsual)
 	s.expect("before", replies{}, nil)
@@ -147,13 +182,13 @@ func TestWithoutAWitnessOnlyANewDeferralLeavesNoResult(t *testing.T) {
 	s.expect("after a repair", replies{}, nil)
 }
 
-func TestWithADatabaseARecipientOnlyFollowsAClientOrAChange(t *testing.T) {
+func TestWithADatabaseAnEnvelopeOnlyFollowsAClientOrAChange(t *testing.T) {
 	s := newSite(t, func(s *site) { s.stamp = "first" })
 	names := func(when string, all replies, result error, want bool) {
 		t.Helper()
-		before := s.count("RCPT")
-		if s.expect(when, all, result); (s.count("RCPT") > before) != want {
-			t.Errorf("%s: it names a recipient: %t", when, !want)
+		before := s.count("MAIL")
+		if s.expect(when, all, result); (s.count("MAIL") > before) != want {
+			t.Errorf("%s: it sends an envelope: %t", when, !want)
 		}
 	}
 	fails := replies{"RCPT": lookupFails}
@@ -166,7 +201,7 @@ func TestWithADatabaseARecipientOnlyFollowsAClientOrAChange(t *testing.T) {
 	names("while the database is away", fails, check.ErrUnhealthy, false)
 	s.away = false
 	names("when it is back", replies{}, nil, true)
-	names("with a lost milter", replies{"MAIL": "451 4.7.1 Service unavailable"}, check.ErrUnhealthy, false)
-	names("with the milter", replies{}, nil, true)
+	names("with a lost auth server", replies{"EHLO": "close"}, check.ErrUnhealthy, false)
+	names("with that server", replies{}, nil, true)
 	names("in the next quiet night", replies{}, nil, false)
 }

@@ -43,6 +43,8 @@ type answer struct {
 	Recipient string
 	// Refusal has the codes and words of the reply. It is empty if the port has accepted all.
 	Refusal string
+	// IsLocal means that the port takes mail for the recipient's domain.
+	IsLocal bool
 }
 
 // refusals remembers the answers of one port.
@@ -65,7 +67,8 @@ func recordOf(dir string, e *v1.Endpoint) string {
 
 // judge takes the last result of the own address.
 func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
-	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply)}
+	isLocal := own.meaning == smtpreply.Accepted || own.meaning == smtpreply.AddressRefused
+	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply), IsLocal: isLocal}
 	if got != h.latest || h.since.IsZero() {
 		h.latest, h.since = got, now
 	}
@@ -73,7 +76,7 @@ func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 	switch {
 	case own.meaning == smtpreply.ServerFails && own.reply != "" && mailCameSince:
 		return contradicted
-	case !own.acceptsOrRefuses():
+	case !own.acceptsOrRefuses(), h.saysLess(got):
 		return stands
 	case mailCameSince, !h.isNewRefusal(got, own.meaning):
 		h.remember(got)
@@ -102,8 +105,23 @@ func (h *refusals) isNewRefusal(got answer, meaning smtpreply.Meaning) bool {
 	if got.Refusal == "" || h.harmless == nil || got.Refusal == h.harmless.Refusal {
 		return false
 	}
+	isOfFirstRecipient := h.harmless.Recipient == "" && got.Recipient != ""
 	isOfOtherAddress := meaning == smtpreply.AddressRefused && got.Recipient != h.harmless.Recipient
-	return !isOfOtherAddress
+	return !isOfFirstRecipient && !isOfOtherAddress
+}
+
+// saysLess reports whether a session has passed only because it has named no recipient this time.
+func (h *refusals) saysLess(got answer) bool {
+	h.recall()
+	return got.Recipient == "" && got.Refusal == "" && h.harmless != nil && h.harmless.Recipient != ""
+}
+
+// localRecipient returns the recipient of the harmless answer if the port took mail for its domain, or "".
+func (h *refusals) localRecipient() string {
+	if h.recall(); h.harmless == nil || !h.harmless.IsLocal {
+		return ""
+	}
+	return h.harmless.Recipient
 }
 
 // recall follows the record, which the operator may remove.

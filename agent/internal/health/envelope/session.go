@@ -48,6 +48,9 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 	if _, err := s.Ask(hello + cmp.Or(to.Hello, "probe.roster.invalid")); err != nil {
 		return judge(e, smtpreply.Hello, err)
 	}
+	if to.onlyGreets {
+		return result{greeted: true}
+	}
 	if _, err := s.Ask("MAIL FROM:<>"); err != nil {
 		return judge(e, smtpreply.Sender, err)
 	}
