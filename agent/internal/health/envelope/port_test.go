@@ -124,16 +124,16 @@ func TestTheRecipientLeavesItsDomainOnlyAfterRealMail(t *testing.T) {
 	const noRelay = "454 4.7.1 Relay access denied"
 	s := newSite(t, asUsual)
 	s.expect("before", replies{}, nil)
-	s.recipient = "postmaster@exmaple.org"
+	s.recipient = "postmaster@typo.example.org"
 	s.restartAgent()
 	s.expect("after a typo in the config", replies{"RCPT": noRelay}, errInDoubt)
-	if s.count("exmaple") > 0 {
+	if s.count("typo") > 0 {
 		t.Error("it has followed the config")
 	}
 	s.stranger = time.Now()
 	s.expect("after a message", replies{"RCPT": noRelay}, checkpart.ErrPartly)
 	s.endPause()
-	if s.expect("with the new domain", replies{}, nil); s.count("exmaple") == 0 {
+	if s.expect("with the new domain", replies{}, nil); s.count("typo") == 0 {
 		t.Error("it has stayed with the old domain")
 	}
 }
