@@ -82,7 +82,7 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	if p.cfg.Service.GetName() != inbound {
 		return p.whole
 	}
-	return p.besideRealMail(p.whole)
+	return p.besideRealMail(p.whole, attempt)
 }
 
 // envelopeIsDue reports whether a session names a sender and a recipient. Otherwise the last result stands. For a
@@ -137,10 +137,13 @@ func (p *port) needsSecondSource(r result) bool {
 }
 
 // besideRealMail returns what a result means, in view of the mail that other hosts hand in.
-func (p *port) besideRealMail(r result) result {
+func (p *port) besideRealMail(r result, attempt checkpart.Attempt) result {
 	var mail realMail
 	if p.cfg.Witness != nil {
 		mail.last, mail.seen = p.cfg.Witness.LastStranger()
+	}
+	if attempt.LastClient != nil {
+		mail.lastClient = attempt.LastClient(inbound)
 	}
 	own, number := p.ofFirst, p.endpoint.GetPort()
 	verdict := p.refusals.judge(own, mail, time.Now())
@@ -152,7 +155,7 @@ func (p *port) besideRealMail(r result) result {
 		r.err = diagnosis.Errorf("port %d: %w: it tells the agent %q, but takes the mail of others; fix: read its log, or %s",
 			number, errInDoubt, own.reply, useRealAddress)
 	case verdict == unsettled && !errors.Is(r.err, check.ErrUnhealthy):
-		r.err = diagnosis.Errorf("port %d: %w: no mail has arrived since it began to tell this host %q; "+
+		r.err = diagnosis.Errorf("port %d: %w: it now tells this host %q, and no mail arrives; "+
 			"fix: send it a message from outside; if that fails, drain the node, and read its log", number, errInDoubt, own.reply)
 	}
 	return r

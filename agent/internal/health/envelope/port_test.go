@@ -109,6 +109,28 @@ func TestOnABusyHostANewRefusalWaitsForTheNextMessage(t *testing.T) {
 	s.expect("when no other has come", blocked, errInDoubt)
 }
 
+func TestOneMessageFromACacheDoesNotSettleARefusalForGood(t *testing.T) {
+	s := newSite(t, asUsual)
+	s.expect("before", replies{}, nil)
+	s.expect("without mail", blocked, errInDoubt)
+	s.stranger = time.Now()
+	for range 2 * mostInVain {
+		s.expect("after one message, without clients", blocked, checkpart.ErrPartly)
+	}
+	for range mostInVain - 1 {
+		s.client = time.Now()
+		s.expect("after a few clients without a message", blocked, checkpart.ErrPartly)
+	}
+	s.client = time.Now()
+	s.expect("after more of them", blocked, errInDoubt)
+	s.check.ports[0].refusals.since = time.Now().Add(-cachesLast)
+	s.stranger = time.Now()
+	for range 2 * mostInVain {
+		s.client = time.Now()
+		s.expect("when no cache is left", blocked, checkpart.ErrPartly)
+	}
+}
+
 func TestOnlyAnotherRefusalIsNew(t *testing.T) {
 	s := newSite(t, asUsual)
 	s.expect("the first answer", replies{"RCPT": "550 5.1.1 <a@example.org>: User unknown, case 17"}, checkpart.ErrPartly)

@@ -15,13 +15,20 @@ import (
 // A blocklist that has listed this host gives it the same answer as one that refuses everybody. So no code
 // tells whom a new refusal is meant for. The next message from another host does.
 
-// mailFlowsFor is how long after a message the next one is awaited. A busy host thus raises no alarm.
-const mailFlowsFor = 30 * time.Second
+const (
+	// mailFlowsFor is how long after a message the next one is awaited. A busy host thus raises no alarm.
+	mailFlowsFor = 30 * time.Second
+	// cachesLast is how long a server may let a client pass that it has judged earlier, as postscreen does. For so
+	// long, one message is no proof: the doubt returns if clients come at mostInVain attempts, and no message does.
+	cachesLast = time.Hour
+	mostInVain = 5
+)
 
-// realMail has the values of Witness.LastStranger.
+// realMail has the values of Witness.LastStranger, and of checkpart.Attempt.LastClient.
 type realMail struct {
-	last time.Time
-	seen bool
+	last       time.Time
+	seen       bool
+	lastClient time.Time
 }
 
 // verdict says what follows from the answer to the host's own address.
@@ -32,7 +39,7 @@ const (
 	stands verdict = iota
 	// awaitsMail: the refusal is new, and the next message should come soon.
 	awaitsMail
-	// unsettled: the refusal is new, and no message has come since.
+	// unsettled: the refusal is new, and no message has come since, or messages have stopped.
 	unsettled
 	// contradicted: the server says that it fails, but has accepted a message since.
 	contradicted
@@ -56,6 +63,11 @@ type refusals struct {
 	// latest is the last answer, and since is when it was first given.
 	latest answer
 	since  time.Time
+	// onTrial is true if it was a new refusal of the caller.
+	onTrial bool
+	// before is the mail at the last attempt. inVain counts the attempts since the last message that had new clients.
+	before realMail
+	inVain int
 }
 
 func recordOf(dir string, e *v1.Endpoint) string {
@@ -71,13 +83,18 @@ func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply), IsLocal: isLocal}
 	if got != h.latest || h.since.IsZero() {
 		h.latest, h.since = got, now
+		h.onTrial = own.meaning == smtpreply.CallerRefused && h.isNewRefusal(got, own.meaning)
 	}
+	h.countClients(mail)
 	mailCameSince := mail.last.After(h.since)
+	mailHasStopped := h.onTrial && now.Sub(h.since) < cachesLast && h.inVain >= mostInVain
 	switch {
 	case own.meaning == smtpreply.ServerFails && own.reply != "" && mailCameSince:
 		return contradicted
 	case !own.acceptsOrRefuses(), h.saysLess(got):
 		return stands
+	case mailCameSince && mailHasStopped:
+		return unsettled
 	case mailCameSince, !h.isNewRefusal(got, own.meaning):
 		h.remember(got)
 		return stands
@@ -87,6 +104,15 @@ func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 		return awaitsMail
 	}
 	return unsettled
+}
+
+func (h *refusals) countClients(mail realMail) {
+	if mail.last.After(h.before.last) {
+		h.inVain = 0
+	} else if mail.lastClient.After(h.before.lastClient) {
+		h.inVain++
+	}
+	h.before = mail
 }
 
 // acceptsOrRefuses is false for a failure, and for a reply that only asks the caller to come back.
@@ -127,7 +153,7 @@ func (h *refusals) localRecipient() string {
 // recall follows the record, which the operator may remove.
 func (h *refusals) recall() {
 	if _, err := os.Stat(h.record); h.saved && os.IsNotExist(err) {
-		h.harmless, h.saved = nil, false
+		h.harmless, h.saved, h.onTrial = nil, false, false
 	} else if h.harmless == nil && err == nil {
 		h.saved = jsonfile.Read(h.record, &h.harmless) == nil
 	}
