@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/internal/health/filetrial"
 	"roster/agent/internal/host/hosttool"
+	"roster/agent/internal/host/memo"
 	"roster/agent/internal/mailserver/dovecot/databases"
 	"roster/agent/internal/mailserver/dovecot/doveconf"
 	"roster/agent/internal/mailserver/dovecot/mailstore"
@@ -31,7 +32,12 @@ type finder struct {
 	hasListed bool
 }
 
-func (f *finder) Stamp(ctx context.Context) string { return f.server.conf().Stamp(ctx) }
+// Stamp implements mailstore.Finder. A stopped Dovecot cannot say what an edit means for a user. Its start
+// replaces the socket.
+func (f *finder) Stamp(ctx context.Context) string {
+	setup, _ := f.server.databases(ctx) // an invalid config names no socket
+	return f.server.conf().Stamp(ctx) + memo.Stamp(setup.Socket)
+}
 
 func (s *Server) doveadm(ctx context.Context, args ...string) (string, error) {
 	return hosttool.With(s.daemon.Runner())(ctx, s.conf().Tool("doveadm", args...)...)

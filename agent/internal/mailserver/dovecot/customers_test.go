@@ -167,3 +167,15 @@ func TestTheCheckLeavesNoTraceInTheFolderOfACustomer(t *testing.T) {
 		t.Errorf("the folder has changed: %v", err)
 	}
 }
+
+func TestTheCheckFollowsAPathThatWasEditedWhileDovecotWasStopped(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	const stop = "doveadm -c $PWD/dovecot.conf stop"
+	d := startPanel(t)
+	d.sh(stop + `; echo "` + pick("mail_location = maildir:", "mail_path = ") + `$PWD/typo/%{user}" >>dovecot.conf`)
+	d.expect(checkpart.StoreRead, passes)
+	d.sh("dovecot -c $PWD/dovecot.conf >/dev/null 2>&1")
+	defer d.sh(stop)
+	d.expect(checkpart.StoreRead, fails)
+}

@@ -41,7 +41,7 @@ var (
 
 // Finder asks the mail server. Its methods are never called at the same time.
 type Finder interface {
-	// Stamp changes with the server's config.
+	// Stamp changes with the server's config, and when the server starts.
 	Stamp(context.Context) string
 	// Active returns the users who have a session.
 	Active(context.Context) []string
