@@ -72,6 +72,9 @@ func dialingFrom(source net.Addr, usual *probe.Prober) *probe.Prober {
 
 func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	to := p.advice(ctx, attempt)
+	if to.Stamp != p.stamp {
+		p.first.Forget() // a wrong setting may have been corrected
+	}
 	if p.envelopeIsDue(to, attempt) {
 		p.began, p.stamp = time.Now(), to.Stamp
 		p.whole = p.fromEitherSource(ctx, to)
@@ -154,7 +157,11 @@ func (p *port) besideRealMail(r result, attempt checkpart.Attempt) result {
 	case verdict == contradicted:
 		r.err = diagnosis.Errorf("port %d: %w: it tells the agent %q, but takes the mail of others; fix: read its log, or %s",
 			number, errInDoubt, own.reply, useRealAddress)
-	case verdict == unsettled && !errors.Is(r.err, check.ErrUnhealthy):
+	case verdict != unsettled, errors.Is(r.err, check.ErrUnhealthy):
+	case !mail.seen:
+		r.err = diagnosis.Errorf("port %d: %w: it now tells this host %q; fix: check its resolver; if that is intended, remove %s",
+			number, errInDoubt, own.reply, p.refusals.record)
+	default:
 		r.err = diagnosis.Errorf("port %d: %w: it now tells this host %q, and no mail arrives; "+
 			"fix: send it a message from outside; if that fails, drain the node, and read its log", number, errInDoubt, own.reply)
 	}
@@ -170,6 +177,16 @@ const defaultRecipient = "postmaster"
 // Many clients of submission only guess passwords, and cause no lookup. So a recipient must not follow them.
 var errSparesSubmission = errors.New("the part " + checkpart.Tables + " does its lookups")
 
+// earlierRecipient returns one that must replace the advised one, or "". The advice follows the config. After a typo
+// there, it would name a domain that no client writes to. So only real mail lets the check leave a domain.
+func (p *port) earlierRecipient(advised string) string {
+	earlier := p.refusals.localRecipient()
+	if p.cfg.Witness == nil || domainOf(earlier) == domainOf(advised) {
+		return ""
+	}
+	return earlier
+}
+
 func domainOf(address string) string {
 	_, domain, _ := strings.Cut(strings.ToLower(address), "@")
 	return domain
@@ -182,8 +199,7 @@ func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice)
 	}
 	if p.cfg.Recipient != "" {
 		a.Recipient, a.Untried, a.Forbidden = p.cfg.Recipient, "", nil
-	} else if earlier := p.refusals.localRecipient(); earlier != "" && domainOf(earlier) != domainOf(a.Recipient) {
-		// The advice follows the config. After a typo there, it would name a domain that no client writes to.
+	} else if earlier := p.earlierRecipient(a.Recipient); earlier != "" {
 		a.Recipient, a.Untried = earlier, ""
 	}
 	if a.AsksSQL && p.cfg.Service.GetName() == submission {
