@@ -106,7 +106,9 @@ func (i *tracked) beginningOf(effect *v1.Reason, now time.Time) time.Time {
 	isNews := false
 	for _, f := range i.faults {
 		newest = moment.Later(newest, f.began)
-		isNews = isNews || f.seen.Equal(now) || f.inDoubt && !f.isDoubt()
+		hadNoClients := isSilence(f.cause) && f.record != nil && len(usedServices(f.record)) == 0
+		isSettled := f.inDoubt && !f.isDoubt() && !hadNoClients
+		isNews = isNews || f.seen.Equal(now) || isSettled
 	}
 	isMove := isActive(i.Incident) && !explain.FailsClients(effect) // clients move only when Roster knows
 	if !isNews || isMove || now.Sub(newest) >= longestDoubt {

@@ -1,5 +1,5 @@
 # Sources are killed during their moves, and a new host takes the id of their target. It has no receipts, so they send nothing again.
-cluster smtp-inbound seed=1
+cluster smtp-inbound seed=3
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
 host mail-3 region=a zone=a3
