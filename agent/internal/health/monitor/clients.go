@@ -26,6 +26,9 @@ type clients struct {
 	closed, lastRefused, lastFault, lastShared time.Time
 	// wasUnready is true if the service was not ready at its last announced report.
 	wasUnready bool
+	// isFound is true while the first agent of a host tests a service that ran before. Its caches are warm, so it
+	// needs no slow start.
+	isFound bool
 	// readySince is when it last became ready. It is zero if it was at its first report.
 	readySince time.Time
 	// late counts the agent's connections that have waited too long for a greeting, and still do.

@@ -171,3 +171,16 @@ func TestAPartThatHasNeverPassedOnlyWarnsOnceClientsHaveWorked(t *testing.T) {
 		}
 	})
 }
+
+func TestADaemonThatRanBeforeItsFirstAgentHasNoSlowStart(t *testing.T) {
+	for runs, want := range map[bool]uint32{true: 100, false: 10} {
+		m, imap := newWithNeed()
+		m.Recall(nil, nil)
+		m.Daemon("mail").PutActivity(Activity{Runs: runs})
+		imap.PutProbe(1, &v1.ServiceReport{Service: "imap", State: starting})
+		imap.PutProbe(1, answers())
+		if got := imap.weight(); got != want {
+			t.Errorf("it ran: %t; its weight is %d", runs, got)
+		}
+	}
+}

@@ -89,7 +89,8 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 	if ready && s.wasUnready {
 		s.readySince = now
 	}
-	s.announced, s.wasUnready = next, !ready
+	s.isFound = s.isFound && next.GetState() == starting && s.daemon.activity.Runs && s.daemon.started.IsZero()
+	s.announced, s.wasUnready = next, !ready && !s.isFound
 }
 
 // awaitsCheck reports whether a service that has begun to answer still lacks the result of its first check.
