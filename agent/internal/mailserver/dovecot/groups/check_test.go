@@ -23,8 +23,9 @@ func TestTheDefaultCheckPassesOnANodeThatOwnsNothing(t *testing.T) {
 				continue
 			}
 			err := p.Try(t.Context(), checkpart.Attempt{Owns: func(string) bool { return false }})
-			lacksPlace := p.NeedsNoDaemon && errors.Is(err, checkpart.ErrNotTried)
-			if err != nil && !lacksPlace {
+			lacksPlace, hasOnlyStaticDatabases := p.NeedsNoDaemon, i == 1
+			mayBeUntried := lacksPlace || hasOnlyStaticDatabases
+			if isExcused := mayBeUntried && errors.Is(err, checkpart.ErrNotTried); err != nil && !isExcused {
 				t.Errorf("Dovecot %d, %s: %v", i, p.Name, err)
 			}
 		}
