@@ -18,8 +18,8 @@ import (
 const (
 	// mailFlowsFor is how long after a message the next one is awaited. A busy host thus raises no alarm.
 	mailFlowsFor = 30 * time.Second
-	// cachesLast is how long a server may let a client pass that it has judged earlier, as postscreen does. For so
-	// long, one message is no proof: the doubt returns if clients come at mostInVain attempts, and no message does.
+	// cachesLast is how long a server may let a client pass that it has judged earlier, as postscreen does. During
+	// that time, a refusal becomes unsettled again if mostInVain attempts see new clients and no new message.
 	cachesLast = time.Hour
 	mostInVain = 5
 )

@@ -13,6 +13,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/mailserver/dovecot/databases"
+	"roster/agent/internal/mailserver/dovecot/mailstore"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
 )
@@ -49,7 +50,7 @@ func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
 	if !checkpart.Passed(extent) {
 		return extent
 	}
-	domain := cmp.Or(l.domain, domainOf(l.knownUser()))
+	domain := cmp.Or(l.domain, mailstore.DomainOf(l.knownUser()))
 	if domain == "" && l.setup.HasManyFiles() {
 		if domain = l.learnDomain(ctx); domain == "" {
 			extent = checkpart.Partly("no user's domain is known, so it may have read no passwd-file")
@@ -68,7 +69,7 @@ func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
 // learnDomain returns the domain of a user who has a session, or "".
 func (l *lookup) learnDomain(ctx context.Context) string {
 	for _, user := range l.server.usersWithSessions(ctx) {
-		l.domain = cmp.Or(l.domain, domainOf(user))
+		l.domain = cmp.Or(l.domain, mailstore.DomainOf(user))
 	}
 	return l.domain
 }
@@ -77,7 +78,7 @@ func (l *lookup) learnDomain(ctx context.Context) string {
 func (l *lookup) askBeside(ctx context.Context, failed string) error {
 	var tried []string
 	for _, user := range append(l.server.usersWithSessions(ctx), l.knownUser()) {
-		domain := domainOf(user)
+		domain := mailstore.DomainOf(user)
 		isNew := domain != "" && domain != failed && !slices.Contains(tried, domain)
 		if !isNew || len(tried) == maxOtherDomains {
 			continue
@@ -119,9 +120,4 @@ func (l *lookup) ask(ctx context.Context, domain string) error {
 		return checkpart.NotTried("the password database answers only a login")
 	}
 	return errLookupFailed
-}
-
-func domainOf(user string) string {
-	_, domain, _ := strings.Cut(user, "@")
-	return domain
 }

@@ -64,8 +64,8 @@ func (s *Server) usersWithSessions(ctx context.Context) (names []string) {
 func (f *finder) Active(ctx context.Context) []string { return f.server.usersWithSessions(ctx) }
 
 // Listed implements mailstore.Finder.
-func (f *finder) Listed(ctx context.Context, anew bool) []string {
-	if f.hasListed && !anew {
+func (f *finder) Listed(ctx context.Context, refresh bool) []string {
+	if f.hasListed && !refresh {
 		return f.listed
 	}
 	setup, err := f.setup(ctx)

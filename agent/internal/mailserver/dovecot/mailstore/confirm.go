@@ -26,8 +26,8 @@ const (
 	maxOthers = 6
 )
 
-// doubt is what one part has found out about its present failure. It is zero without one.
-type doubt struct {
+// finding is what one part has found out about its present failure. It is zero without one.
+type finding struct {
 	asked time.Time
 	// concernsAll is true if the failure is known to concern more than one customer.
 	concernsAll bool
@@ -41,16 +41,16 @@ func mayConcernOneCustomer(err error) bool {
 }
 
 // sample returns the result of one part. try returns the error of the system, and judge says what that means.
-func (s *Store) sample(ctx context.Context, attempt checkpart.Attempt, d *doubt, try func(place) error, judge func(place, error) error) error {
+func (s *Store) sample(ctx context.Context, attempt checkpart.Attempt, d *finding, try func(place) error, judge func(place, error) error) error {
 	p := s.current(ctx, attempt)
 	err := try(p)
 	result := judge(p, err)
-	inDoubt := func() bool {
+	mayBeOneCustomer := func() bool {
 		return p.User != "" && mayConcernOneCustomer(err) && !errors.Is(result, checkpart.ErrNotTried)
 	}
-	if inDoubt() && time.Since(d.asked) > askAgainAfter {
+	if mayBeOneCustomer() && time.Since(d.asked) > askAgainAfter {
 		next, concernsAll := s.secondOpinion(ctx, attempt, failure{p, err, try})
-		*d = doubt{asked: time.Now(), concernsAll: concernsAll}
+		*d = finding{asked: time.Now(), concernsAll: concernsAll}
 		if !next.isSameSample(p) {
 			p = next
 			err = try(p)
@@ -58,8 +58,8 @@ func (s *Store) sample(ctx context.Context, attempt checkpart.Attempt, d *doubt,
 		}
 	}
 	switch {
-	case !inDoubt():
-		*d = doubt{}
+	case !mayBeOneCustomer():
+		*d = finding{}
 	case d.concernsAll:
 	case errors.Is(err, unix.EDQUOT):
 		return errOwnQuota(p)
@@ -139,22 +139,22 @@ func (s *Store) otherUsers(ctx context.Context, attempt checkpart.Attempt) (name
 	ctx, cancel := context.WithTimeout(ctx, searchWithin)
 	defer cancel()
 	active := owned(s.cfg.Finder.Active(ctx), attempt)
-	anew := time.Since(s.listed) > confirmEvery
-	if anew {
+	refresh := time.Since(s.listed) > confirmEvery
+	if refresh {
 		s.listed = time.Now()
 	}
-	ofDatabase := owned(s.cfg.Finder.Listed(ctx, anew), attempt)
+	ofDatabase := owned(s.cfg.Finder.Listed(ctx, refresh), attempt)
 	known := slices.Concat(active, ofDatabase)
-	domains := map[string]bool{domainOf(s.place.User): true}
+	domains := map[string]bool{DomainOf(s.place.User): true}
 	var later []string
 	for i := range known {
 		name := known[(s.tried+i)%len(known)] // the next search tries others
 		switch {
 		case name == s.place.User:
-		case domains[domainOf(name)]:
+		case domains[DomainOf(name)]:
 			later = append(later, name)
 		default:
-			names, domains[domainOf(name)] = append(names, name), true
+			names, domains[DomainOf(name)] = append(names, name), true
 		}
 	}
 	s.tried += maxOthers
@@ -186,10 +186,11 @@ func haveSeveralAccounts(users []Location) bool {
 }
 
 func haveSeveralDomains(users []Location) bool {
-	return slices.ContainsFunc(users, func(at Location) bool { return domainOf(at.User) != domainOf(users[0].User) })
+	return slices.ContainsFunc(users, func(at Location) bool { return DomainOf(at.User) != DomainOf(users[0].User) })
 }
 
-func domainOf(user string) string {
+// DomainOf returns the domain of a user's name, or "".
+func DomainOf(user string) string {
 	_, domain, _ := strings.Cut(user, "@")
 	return domain
 }

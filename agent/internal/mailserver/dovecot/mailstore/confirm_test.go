@@ -61,7 +61,7 @@ func TestOnlyTheQuotaOfAnAccountThatCustomersShareMakesTheStoreFull(t *testing.T
 			}
 			return nil
 		}
-		if got := s.sample(t.Context(), checkpart.Attempt{}, &s.writeDoubt, write, s.judgeWrite); !errors.Is(got, c.want) {
+		if got := s.sample(t.Context(), checkpart.Attempt{}, &s.writeFinding, write, s.judgeWrite); !errors.Is(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

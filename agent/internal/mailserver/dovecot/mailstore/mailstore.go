@@ -46,8 +46,8 @@ type Store struct {
 	// hangs is true if the last read did not end in time.
 	hangs bool
 	user  atomic.Pointer[string]
-	// readDoubt and writeDoubt are about the present failure of each part.
-	readDoubt, writeDoubt doubt
+	// readFinding and writeFinding are about the present failure of each part.
+	readFinding, writeFinding finding
 
 	// mu protects the search.
 	mu sync.Mutex
@@ -77,7 +77,7 @@ var errNoPlace = checkpart.NotTried("the place of the users' mail is not known y
 
 func (s *Store) read(ctx context.Context, attempt checkpart.Attempt) error {
 	try := func(p place) error { return s.open(ctx, p, attempt) }
-	return s.sample(ctx, attempt, &s.readDoubt, try, s.judgeRead)
+	return s.sample(ctx, attempt, &s.readFinding, try, s.judgeRead)
 }
 
 func (s *Store) open(ctx context.Context, p place, attempt checkpart.Attempt) error {
@@ -128,7 +128,7 @@ func (s *Store) write(ctx context.Context, attempt checkpart.Attempt) error {
 		return checkpart.NotTried("the agent only observes, so it only reads")
 	}
 	try := func(p place) error { return s.writeTo(ctx, p) }
-	return s.sample(ctx, attempt, &s.writeDoubt, try, s.judgeWrite)
+	return s.sample(ctx, attempt, &s.writeFinding, try, s.judgeWrite)
 }
 
 func (s *Store) writeTo(ctx context.Context, p place) error {

@@ -45,8 +45,8 @@ type Finder interface {
 	Stamp(context.Context) string
 	// Active returns the users who have a session.
 	Active(context.Context) []string
-	// Listed returns some users of the database, if that can list them. Without anew, the list may be old.
-	Listed(ctx context.Context, anew bool) []string
+	// Listed returns some users of the database, if that can list them. Without refresh, the list may be old.
+	Listed(ctx context.Context, refresh bool) []string
 	OfUser(ctx context.Context, user string) (Location, error)
 	OfConfig(context.Context) (Location, error)
 }
