@@ -51,7 +51,7 @@ import (
 //	3: the agent knows drain_idle.
 //	4: the agent reports signals, checks spares, and follows a refusal for a check that has never passed.
 //	   It also knows keep_queue, and compares transports in the move of a queue.
-//	5: the agent knows allow_other_tls and allow_other_transport in the move of a queue.
+//	5: the agent knows allow_other_tls and allow_other_transport in the move of a queue, and follows a SessionOrder.
 const Capability = 5
 
 // firstProbeWait limits how long the first session waits for the first probes. A

@@ -120,6 +120,7 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetReportVerifier, (*draft).reportVerifier),
 	on((*storev1.Command).GetForgetVerifier, (*draft).forgetVerifier),
 	on((*storev1.Command).GetNoteIncident, (*draft).noteIncident),
+	on((*storev1.Command).GetNoteSessions, (*draft).noteSessions),
 	on((*storev1.Command).GetConfirmZone, (*draft).confirmZone),
 	on((*storev1.Command).GetPutUserTable, (*draft).putUserTable),
 	on((*storev1.Command).GetConfirmFenced, (*draft).confirmFenced),

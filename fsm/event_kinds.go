@@ -122,6 +122,13 @@ const (
 	eventIncidentEnded    = "incident.ended"
 )
 
+// Kinds of the events that NoteSessions records.
+const (
+	EventSessionsRebalancing = "sessions.rebalancing"
+	EventSessionsRebalanced  = "sessions.rebalanced"
+	EventSessionsStopped     = "sessions.stopped"
+)
+
 // Kinds of the events that NoteAccess records.
 const (
 	EventSnapshotSaved = "snapshot.saved"

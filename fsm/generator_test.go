@@ -182,6 +182,7 @@ func (s commandGenerator) failover(id string) proto.Message {
 		return rapid.SampledFrom([]proto.Message{
 			&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}, zone, table, &storev1.ConfirmFenced{Id: id},
 			failedRound(freeze, id, within.GetSeconds()), &storev1.ForgetVerifier{Name: freeze}, lostHost(id, true, false),
+			&storev1.NoteSessions{Kind: EventSessionsStopped, Service: freeze, Nodes: []string{id}},
 		}).Draw(s.t, "report")
 	case 0:
 		return &storev1.DrainNode{Id: id, Drained: rapid.Bool().Draw(s.t, "drained"), Timeout: within}

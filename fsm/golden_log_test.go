@@ -54,6 +54,7 @@ func goldenLog(t *testing.T) []logEntry {
 	b.mustDo(failedRound("home", "node-1", 1))
 	b.mustDo(&storev1.ForgetVerifier{Name: "home"})
 	b.mustDo(lostHost("node-1", true, true))
+	b.mustDo(&storev1.NoteSessions{Kind: EventSessionsRebalanced, Service: "imap", Nodes: []string{"node-1"}, Ended: 20})
 	return b.log
 }
 

@@ -151,6 +151,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.VerifyPath.owner_node":                  {schema: schema5},
 	"roster.v1.VerifyPath.own_pass_time":               {schema: schema5},
 	"roster.v1.SafeMode.caused_by_checks":              {schema: schema5},
+	"roster.v1.Service.rebalance_sessions":             {schema: schema5},
+	"roster.store.v1.Command.note_sessions":            {schema: schema5},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

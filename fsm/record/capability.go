@@ -10,3 +10,6 @@ func KnowsMaintenance(n *v1.Node) bool { return n.GetAgentCapability() >= 3 }
 
 // SendsFigures reports whether a node's agent measures load.
 func SendsFigures(n *v1.Node) bool { return n.GetAgentCapability() >= 3 }
+
+// KnowsSessionOrders reports whether the agent of a node may be asked to even out sessions.
+func KnowsSessionOrders(n *v1.Node) bool { return n.GetAgentCapability() >= 5 }

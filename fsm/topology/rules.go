@@ -42,6 +42,7 @@ const (
 	ruleDrainIdle   = "T409"
 	ruleIdleService = "T410"
 	ruleDomains     = "T411"
+	ruleRebalance   = "T412"
 
 	ruleShare        = "T501"
 	ruleDownAfter    = "T502"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/users/usergroup"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -53,6 +54,7 @@ func (f *findings) services(t *v1.Topology) {
 		seen[name] = true
 		if s != nil {
 			f.service(s, at)
+			f.rebalanceSessions(t, s, at.To("rebalance_sessions"))
 		}
 	}
 }
@@ -72,6 +74,25 @@ func (f *findings) service(s *v1.Service, at path) {
 	f.domains(s, at.To("domains"))
 	f.labels(s.GetRequires(), at.To("requires"))
 	f.parts(s, at.To("floors"))
+}
+
+func (f *findings) rebalanceSessions(t *v1.Topology, s *v1.Service, at path) {
+	if !s.GetRebalanceSessions() {
+		return
+	}
+	keepsUsers := slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool {
+		return usergroup.On(p.GetUsers()) && slices.Contains(p.GetServices(), s.GetName())
+	})
+	switch {
+	case slices.Contains(confirming, s.GetName()):
+		f.AddKey(ruleRebalance, at, s.GetName()+" cannot have rebalance_sessions: a quiet session may wait for the answer that confirms a message",
+			"remove rebalance_sessions")
+	case keepsUsers >= 0:
+		f.AddKey(ruleRebalance, at, fmt.Sprintf("%s cannot have rebalance_sessions: pool %s has `users`, so a user's group decides the node of a session",
+			s.GetName(), t.GetPools()[keepsUsers].GetName()), "remove rebalance_sessions; the groups already follow the capacity of the nodes")
+	case s.GetDrainIdle() == nil:
+		f.AddKey(ruleRebalance, at, "rebalance_sessions needs drain_idle, which says when a session is quiet", "add `drain_idle: 30s` to "+s.GetName())
+	}
 }
 
 // maxDomains bounds the DNS queries of each agent.

@@ -34,6 +34,7 @@ var catalogs = []map[string]string{
 	evidenceTexts,
 	userTexts,
 	scaleTexts,
+	sessionTexts,
 	refusalTexts,
 	partTexts,
 	eventTexts(),

@@ -38,6 +38,9 @@ var samples = map[string]string{
 	"state": "down", "text": "disks are replaced", "timeout": "7m", "until": "2030-01-01T12:00:00Z", "values": "yes", "wanted": "serving", "weight": "2",
 	"weights": "6", "before": "3", "missing": "m3", "promise": "zones", "yaml": "{name: imap-elsewhere, services: [imap], count: 1}", "detail": "address in use",
 
+	"ended": "40", "surplus": "60", "slow": "true", "steering": "true", "idle": "30s", "room": "mail-1,mail-2", "share": "20", "SESSIONS_UNEVEN sessions": "41",
+	"SESSIONS_STAY idle": leftOut, "AGENT_ENDS_NO_SESSIONS why": "old", "BALANCER_LAGS name": "lb-1",
+
 	"NUMBER_READ_AS written": "2.500", "NUMBER_READ_AS line": "3", "decimal": "2.5", "thousands": "2500",
 	"REPLAY_READS_DATE written": "3/4/2026 08:00", "REPLAY_READS_DATE line": "2", "REPLAY_READS_DATE date": "3 April 2026", "REPLAY_READS_DATE other": "4 March 2026",
 	"load": "9100", "metric": "sessions", "target": "2000", "max": "6", "during": "rollout", "window": "10m", "POOL_LACKS_NODES missing": "2", "POOL_LACKS_NODES needed": "5",

@@ -47,6 +47,7 @@ topology:
       requires: {}
       drain_idle: null
       domains: []
+      rebalance_sessions: false
   policy:
     max_moving: 25%
     down_after: 1s500ms

@@ -55,6 +55,8 @@ services:
     requires: {egress: "yes"}     # labels that any node serving it must have
     domains: [example.org]        # a node begins to send only with PTR and SPF
   - name: reports                 # no defaults of its own: drain_timeout is 5m
+    drain_idle: 1m
+    rebalance_sessions: true      # full nodes end quiet sessions
 
 policy:
   max_moving: 25%                 # of a pool at once

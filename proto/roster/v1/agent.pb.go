@@ -878,7 +878,11 @@ type HeartbeatAck struct {
 	SharedFaults []string `protobuf:"bytes,85,rep,name=shared_faults,json=sharedFaults,proto3" json:"shared_faults,omitempty"`
 	// The node's services that are ready on no node of its store. The agent
 	// repeats a failed start of them without a growing backoff.
-	Outages       []string `protobuf:"bytes,86,rep,name=outages,proto3" json:"outages,omitempty"`
+	Outages []string `protobuf:"bytes,86,rep,name=outages,proto3" json:"outages,omitempty"`
+	// The node's services whose sessions are being evened out. An order lasts
+	// until the next acknowledgement, and for at most 10 s. Only agents with
+	// capability 5 get it.
+	SessionOrders []*SessionOrder `protobuf:"bytes,87,rep,name=session_orders,json=sessionOrders,proto3" json:"session_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1088,6 +1092,104 @@ func (x *HeartbeatAck) GetOutages() []string {
 	return nil
 }
 
+func (x *HeartbeatAck) GetSessionOrders() []*SessionOrder {
+	if x != nil {
+		return x.SessionOrders
+	}
+	return nil
+}
+
+// SessionOrder is a node's part in evening out the sessions of a service. The
+// agent answers with Figure.progress.
+type SessionOrder struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	// Identifies the attempt. Only sessions that are older than it may end.
+	Attempt uint64 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// Counts the rounds of the attempt from 1. It is 0 before the first one.
+	Round uint32 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`
+	// The most sessions to end in this round.
+	Most uint32 `protobuf:"varint,4,opt,name=most,proto3" json:"most,omitempty"`
+	// The node keeps at least so many, by its own count.
+	Keep uint32 `protobuf:"varint,5,opt,name=keep,proto3" json:"keep,omitempty"`
+	// The service's drain_idle.
+	IdleDuration  *durationpb.Duration `protobuf:"bytes,6,opt,name=idle_duration,json=idleDuration,proto3" json:"idle_duration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionOrder) Reset() {
+	*x = SessionOrder{}
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionOrder) ProtoMessage() {}
+
+func (x *SessionOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionOrder.ProtoReflect.Descriptor instead.
+func (*SessionOrder) Descriptor() ([]byte, []int) {
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SessionOrder) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *SessionOrder) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *SessionOrder) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *SessionOrder) GetMost() uint32 {
+	if x != nil {
+		return x.Most
+	}
+	return 0
+}
+
+func (x *SessionOrder) GetKeep() uint32 {
+	if x != nil {
+		return x.Keep
+	}
+	return 0
+}
+
+func (x *SessionOrder) GetIdleDuration() *durationpb.Duration {
+	if x != nil {
+		return x.IdleDuration
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1100,7 +1202,7 @@ type RefusedService struct {
 
 func (x *RefusedService) Reset() {
 	*x = RefusedService{}
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1214,7 @@ func (x *RefusedService) String() string {
 func (*RefusedService) ProtoMessage() {}
 
 func (x *RefusedService) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1227,7 @@ func (x *RefusedService) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedService.ProtoReflect.Descriptor instead.
 func (*RefusedService) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RefusedService) GetService() string {
@@ -1228,7 +1330,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x90\t\n" +
+	"expireTime\"\xd0\t\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1258,10 +1360,18 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0eallows_repairs\x18S \x01(\bR\rallowsRepairs\x12%\n" +
 	"\x0erepair_refusal\x18T \x01(\tR\rrepairRefusal\x12#\n" +
 	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x12\x18\n" +
-	"\aoutages\x18V \x03(\tR\aoutages\x1a:\n" +
+	"\aoutages\x18V \x03(\tR\aoutages\x12>\n" +
+	"\x0esession_orders\x18W \x03(\v2\x17.roster.v1.SessionOrderR\rsessionOrders\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xc0\x01\n" +
+	"\fSessionOrder\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12\x14\n" +
+	"\x05round\x18\x03 \x01(\rR\x05round\x12\x12\n" +
+	"\x04most\x18\x04 \x01(\rR\x04most\x12\x12\n" +
+	"\x04keep\x18\x05 \x01(\rR\x04keep\x12>\n" +
+	"\ridle_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\fidleDuration\"M\n" +
 	"\x0eRefusedService\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12!\n" +
 	"\fend_sessions\x18\x02 \x01(\bR\vendSessions2T\n" +
@@ -1280,7 +1390,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -1290,62 +1400,65 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*AssignmentSet)(nil),         // 5: roster.v1.AssignmentSet
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
-	(*RefusedService)(nil),        // 8: roster.v1.RefusedService
-	nil,                           // 9: roster.v1.Welcome.UserGroupingsEntry
-	nil,                           // 10: roster.v1.HeartbeatAck.WeightsEntry
-	(*NodeClaims)(nil),            // 11: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 12: roster.v1.ServiceReport
-	(*Figures)(nil),               // 13: roster.v1.Figures
-	(*DaemonReport)(nil),          // 14: roster.v1.DaemonReport
-	(*durationpb.Duration)(nil),   // 15: google.protobuf.Duration
-	(*Revocation)(nil),            // 16: roster.v1.Revocation
-	(*Assignment)(nil),            // 17: roster.v1.Assignment
-	(*SetVersion)(nil),            // 18: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
-	(*StoreAnswer)(nil),           // 20: roster.v1.StoreAnswer
-	(*QueueMove)(nil),             // 21: roster.v1.QueueMove
-	(*QueueHandover)(nil),         // 22: roster.v1.QueueHandover
-	(*QueueSource)(nil),           // 23: roster.v1.QueueSource
-	(*UserTable)(nil),             // 24: roster.v1.UserTable
-	(*FailingDomain)(nil),         // 25: roster.v1.FailingDomain
-	(Grouping)(0),                 // 26: roster.v1.Grouping
+	(*SessionOrder)(nil),          // 8: roster.v1.SessionOrder
+	(*RefusedService)(nil),        // 9: roster.v1.RefusedService
+	nil,                           // 10: roster.v1.Welcome.UserGroupingsEntry
+	nil,                           // 11: roster.v1.HeartbeatAck.WeightsEntry
+	(*NodeClaims)(nil),            // 12: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 13: roster.v1.ServiceReport
+	(*Figures)(nil),               // 14: roster.v1.Figures
+	(*DaemonReport)(nil),          // 15: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
+	(*Revocation)(nil),            // 17: roster.v1.Revocation
+	(*Assignment)(nil),            // 18: roster.v1.Assignment
+	(*SetVersion)(nil),            // 19: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 21: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 22: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 23: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 24: roster.v1.QueueSource
+	(*UserTable)(nil),             // 25: roster.v1.UserTable
+	(*FailingDomain)(nil),         // 26: roster.v1.FailingDomain
+	(Grouping)(0),                 // 27: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	11, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	12, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	13, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	14, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	12, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	13, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	14, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	15, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
 	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	15, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	16, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	9,  // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
-	17, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	16, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	17, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	10, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
+	18, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 13: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	18, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	15, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	19, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	16, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	8,  // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	10, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	20, // 20: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
-	21, // 21: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	22, // 22: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
-	23, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	24, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	19, // 25: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
-	25, // 26: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
-	26, // 27: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 28: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 29: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	29, // [29:30] is the sub-list for method output_type
-	28, // [28:29] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	19, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	16, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	20, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	17, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	9,  // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	11, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	21, // 20: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	22, // 21: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	23, // 22: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	24, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	25, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	20, // 25: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
+	26, // 26: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
+	8,  // 27: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
+	16, // 28: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
+	27, // 29: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 30: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 31: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	31, // [31:32] is the sub-list for method output_type
+	30, // [30:31] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1375,7 +1488,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

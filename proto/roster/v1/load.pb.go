@@ -25,6 +25,62 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// SessionRefusal says why an agent ends no quiet session of a service.
+type SessionRefusal int32
+
+const (
+	SessionRefusal_SESSION_REFUSAL_UNSPECIFIED SessionRefusal = 0
+	// The protocol may confirm messages, as SMTP does.
+	SessionRefusal_SESSION_REFUSAL_PROTOCOL SessionRefusal = 1
+	// Another service of the daemon has the same port.
+	SessionRefusal_SESSION_REFUSAL_SHARED_PORT SessionRefusal = 2
+	// The agent cannot see or end the sessions. Its log has the error.
+	SessionRefusal_SESSION_REFUSAL_ERROR SessionRefusal = 3
+)
+
+// Enum value maps for SessionRefusal.
+var (
+	SessionRefusal_name = map[int32]string{
+		0: "SESSION_REFUSAL_UNSPECIFIED",
+		1: "SESSION_REFUSAL_PROTOCOL",
+		2: "SESSION_REFUSAL_SHARED_PORT",
+		3: "SESSION_REFUSAL_ERROR",
+	}
+	SessionRefusal_value = map[string]int32{
+		"SESSION_REFUSAL_UNSPECIFIED": 0,
+		"SESSION_REFUSAL_PROTOCOL":    1,
+		"SESSION_REFUSAL_SHARED_PORT": 2,
+		"SESSION_REFUSAL_ERROR":       3,
+	}
+)
+
+func (x SessionRefusal) Enum() *SessionRefusal {
+	p := new(SessionRefusal)
+	*p = x
+	return p
+}
+
+func (x SessionRefusal) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SessionRefusal) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_load_proto_enumTypes[0].Descriptor()
+}
+
+func (SessionRefusal) Type() protoreflect.EnumType {
+	return &file_roster_v1_load_proto_enumTypes[0]
+}
+
+func (x SessionRefusal) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SessionRefusal.Descriptor instead.
+func (SessionRefusal) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{0}
+}
+
 // Figure is one measured value of a service on a node. A value that is not
 // known has no figure.
 type Figure struct {
@@ -38,7 +94,9 @@ type Figure struct {
 	Value float64 `protobuf:"fixed64,3,opt,name=value,proto3" json:"value,omitempty"`
 	// Set if the value is that of a store that several nodes share. Figures with
 	// the same store count once.
-	Store         string `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
+	Store string `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
+	// For `sessions`: what the agent has done for its last SessionOrder.
+	Progress      *SessionProgress `protobuf:"bytes,5,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -101,6 +159,94 @@ func (x *Figure) GetStore() string {
 	return ""
 }
 
+func (x *Figure) GetProgress() *SessionProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+// SessionProgress has the totals of one node in one attempt to even out sessions.
+type SessionProgress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in SessionOrder.
+	Attempt uint64 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Ended   uint32 `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	// The sessions that have begun, and those of them that had to wait for the
+	// daemon.
+	Arrived uint32 `protobuf:"varint,3,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	Slow    uint32 `protobuf:"varint,4,opt,name=slow,proto3" json:"slow,omitempty"`
+	// Why the last sessions that were due did not end, although some may be quiet.
+	Refusal       SessionRefusal `protobuf:"varint,5,opt,name=refusal,proto3,enum=roster.v1.SessionRefusal" json:"refusal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionProgress) Reset() {
+	*x = SessionProgress{}
+	mi := &file_roster_v1_load_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionProgress) ProtoMessage() {}
+
+func (x *SessionProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionProgress.ProtoReflect.Descriptor instead.
+func (*SessionProgress) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SessionProgress) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *SessionProgress) GetEnded() uint32 {
+	if x != nil {
+		return x.Ended
+	}
+	return 0
+}
+
+func (x *SessionProgress) GetArrived() uint32 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
+}
+
+func (x *SessionProgress) GetSlow() uint32 {
+	if x != nil {
+		return x.Slow
+	}
+	return 0
+}
+
+func (x *SessionProgress) GetRefusal() SessionRefusal {
+	if x != nil {
+		return x.Refusal
+	}
+	return SessionRefusal_SESSION_REFUSAL_UNSPECIFIED
+}
+
 // Figures has all figures of a node at one moment.
 type Figures struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -111,7 +257,7 @@ type Figures struct {
 
 func (x *Figures) Reset() {
 	*x = Figures{}
-	mi := &file_roster_v1_load_proto_msgTypes[1]
+	mi := &file_roster_v1_load_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -123,7 +269,7 @@ func (x *Figures) String() string {
 func (*Figures) ProtoMessage() {}
 
 func (x *Figures) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[1]
+	mi := &file_roster_v1_load_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -136,7 +282,7 @@ func (x *Figures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Figures.ProtoReflect.Descriptor instead.
 func (*Figures) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Figures) GetFigures() []*Figure {
@@ -169,7 +315,7 @@ type ListLoadRequest struct {
 
 func (x *ListLoadRequest) Reset() {
 	*x = ListLoadRequest{}
-	mi := &file_roster_v1_load_proto_msgTypes[2]
+	mi := &file_roster_v1_load_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -181,7 +327,7 @@ func (x *ListLoadRequest) String() string {
 func (*ListLoadRequest) ProtoMessage() {}
 
 func (x *ListLoadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[2]
+	mi := &file_roster_v1_load_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -194,7 +340,7 @@ func (x *ListLoadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoadRequest.ProtoReflect.Descriptor instead.
 func (*ListLoadRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListLoadRequest) GetHistoryDuration() *durationpb.Duration {
@@ -251,7 +397,7 @@ type ListLoadResponse struct {
 
 func (x *ListLoadResponse) Reset() {
 	*x = ListLoadResponse{}
-	mi := &file_roster_v1_load_proto_msgTypes[3]
+	mi := &file_roster_v1_load_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +409,7 @@ func (x *ListLoadResponse) String() string {
 func (*ListLoadResponse) ProtoMessage() {}
 
 func (x *ListLoadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[3]
+	mi := &file_roster_v1_load_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +422,7 @@ func (x *ListLoadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoadResponse.ProtoReflect.Descriptor instead.
 func (*ListLoadResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListLoadResponse) GetLoad() *Load {
@@ -305,7 +451,7 @@ type WatchLoadRequest struct {
 
 func (x *WatchLoadRequest) Reset() {
 	*x = WatchLoadRequest{}
-	mi := &file_roster_v1_load_proto_msgTypes[4]
+	mi := &file_roster_v1_load_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +463,7 @@ func (x *WatchLoadRequest) String() string {
 func (*WatchLoadRequest) ProtoMessage() {}
 
 func (x *WatchLoadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[4]
+	mi := &file_roster_v1_load_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +476,7 @@ func (x *WatchLoadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchLoadRequest.ProtoReflect.Descriptor instead.
 func (*WatchLoadRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WatchLoadRequest) GetHistoryDuration() *durationpb.Duration {
@@ -366,7 +512,7 @@ type WatchLoadResponse struct {
 
 func (x *WatchLoadResponse) Reset() {
 	*x = WatchLoadResponse{}
-	mi := &file_roster_v1_load_proto_msgTypes[5]
+	mi := &file_roster_v1_load_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +524,7 @@ func (x *WatchLoadResponse) String() string {
 func (*WatchLoadResponse) ProtoMessage() {}
 
 func (x *WatchLoadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[5]
+	mi := &file_roster_v1_load_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +537,7 @@ func (x *WatchLoadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchLoadResponse.ProtoReflect.Descriptor instead.
 func (*WatchLoadResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchLoadResponse) GetLoad() *Load {
@@ -423,13 +569,15 @@ type Load struct {
 	Nodes []*NodeLoad `protobuf:"bytes,5,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// The nodes that have a ready service and send no figures, sorted.
 	NodesWithoutFigures []string `protobuf:"bytes,6,rep,name=nodes_without_figures,json=nodesWithoutFigures,proto3" json:"nodes_without_figures,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Sorted by service and store.
+	Uneven        []*UnevenSessions `protobuf:"bytes,7,rep,name=uneven,proto3" json:"uneven,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_roster_v1_load_proto_msgTypes[6]
+	mi := &file_roster_v1_load_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +589,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[6]
+	mi := &file_roster_v1_load_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +602,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Load) GetTime() *timestamppb.Timestamp {
@@ -499,6 +647,191 @@ func (x *Load) GetNodesWithoutFigures() []string {
 	return nil
 }
 
+func (x *Load) GetUneven() []*UnevenSessions {
+	if x != nil {
+		return x.Uneven
+	}
+	return nil
+}
+
+// UnevenSessions describes a service on a store whose nodes are far from their
+// shares of the sessions, or whose sessions are being evened out.
+type UnevenSessions struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Store   string                 `protobuf:"bytes,2,opt,name=store,proto3" json:"store,omitempty"`
+	// The nodes that are far above their share, the fullest first, and the nodes
+	// that have room, the emptiest first. Each list has at most 50 nodes.
+	Above []*SessionShare `protobuf:"bytes,3,rep,name=above,proto3" json:"above,omitempty"`
+	Below []*SessionShare `protobuf:"bytes,4,rep,name=below,proto3" json:"below,omitempty"`
+	// Names the fullest node, and those that have room.
+	Cause *Reason `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What Roster does or waits for, or what the operator can do.
+	Remedy *Reason `protobuf:"bytes,6,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// True while Roster evens them out.
+	Rebalancing bool `protobuf:"varint,7,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
+	// Set while policy.rebalance holds that: the id of the proposed plan.
+	Plan string `protobuf:"bytes,8,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The fewest sessions that must move to give each node its share.
+	Surplus       uint32 `protobuf:"varint,9,opt,name=surplus,proto3" json:"surplus,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnevenSessions) Reset() {
+	*x = UnevenSessions{}
+	mi := &file_roster_v1_load_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnevenSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnevenSessions) ProtoMessage() {}
+
+func (x *UnevenSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnevenSessions.ProtoReflect.Descriptor instead.
+func (*UnevenSessions) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UnevenSessions) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *UnevenSessions) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *UnevenSessions) GetAbove() []*SessionShare {
+	if x != nil {
+		return x.Above
+	}
+	return nil
+}
+
+func (x *UnevenSessions) GetBelow() []*SessionShare {
+	if x != nil {
+		return x.Below
+	}
+	return nil
+}
+
+func (x *UnevenSessions) GetCause() *Reason {
+	if x != nil {
+		return x.Cause
+	}
+	return nil
+}
+
+func (x *UnevenSessions) GetRemedy() *Reason {
+	if x != nil {
+		return x.Remedy
+	}
+	return nil
+}
+
+func (x *UnevenSessions) GetRebalancing() bool {
+	if x != nil {
+		return x.Rebalancing
+	}
+	return false
+}
+
+func (x *UnevenSessions) GetPlan() string {
+	if x != nil {
+		return x.Plan
+	}
+	return ""
+}
+
+func (x *UnevenSessions) GetSurplus() uint32 {
+	if x != nil {
+		return x.Surplus
+	}
+	return 0
+}
+
+// SessionShare compares the sessions of a node with its share by capacity.
+type SessionShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Sessions      uint32                 `protobuf:"varint,2,opt,name=sessions,proto3" json:"sessions,omitempty"`
+	Share         uint32                 `protobuf:"varint,3,opt,name=share,proto3" json:"share,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionShare) Reset() {
+	*x = SessionShare{}
+	mi := &file_roster_v1_load_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionShare) ProtoMessage() {}
+
+func (x *SessionShare) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionShare.ProtoReflect.Descriptor instead.
+func (*SessionShare) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SessionShare) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SessionShare) GetSessions() uint32 {
+	if x != nil {
+		return x.Sessions
+	}
+	return 0
+}
+
+func (x *SessionShare) GetShare() uint32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
 // ServiceLoad is the load of a service on all nodes.
 type ServiceLoad struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -512,7 +845,7 @@ type ServiceLoad struct {
 
 func (x *ServiceLoad) Reset() {
 	*x = ServiceLoad{}
-	mi := &file_roster_v1_load_proto_msgTypes[7]
+	mi := &file_roster_v1_load_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +857,7 @@ func (x *ServiceLoad) String() string {
 func (*ServiceLoad) ProtoMessage() {}
 
 func (x *ServiceLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[7]
+	mi := &file_roster_v1_load_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +870,7 @@ func (x *ServiceLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceLoad.ProtoReflect.Descriptor instead.
 func (*ServiceLoad) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ServiceLoad) GetService() string {
@@ -588,7 +921,7 @@ type PoolLoad struct {
 
 func (x *PoolLoad) Reset() {
 	*x = PoolLoad{}
-	mi := &file_roster_v1_load_proto_msgTypes[8]
+	mi := &file_roster_v1_load_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +933,7 @@ func (x *PoolLoad) String() string {
 func (*PoolLoad) ProtoMessage() {}
 
 func (x *PoolLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[8]
+	mi := &file_roster_v1_load_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +946,7 @@ func (x *PoolLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolLoad.ProtoReflect.Descriptor instead.
 func (*PoolLoad) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PoolLoad) GetPool() string {
@@ -699,7 +1032,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_roster_v1_load_proto_msgTypes[9]
+	mi := &file_roster_v1_load_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +1044,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[9]
+	mi := &file_roster_v1_load_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +1057,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *NodeLoad) GetNode() string {
@@ -769,7 +1102,7 @@ type Series struct {
 
 func (x *Series) Reset() {
 	*x = Series{}
-	mi := &file_roster_v1_load_proto_msgTypes[10]
+	mi := &file_roster_v1_load_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -781,7 +1114,7 @@ func (x *Series) String() string {
 func (*Series) ProtoMessage() {}
 
 func (x *Series) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[10]
+	mi := &file_roster_v1_load_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -794,7 +1127,7 @@ func (x *Series) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Series.ProtoReflect.Descriptor instead.
 func (*Series) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Series) GetMetric() string {
@@ -858,7 +1191,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_roster_v1_load_proto_msgTypes[11]
+	mi := &file_roster_v1_load_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +1203,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[11]
+	mi := &file_roster_v1_load_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +1216,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Span) GetStartTime() *timestamppb.Timestamp {
@@ -911,12 +1244,19 @@ var File_roster_v1_load_proto protoreflect.FileDescriptor
 
 const file_roster_v1_load_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/load.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\x1a\x15roster/v1/scale.proto\"f\n" +
+	"\x14roster/v1/load.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\x1a\x15roster/v1/scale.proto\"\x9e\x01\n" +
 	"\x06Figure\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x16\n" +
 	"\x06metric\x18\x02 \x01(\tR\x06metric\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\x01R\x05value\x12\x14\n" +
-	"\x05store\x18\x04 \x01(\tR\x05store\"6\n" +
+	"\x05store\x18\x04 \x01(\tR\x05store\x126\n" +
+	"\bprogress\x18\x05 \x01(\v2\x1a.roster.v1.SessionProgressR\bprogress\"\xa4\x01\n" +
+	"\x0fSessionProgress\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\rR\x05ended\x12\x18\n" +
+	"\aarrived\x18\x03 \x01(\rR\aarrived\x12\x12\n" +
+	"\x04slow\x18\x04 \x01(\rR\x04slow\x123\n" +
+	"\arefusal\x18\x05 \x01(\x0e2\x19.roster.v1.SessionRefusalR\arefusal\"6\n" +
 	"\aFigures\x12+\n" +
 	"\afigures\x18\x01 \x03(\v2\x11.roster.v1.FigureR\afigures\"\xfd\x01\n" +
 	"\x0fListLoadRequest\x12D\n" +
@@ -936,14 +1276,29 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x05nodes\x18\x03 \x01(\bR\x05nodes\"L\n" +
 	"\x11WatchLoadResponse\x12#\n" +
 	"\x04load\x18\x01 \x01(\v2\x0f.roster.v1.LoadR\x04load\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xbe\x02\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xf1\x02\n" +
 	"\x04Load\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12H\n" +
 	"\x12history_start_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x10historyStartTime\x122\n" +
 	"\bservices\x18\x03 \x03(\v2\x16.roster.v1.ServiceLoadR\bservices\x12)\n" +
 	"\x05pools\x18\x04 \x03(\v2\x13.roster.v1.PoolLoadR\x05pools\x12)\n" +
 	"\x05nodes\x18\x05 \x03(\v2\x13.roster.v1.NodeLoadR\x05nodes\x122\n" +
-	"\x15nodes_without_figures\x18\x06 \x03(\tR\x13nodesWithoutFigures\"s\n" +
+	"\x15nodes_without_figures\x18\x06 \x03(\tR\x13nodesWithoutFigures\x121\n" +
+	"\x06uneven\x18\a \x03(\v2\x19.roster.v1.UnevenSessionsR\x06uneven\"\xc2\x02\n" +
+	"\x0eUnevenSessions\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
+	"\x05store\x18\x02 \x01(\tR\x05store\x12-\n" +
+	"\x05above\x18\x03 \x03(\v2\x17.roster.v1.SessionShareR\x05above\x12-\n" +
+	"\x05below\x18\x04 \x03(\v2\x17.roster.v1.SessionShareR\x05below\x12'\n" +
+	"\x05cause\x18\x05 \x01(\v2\x11.roster.v1.ReasonR\x05cause\x12)\n" +
+	"\x06remedy\x18\x06 \x01(\v2\x11.roster.v1.ReasonR\x06remedy\x12 \n" +
+	"\vrebalancing\x18\a \x01(\bR\vrebalancing\x12\x12\n" +
+	"\x04plan\x18\b \x01(\tR\x04plan\x12\x18\n" +
+	"\asurplus\x18\t \x01(\rR\asurplus\"T\n" +
+	"\fSessionShare\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
+	"\bsessions\x18\x02 \x01(\rR\bsessions\x12\x14\n" +
+	"\x05share\x18\x03 \x01(\rR\x05share\"s\n" +
 	"\vServiceLoad\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1f\n" +
 	"\vready_nodes\x18\x02 \x01(\rR\n" +
@@ -979,7 +1334,12 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12>\n" +
 	"\rstep_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\fstepDuration\x12\x16\n" +
-	"\x06values\x18\x03 \x03(\x01R\x06values2\xa6\x01\n" +
+	"\x06values\x18\x03 \x03(\x01R\x06values*\x8b\x01\n" +
+	"\x0eSessionRefusal\x12\x1f\n" +
+	"\x1bSESSION_REFUSAL_UNSPECIFIED\x10\x00\x12\x1c\n" +
+	"\x18SESSION_REFUSAL_PROTOCOL\x10\x01\x12\x1f\n" +
+	"\x1bSESSION_REFUSAL_SHARED_PORT\x10\x02\x12\x19\n" +
+	"\x15SESSION_REFUSAL_ERROR\x10\x032\xa6\x01\n" +
 	"\vLoadService\x12H\n" +
 	"\bListLoad\x12\x1a.roster.v1.ListLoadRequest\x1a\x1b.roster.v1.ListLoadResponse\"\x03\x90\x02\x01\x12M\n" +
 	"\tWatchLoad\x12\x1b.roster.v1.WatchLoadRequest\x1a\x1c.roster.v1.WatchLoadResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
@@ -996,56 +1356,68 @@ func file_roster_v1_load_proto_rawDescGZIP() []byte {
 	return file_roster_v1_load_proto_rawDescData
 }
 
-var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_roster_v1_load_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_roster_v1_load_proto_goTypes = []any{
-	(*Figure)(nil),                // 0: roster.v1.Figure
-	(*Figures)(nil),               // 1: roster.v1.Figures
-	(*ListLoadRequest)(nil),       // 2: roster.v1.ListLoadRequest
-	(*ListLoadResponse)(nil),      // 3: roster.v1.ListLoadResponse
-	(*WatchLoadRequest)(nil),      // 4: roster.v1.WatchLoadRequest
-	(*WatchLoadResponse)(nil),     // 5: roster.v1.WatchLoadResponse
-	(*Load)(nil),                  // 6: roster.v1.Load
-	(*ServiceLoad)(nil),           // 7: roster.v1.ServiceLoad
-	(*PoolLoad)(nil),              // 8: roster.v1.PoolLoad
-	(*NodeLoad)(nil),              // 9: roster.v1.NodeLoad
-	(*Series)(nil),                // 10: roster.v1.Series
-	(*Span)(nil),                  // 11: roster.v1.Span
-	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
-	(*Scale)(nil),                 // 14: roster.v1.Scale
-	(*Reason)(nil),                // 15: roster.v1.Reason
+	(SessionRefusal)(0),           // 0: roster.v1.SessionRefusal
+	(*Figure)(nil),                // 1: roster.v1.Figure
+	(*SessionProgress)(nil),       // 2: roster.v1.SessionProgress
+	(*Figures)(nil),               // 3: roster.v1.Figures
+	(*ListLoadRequest)(nil),       // 4: roster.v1.ListLoadRequest
+	(*ListLoadResponse)(nil),      // 5: roster.v1.ListLoadResponse
+	(*WatchLoadRequest)(nil),      // 6: roster.v1.WatchLoadRequest
+	(*WatchLoadResponse)(nil),     // 7: roster.v1.WatchLoadResponse
+	(*Load)(nil),                  // 8: roster.v1.Load
+	(*UnevenSessions)(nil),        // 9: roster.v1.UnevenSessions
+	(*SessionShare)(nil),          // 10: roster.v1.SessionShare
+	(*ServiceLoad)(nil),           // 11: roster.v1.ServiceLoad
+	(*PoolLoad)(nil),              // 12: roster.v1.PoolLoad
+	(*NodeLoad)(nil),              // 13: roster.v1.NodeLoad
+	(*Series)(nil),                // 14: roster.v1.Series
+	(*Span)(nil),                  // 15: roster.v1.Span
+	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*Reason)(nil),                // 18: roster.v1.Reason
+	(*Scale)(nil),                 // 19: roster.v1.Scale
 }
 var file_roster_v1_load_proto_depIdxs = []int32{
-	0,  // 0: roster.v1.Figures.figures:type_name -> roster.v1.Figure
-	12, // 1: roster.v1.ListLoadRequest.history_duration:type_name -> google.protobuf.Duration
-	12, // 2: roster.v1.ListLoadRequest.step_duration:type_name -> google.protobuf.Duration
-	6,  // 3: roster.v1.ListLoadResponse.load:type_name -> roster.v1.Load
-	12, // 4: roster.v1.WatchLoadRequest.history_duration:type_name -> google.protobuf.Duration
-	12, // 5: roster.v1.WatchLoadRequest.step_duration:type_name -> google.protobuf.Duration
-	6,  // 6: roster.v1.WatchLoadResponse.load:type_name -> roster.v1.Load
-	13, // 7: roster.v1.Load.time:type_name -> google.protobuf.Timestamp
-	13, // 8: roster.v1.Load.history_start_time:type_name -> google.protobuf.Timestamp
-	7,  // 9: roster.v1.Load.services:type_name -> roster.v1.ServiceLoad
-	8,  // 10: roster.v1.Load.pools:type_name -> roster.v1.PoolLoad
-	9,  // 11: roster.v1.Load.nodes:type_name -> roster.v1.NodeLoad
-	10, // 12: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
-	10, // 13: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
-	14, // 14: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
-	11, // 15: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
-	15, // 16: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
-	10, // 17: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
-	11, // 18: roster.v1.Series.history:type_name -> roster.v1.Span
-	13, // 19: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
-	12, // 20: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
-	2,  // 21: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
-	4,  // 22: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
-	3,  // 23: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
-	5,  // 24: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
-	23, // [23:25] is the sub-list for method output_type
-	21, // [21:23] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	2,  // 0: roster.v1.Figure.progress:type_name -> roster.v1.SessionProgress
+	0,  // 1: roster.v1.SessionProgress.refusal:type_name -> roster.v1.SessionRefusal
+	1,  // 2: roster.v1.Figures.figures:type_name -> roster.v1.Figure
+	16, // 3: roster.v1.ListLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	16, // 4: roster.v1.ListLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	8,  // 5: roster.v1.ListLoadResponse.load:type_name -> roster.v1.Load
+	16, // 6: roster.v1.WatchLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	16, // 7: roster.v1.WatchLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	8,  // 8: roster.v1.WatchLoadResponse.load:type_name -> roster.v1.Load
+	17, // 9: roster.v1.Load.time:type_name -> google.protobuf.Timestamp
+	17, // 10: roster.v1.Load.history_start_time:type_name -> google.protobuf.Timestamp
+	11, // 11: roster.v1.Load.services:type_name -> roster.v1.ServiceLoad
+	12, // 12: roster.v1.Load.pools:type_name -> roster.v1.PoolLoad
+	13, // 13: roster.v1.Load.nodes:type_name -> roster.v1.NodeLoad
+	9,  // 14: roster.v1.Load.uneven:type_name -> roster.v1.UnevenSessions
+	10, // 15: roster.v1.UnevenSessions.above:type_name -> roster.v1.SessionShare
+	10, // 16: roster.v1.UnevenSessions.below:type_name -> roster.v1.SessionShare
+	18, // 17: roster.v1.UnevenSessions.cause:type_name -> roster.v1.Reason
+	18, // 18: roster.v1.UnevenSessions.remedy:type_name -> roster.v1.Reason
+	14, // 19: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
+	14, // 20: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
+	19, // 21: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
+	15, // 22: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
+	18, // 23: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
+	14, // 24: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
+	15, // 25: roster.v1.Series.history:type_name -> roster.v1.Span
+	17, // 26: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
+	16, // 27: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
+	4,  // 28: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
+	6,  // 29: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
+	5,  // 30: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
+	7,  // 31: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
+	30, // [30:32] is the sub-list for method output_type
+	28, // [28:30] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_load_proto_init() }
@@ -1055,19 +1427,20 @@ func file_roster_v1_load_proto_init() {
 	}
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_scale_proto_init()
-	file_roster_v1_load_proto_msgTypes[10].OneofWrappers = []any{}
+	file_roster_v1_load_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_load_proto_rawDesc), len(file_roster_v1_load_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   12,
+			NumEnums:      1,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_roster_v1_load_proto_goTypes,
 		DependencyIndexes: file_roster_v1_load_proto_depIdxs,
+		EnumInfos:         file_roster_v1_load_proto_enumTypes,
 		MessageInfos:      file_roster_v1_load_proto_msgTypes,
 	}.Build()
 	File_roster_v1_load_proto = out.File

@@ -732,9 +732,12 @@ type Service struct {
 	DrainIdle *durationpb.Duration `protobuf:"bytes,6,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
 	// For smtp-outbound: the domains of the senders. A node begins to send only if
 	// it has a PTR record, and the SPF record of each domain allows it.
-	Domains       []string `protobuf:"bytes,7,rep,name=domains,proto3" json:"domains,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Domains []string `protobuf:"bytes,7,rep,name=domains,proto3" json:"domains,omitempty"`
+	// Nodes above their share end quiet sessions, so that these clients move to
+	// emptier nodes. It needs drain_idle.
+	RebalanceSessions bool `protobuf:"varint,8,opt,name=rebalance_sessions,json=rebalanceSessions,proto3" json:"rebalance_sessions,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Service) Reset() {
@@ -814,6 +817,13 @@ func (x *Service) GetDomains() []string {
 		return x.Domains
 	}
 	return nil
+}
+
+func (x *Service) GetRebalanceSessions() bool {
+	if x != nil {
+		return x.RebalanceSessions
+	}
+	return false
 }
 
 // Floor is a minimum number of ready nodes in a part of the nodes.
@@ -2199,7 +2209,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\x06\n" +
 	"\x04sizeB\v\n" +
 	"\t_stand_inB\x06\n" +
-	"\x04_min\"\x93\x03\n" +
+	"\x04_min\"\xc2\x03\n" +
 	"\aService\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\x05floor\x18\x02 \x01(\rH\x00R\x05floor\x88\x01\x01\x12(\n" +
@@ -2208,7 +2218,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\brequires\x18\x05 \x03(\v2 .roster.v1.Service.RequiresEntryR\brequires\x128\n" +
 	"\n" +
 	"drain_idle\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x12\x18\n" +
-	"\adomains\x18\a \x03(\tR\adomains\x1aS\n" +
+	"\adomains\x18\a \x03(\tR\adomains\x12-\n" +
+	"\x12rebalance_sessions\x18\b \x01(\bR\x11rebalanceSessions\x1aS\n" +
 	"\rRequiresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\b\n" +

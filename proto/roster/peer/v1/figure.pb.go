@@ -296,7 +296,7 @@ func (*GetScaledRequest) Descriptor() ([]byte, []int) {
 	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{5}
 }
 
-// What follows from the figures of the pools with `scale`.
+// What follows from the figures.
 type GetScaledResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The weights that load lowers.
@@ -304,7 +304,12 @@ type GetScaledResponse struct {
 	// The pools with nodes that lack their metric.
 	Missing []*MissingMetric `protobuf:"bytes,2,rep,name=missing,proto3" json:"missing,omitempty"`
 	// PoolLoad.capped of the pools that have it.
-	Capped        []*v1.Reason `protobuf:"bytes,3,rep,name=capped,proto3" json:"capped,omitempty"`
+	Capped []*v1.Reason `protobuf:"bytes,3,rep,name=capped,proto3" json:"capped,omitempty"`
+	// As Load.uneven.
+	Uneven []*v1.UnevenSessions `protobuf:"bytes,4,rep,name=uneven,proto3" json:"uneven,omitempty"`
+	// One for each node of a service and store whose sessions are being evened
+	// out.
+	Steering      []*NodeSteering `protobuf:"bytes,5,rep,name=steering,proto3" json:"steering,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -360,6 +365,92 @@ func (x *GetScaledResponse) GetCapped() []*v1.Reason {
 	return nil
 }
 
+func (x *GetScaledResponse) GetUneven() []*v1.UnevenSessions {
+	if x != nil {
+		return x.Uneven
+	}
+	return nil
+}
+
+func (x *GetScaledResponse) GetSteering() []*NodeSteering {
+	if x != nil {
+		return x.Steering
+	}
+	return nil
+}
+
+// NodeSteering is what evening out the sessions of a service asks of a node.
+type NodeSteering struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Node    string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Service string                 `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// As LoadWeight.percent, which it replaces. It changes seldom, so the files of
+	// balancers have it too.
+	Percent uint32 `protobuf:"varint,3,opt,name=percent,proto3" json:"percent,omitempty"`
+	// Null if the agent is not asked.
+	Order         *v1.SessionOrder `protobuf:"bytes,4,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeSteering) Reset() {
+	*x = NodeSteering{}
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeSteering) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeSteering) ProtoMessage() {}
+
+func (x *NodeSteering) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeSteering.ProtoReflect.Descriptor instead.
+func (*NodeSteering) Descriptor() ([]byte, []int) {
+	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *NodeSteering) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeSteering) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *NodeSteering) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *NodeSteering) GetOrder() *v1.SessionOrder {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
 // LoadWeight lowers the weight of a service on a node that is fuller than others.
 type LoadWeight struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -373,7 +464,7 @@ type LoadWeight struct {
 
 func (x *LoadWeight) Reset() {
 	*x = LoadWeight{}
-	mi := &file_roster_peer_v1_figure_proto_msgTypes[7]
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +476,7 @@ func (x *LoadWeight) String() string {
 func (*LoadWeight) ProtoMessage() {}
 
 func (x *LoadWeight) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_figure_proto_msgTypes[7]
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +489,7 @@ func (x *LoadWeight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadWeight.ProtoReflect.Descriptor instead.
 func (*LoadWeight) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{7}
+	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LoadWeight) GetNode() string {
@@ -433,7 +524,7 @@ type MissingMetric struct {
 
 func (x *MissingMetric) Reset() {
 	*x = MissingMetric{}
-	mi := &file_roster_peer_v1_figure_proto_msgTypes[8]
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +536,7 @@ func (x *MissingMetric) String() string {
 func (*MissingMetric) ProtoMessage() {}
 
 func (x *MissingMetric) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_figure_proto_msgTypes[8]
+	mi := &file_roster_peer_v1_figure_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +549,7 @@ func (x *MissingMetric) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingMetric.ProtoReflect.Descriptor instead.
 func (*MissingMetric) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{8}
+	return file_roster_peer_v1_figure_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MissingMetric) GetPool() string {
@@ -479,7 +570,7 @@ var File_roster_peer_v1_figure_proto protoreflect.FileDescriptor
 
 const file_roster_peer_v1_figure_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/peer/v1/figure.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x14roster/v1/load.proto\x1a\x16roster/v1/reason.proto\"\x8c\x01\n" +
+	"\x1broster/peer/v1/figure.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15roster/v1/agent.proto\x1a\x14roster/v1/load.proto\x1a\x16roster/v1/reason.proto\"\x8c\x01\n" +
 	"\vNodeFigures\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12+\n" +
 	"\afigures\x18\x02 \x03(\v2\x11.roster.v1.FigureR\afigures\x12<\n" +
@@ -491,11 +582,18 @@ const file_roster_peer_v1_figure_proto_rawDesc = "" +
 	"\arequest\x18\x01 \x01(\v2\x1a.roster.v1.ListLoadRequestR\arequest\"K\n" +
 	"\x10ReadLoadResponse\x127\n" +
 	"\bresponse\x18\x01 \x01(\v2\x1b.roster.v1.ListLoadResponseR\bresponse\"\x12\n" +
-	"\x10GetScaledRequest\"\xad\x01\n" +
+	"\x10GetScaledRequest\"\x9a\x02\n" +
 	"\x11GetScaledResponse\x124\n" +
 	"\aweights\x18\x01 \x03(\v2\x1a.roster.peer.v1.LoadWeightR\aweights\x127\n" +
 	"\amissing\x18\x02 \x03(\v2\x1d.roster.peer.v1.MissingMetricR\amissing\x12)\n" +
-	"\x06capped\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\x06capped\"T\n" +
+	"\x06capped\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\x06capped\x121\n" +
+	"\x06uneven\x18\x04 \x03(\v2\x19.roster.v1.UnevenSessionsR\x06uneven\x128\n" +
+	"\bsteering\x18\x05 \x03(\v2\x1c.roster.peer.v1.NodeSteeringR\bsteering\"\x85\x01\n" +
+	"\fNodeSteering\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\x12\x18\n" +
+	"\apercent\x18\x03 \x01(\rR\apercent\x12-\n" +
+	"\x05order\x18\x04 \x01(\v2\x17.roster.v1.SessionOrderR\x05order\"T\n" +
 	"\n" +
 	"LoadWeight\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -521,7 +619,7 @@ func file_roster_peer_v1_figure_proto_rawDescGZIP() []byte {
 	return file_roster_peer_v1_figure_proto_rawDescData
 }
 
-var file_roster_peer_v1_figure_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_roster_peer_v1_figure_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_roster_peer_v1_figure_proto_goTypes = []any{
 	(*NodeFigures)(nil),         // 0: roster.peer.v1.NodeFigures
 	(*ListFiguresRequest)(nil),  // 1: roster.peer.v1.ListFiguresRequest
@@ -530,34 +628,40 @@ var file_roster_peer_v1_figure_proto_goTypes = []any{
 	(*ReadLoadResponse)(nil),    // 4: roster.peer.v1.ReadLoadResponse
 	(*GetScaledRequest)(nil),    // 5: roster.peer.v1.GetScaledRequest
 	(*GetScaledResponse)(nil),   // 6: roster.peer.v1.GetScaledResponse
-	(*LoadWeight)(nil),          // 7: roster.peer.v1.LoadWeight
-	(*MissingMetric)(nil),       // 8: roster.peer.v1.MissingMetric
-	(*v1.Figure)(nil),           // 9: roster.v1.Figure
-	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
-	(*v1.ListLoadRequest)(nil),  // 11: roster.v1.ListLoadRequest
-	(*v1.ListLoadResponse)(nil), // 12: roster.v1.ListLoadResponse
-	(*v1.Reason)(nil),           // 13: roster.v1.Reason
+	(*NodeSteering)(nil),        // 7: roster.peer.v1.NodeSteering
+	(*LoadWeight)(nil),          // 8: roster.peer.v1.LoadWeight
+	(*MissingMetric)(nil),       // 9: roster.peer.v1.MissingMetric
+	(*v1.Figure)(nil),           // 10: roster.v1.Figure
+	(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
+	(*v1.ListLoadRequest)(nil),  // 12: roster.v1.ListLoadRequest
+	(*v1.ListLoadResponse)(nil), // 13: roster.v1.ListLoadResponse
+	(*v1.Reason)(nil),           // 14: roster.v1.Reason
+	(*v1.UnevenSessions)(nil),   // 15: roster.v1.UnevenSessions
+	(*v1.SessionOrder)(nil),     // 16: roster.v1.SessionOrder
 }
 var file_roster_peer_v1_figure_proto_depIdxs = []int32{
-	9,  // 0: roster.peer.v1.NodeFigures.figures:type_name -> roster.v1.Figure
-	10, // 1: roster.peer.v1.NodeFigures.age_duration:type_name -> google.protobuf.Duration
+	10, // 0: roster.peer.v1.NodeFigures.figures:type_name -> roster.v1.Figure
+	11, // 1: roster.peer.v1.NodeFigures.age_duration:type_name -> google.protobuf.Duration
 	0,  // 2: roster.peer.v1.ListFiguresResponse.nodes:type_name -> roster.peer.v1.NodeFigures
-	11, // 3: roster.peer.v1.ReadLoadRequest.request:type_name -> roster.v1.ListLoadRequest
-	12, // 4: roster.peer.v1.ReadLoadResponse.response:type_name -> roster.v1.ListLoadResponse
-	7,  // 5: roster.peer.v1.GetScaledResponse.weights:type_name -> roster.peer.v1.LoadWeight
-	8,  // 6: roster.peer.v1.GetScaledResponse.missing:type_name -> roster.peer.v1.MissingMetric
-	13, // 7: roster.peer.v1.GetScaledResponse.capped:type_name -> roster.v1.Reason
-	1,  // 8: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
-	3,  // 9: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
-	5,  // 10: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
-	2,  // 11: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
-	4,  // 12: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
-	6,  // 13: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	12, // 3: roster.peer.v1.ReadLoadRequest.request:type_name -> roster.v1.ListLoadRequest
+	13, // 4: roster.peer.v1.ReadLoadResponse.response:type_name -> roster.v1.ListLoadResponse
+	8,  // 5: roster.peer.v1.GetScaledResponse.weights:type_name -> roster.peer.v1.LoadWeight
+	9,  // 6: roster.peer.v1.GetScaledResponse.missing:type_name -> roster.peer.v1.MissingMetric
+	14, // 7: roster.peer.v1.GetScaledResponse.capped:type_name -> roster.v1.Reason
+	15, // 8: roster.peer.v1.GetScaledResponse.uneven:type_name -> roster.v1.UnevenSessions
+	7,  // 9: roster.peer.v1.GetScaledResponse.steering:type_name -> roster.peer.v1.NodeSteering
+	16, // 10: roster.peer.v1.NodeSteering.order:type_name -> roster.v1.SessionOrder
+	1,  // 11: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
+	3,  // 12: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
+	5,  // 13: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
+	2,  // 14: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
+	4,  // 15: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
+	6,  // 16: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
+	14, // [14:17] is the sub-list for method output_type
+	11, // [11:14] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_figure_proto_init() }
@@ -571,7 +675,7 @@ func file_roster_peer_v1_figure_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_peer_v1_figure_proto_rawDesc), len(file_roster_peer_v1_figure_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,8 +37,8 @@ type FigureServiceClient interface {
 	ListFigures(ctx context.Context, in *ListFiguresRequest, opts ...grpc.CallOption) (*ListFiguresResponse, error)
 	// ReadLoad answers a call of LoadService.
 	ReadLoad(ctx context.Context, in *ReadLoadRequest, opts ...grpc.CallOption) (*ReadLoadResponse, error)
-	// GetScaled returns what members need to know about the pools with `scale`.
-	// They call it regularly while there is such a pool.
+	// GetScaled returns what the leader concludes from the figures. Members call
+	// it regularly.
 	GetScaled(ctx context.Context, in *GetScaledRequest, opts ...grpc.CallOption) (*GetScaledResponse, error)
 }
 
@@ -91,8 +91,8 @@ type FigureServiceServer interface {
 	ListFigures(context.Context, *ListFiguresRequest) (*ListFiguresResponse, error)
 	// ReadLoad answers a call of LoadService.
 	ReadLoad(context.Context, *ReadLoadRequest) (*ReadLoadResponse, error)
-	// GetScaled returns what members need to know about the pools with `scale`.
-	// They call it regularly while there is such a pool.
+	// GetScaled returns what the leader concludes from the figures. Members call
+	// it regularly.
 	GetScaled(context.Context, *GetScaledRequest) (*GetScaledResponse, error)
 	mustEmbedUnimplementedFigureServiceServer()
 }

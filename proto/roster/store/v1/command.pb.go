@@ -340,6 +340,7 @@ type Command struct {
 	//	*Command_ReportVerifier
 	//	*Command_ForgetVerifier
 	//	*Command_NoteIncident
+	//	*Command_NoteSessions
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -850,6 +851,15 @@ func (x *Command) GetNoteIncident() *NoteIncident {
 	return nil
 }
 
+func (x *Command) GetNoteSessions() *NoteSessions {
+	if x != nil {
+		if x, ok := x.Command.(*Command_NoteSessions); ok {
+			return x.NoteSessions
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1062,6 +1072,10 @@ type Command_NoteIncident struct {
 	NoteIncident *NoteIncident `protobuf:"bytes,80,opt,name=note_incident,json=noteIncident,proto3,oneof"`
 }
 
+type Command_NoteSessions struct {
+	NoteSessions *NoteSessions `protobuf:"bytes,81,opt,name=note_sessions,json=noteSessions,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -1165,6 +1179,8 @@ func (*Command_ReportVerifier) isCommand_Command() {}
 func (*Command_ForgetVerifier) isCommand_Command() {}
 
 func (*Command_NoteIncident) isCommand_Command() {}
+
+func (*Command_NoteSessions) isCommand_Command() {}
 
 // ConfirmZone begins the drain_delay of the drains that DNS knows of.
 type ConfirmZone struct {
@@ -1469,6 +1485,96 @@ func (x *NoteIncident) GetWorsens() bool {
 	return false
 }
 
+// NoteSessions emits an event about evening out the sessions of a service. It
+// changes nothing else.
+type NoteSessions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The kind of the event: sessions.rebalancing, sessions.rebalanced or
+	// sessions.stopped.
+	Kind    string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Service string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	Store   string `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`
+	// The nodes that will end sessions, or have done so. At most 50.
+	Nodes []string `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// How many sessions have ended.
+	Ended         uint32     `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`
+	Reason        *v1.Reason `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteSessions) Reset() {
+	*x = NoteSessions{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteSessions) ProtoMessage() {}
+
+func (x *NoteSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteSessions.ProtoReflect.Descriptor instead.
+func (*NoteSessions) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *NoteSessions) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *NoteSessions) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *NoteSessions) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *NoteSessions) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *NoteSessions) GetEnded() uint32 {
+	if x != nil {
+		return x.Ended
+	}
+	return 0
+}
+
+func (x *NoteSessions) GetReason() *v1.Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return nil
+}
+
 // ForgetVerifier deletes all that a verifier has reported.
 type ForgetVerifier struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1479,7 +1585,7 @@ type ForgetVerifier struct {
 
 func (x *ForgetVerifier) Reset() {
 	*x = ForgetVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1597,7 @@ func (x *ForgetVerifier) String() string {
 func (*ForgetVerifier) ProtoMessage() {}
 
 func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1610,7 @@ func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifier.ProtoReflect.Descriptor instead.
 func (*ForgetVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgetVerifier) GetName() string {
@@ -1527,7 +1633,7 @@ type ResizePools struct {
 
 func (x *ResizePools) Reset() {
 	*x = ResizePools{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1645,7 @@ func (x *ResizePools) String() string {
 func (*ResizePools) ProtoMessage() {}
 
 func (x *ResizePools) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1658,7 @@ func (x *ResizePools) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
 func (*ResizePools) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ResizePools) GetBasis() uint64 {
@@ -1579,7 +1685,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1697,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1710,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -1624,7 +1730,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1742,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1755,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -1671,7 +1777,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1789,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1696,7 +1802,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -1716,7 +1822,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1834,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1847,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -1776,7 +1882,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1894,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1907,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -1887,7 +1993,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1899,7 +2005,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1912,7 +2018,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -2005,7 +2111,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2123,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2136,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReportNode) GetId() string {
@@ -2102,7 +2208,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2114,7 +2220,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2127,7 +2233,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -2157,7 +2263,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2275,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2288,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -2216,7 +2322,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2334,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2347,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -2295,7 +2401,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2413,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2426,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -2385,7 +2491,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2503,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2516,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CordonNode) GetId() string {
@@ -2465,7 +2571,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2583,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2596,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainNode) GetId() string {
@@ -2557,7 +2663,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2675,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2688,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -2624,7 +2730,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2742,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2755,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -2679,7 +2785,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2691,7 +2797,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2810,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RetryNode) GetId() string {
@@ -2745,7 +2851,7 @@ type MoveQueue struct {
 
 func (x *MoveQueue) Reset() {
 	*x = MoveQueue{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2757,7 +2863,7 @@ func (x *MoveQueue) String() string {
 func (*MoveQueue) ProtoMessage() {}
 
 func (x *MoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2770,7 +2876,7 @@ func (x *MoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
 func (*MoveQueue) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MoveQueue) GetId() string {
@@ -2842,7 +2948,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +2960,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +2973,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -2904,7 +3010,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2916,7 +3022,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2929,7 +3035,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -2958,7 +3064,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3076,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3089,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -3022,7 +3128,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3140,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3153,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -3082,7 +3188,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3094,7 +3200,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3107,7 +3213,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -3132,7 +3238,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3250,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3263,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -3196,7 +3302,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3314,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3327,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -3265,7 +3371,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3383,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3396,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -3336,7 +3442,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3454,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +3467,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -3440,7 +3546,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3558,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3571,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -3493,7 +3599,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3611,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3624,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -3548,7 +3654,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3560,7 +3666,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3573,7 +3679,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -3622,7 +3728,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3634,7 +3740,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3647,7 +3753,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -3672,7 +3778,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3790,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3803,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -3733,7 +3839,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3745,7 +3851,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3758,7 +3864,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3807,7 +3913,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3819,7 +3925,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3832,7 +3938,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -3895,7 +4001,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3907,7 +4013,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3920,7 +4026,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -3949,7 +4055,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3961,7 +4067,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3974,7 +4080,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -4013,7 +4119,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4025,7 +4131,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4038,7 +4144,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -4081,7 +4187,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4093,7 +4199,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4106,7 +4212,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4184,7 +4290,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4196,7 +4302,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4209,7 +4315,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -4250,7 +4356,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4262,7 +4368,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4275,7 +4381,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -4320,7 +4426,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4438,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4451,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -4390,7 +4496,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4402,7 +4508,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4415,7 +4521,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -4466,7 +4572,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4584,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4597,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -4545,7 +4651,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4557,7 +4663,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4570,7 +4676,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -4605,7 +4711,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4617,7 +4723,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +4736,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -4652,7 +4758,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +4770,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +4783,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -4707,7 +4813,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4825,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4838,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -4759,7 +4865,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4877,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4890,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4811,7 +4917,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4929,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4942,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -4887,7 +4993,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4899,7 +5005,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4912,7 +5018,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -4947,7 +5053,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4959,7 +5065,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4972,7 +5078,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -4991,7 +5097,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5003,7 +5109,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5016,7 +5122,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -5036,7 +5142,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5154,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5167,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -5111,7 +5217,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5229,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5242,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -5180,7 +5286,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5192,7 +5298,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5205,7 +5311,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -5302,7 +5408,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5420,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5433,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -5372,7 +5478,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5490,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5503,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -5446,7 +5552,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5458,7 +5564,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5471,7 +5577,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -5491,7 +5597,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5503,7 +5609,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5516,7 +5622,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -5538,7 +5644,7 @@ type PutUserTable struct {
 
 func (x *PutUserTable) Reset() {
 	*x = PutUserTable{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5550,7 +5656,7 @@ func (x *PutUserTable) String() string {
 func (*PutUserTable) ProtoMessage() {}
 
 func (x *PutUserTable) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5563,7 +5669,7 @@ func (x *PutUserTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
 func (*PutUserTable) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PutUserTable) GetTable() *v1.UserTable {
@@ -5590,7 +5696,7 @@ type ConfirmFenced struct {
 
 func (x *ConfirmFenced) Reset() {
 	*x = ConfirmFenced{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5602,7 +5708,7 @@ func (x *ConfirmFenced) String() string {
 func (*ConfirmFenced) ProtoMessage() {}
 
 func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5615,7 +5721,7 @@ func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
 func (*ConfirmFenced) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ConfirmFenced) GetId() string {
@@ -5650,7 +5756,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\x9c\x1d\n" +
+	"generation\"\xe2\x1d\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -5717,7 +5823,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0econfirm_fenced\x18K \x01(\v2\x1e.roster.store.v1.ConfirmFencedH\x00R\rconfirmFenced\x12J\n" +
 	"\x0freport_verifier\x18L \x01(\v2\x1f.roster.store.v1.ReportVerifierH\x00R\x0ereportVerifier\x12J\n" +
 	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifier\x12D\n" +
-	"\rnote_incident\x18P \x01(\v2\x1d.roster.store.v1.NoteIncidentH\x00R\fnoteIncidentB\t\n" +
+	"\rnote_incident\x18P \x01(\v2\x1d.roster.store.v1.NoteIncidentH\x00R\fnoteIncident\x12D\n" +
+	"\rnote_sessions\x18Q \x01(\v2\x1d.roster.store.v1.NoteSessionsH\x00R\fnoteSessionsB\t\n" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
@@ -5737,7 +5844,14 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\fNoteIncident\x12/\n" +
 	"\bincident\x18\x01 \x01(\v2\x13.roster.v1.IncidentR\bincident\x12\x16\n" +
 	"\x06begins\x18\x02 \x01(\bR\x06begins\x12\x18\n" +
-	"\aworsens\x18\x03 \x01(\bR\aworsens\"$\n" +
+	"\aworsens\x18\x03 \x01(\bR\aworsens\"\xa9\x01\n" +
+	"\fNoteSessions\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\x12\x14\n" +
+	"\x05store\x18\x03 \x01(\tR\x05store\x12\x14\n" +
+	"\x05nodes\x18\x04 \x03(\tR\x05nodes\x12\x14\n" +
+	"\x05ended\x18\x05 \x01(\rR\x05ended\x12)\n" +
+	"\x06reason\x18\x06 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"$\n" +
 	"\x0eForgetVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
 	"\vResizePools\x12\x14\n" +
@@ -6082,7 +6196,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -6094,236 +6208,239 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*ForgetRenderer)(nil),         // 7: roster.store.v1.ForgetRenderer
 	(*ReportVerifier)(nil),         // 8: roster.store.v1.ReportVerifier
 	(*NoteIncident)(nil),           // 9: roster.store.v1.NoteIncident
-	(*ForgetVerifier)(nil),         // 10: roster.store.v1.ForgetVerifier
-	(*ResizePools)(nil),            // 11: roster.store.v1.ResizePools
-	(*InitCluster)(nil),            // 12: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 13: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 14: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 15: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 16: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 17: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 18: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 19: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 20: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 21: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 22: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 23: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 24: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 25: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 26: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 27: roster.store.v1.RetryNode
-	(*MoveQueue)(nil),              // 28: roster.store.v1.MoveQueue
-	(*ReplaceNode)(nil),            // 29: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 30: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 31: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 32: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 33: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 34: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 35: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 36: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 37: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 38: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 39: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 40: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 41: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 42: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 43: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 44: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 45: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 46: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 47: roster.store.v1.Refusal
-	(*Result)(nil),                 // 48: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 49: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 50: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 51: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 52: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 53: roster.store.v1.Authorities
-	(*Authority)(nil),              // 54: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 55: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 56: roster.store.v1.Token
-	(*CreateToken)(nil),            // 57: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 58: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 59: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 60: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 61: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 62: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 63: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 64: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 65: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 66: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 67: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 68: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 69: roster.store.v1.AbortMaintenance
-	(*PutUserTable)(nil),           // 70: roster.store.v1.PutUserTable
-	(*ConfirmFenced)(nil),          // 71: roster.store.v1.ConfirmFenced
-	nil,                            // 72: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 73: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 74: google.protobuf.Timestamp
-	(*v1.UnusableServers)(nil),     // 75: roster.v1.UnusableServers
-	(*v1.VerifyRound)(nil),         // 76: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 77: google.protobuf.Duration
-	(*v1.VerifyMailbox)(nil),       // 78: roster.v1.VerifyMailbox
-	(*v1.Incident)(nil),            // 79: roster.v1.Incident
-	(*v1.PoolSize)(nil),            // 80: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 81: roster.v1.Cluster
-	(*v1.Member)(nil),              // 82: roster.v1.Member
-	(*v1.Topology)(nil),            // 83: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 84: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 85: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 86: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 87: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 88: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 89: roster.v1.Reason
-	(v1.NodeState)(0),              // 90: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 91: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 92: roster.v1.Approval
-	(*v1.Pause)(nil),               // 93: roster.v1.Pause
-	(*v1.Slot)(nil),                // 94: roster.v1.Slot
-	(*v1.Canary)(nil),              // 95: roster.v1.Canary
-	(*v1.Move)(nil),                // 96: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 97: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 98: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 99: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 100: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 101: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 102: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 103: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 104: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 105: roster.v1.LabelValues
+	(*NoteSessions)(nil),           // 10: roster.store.v1.NoteSessions
+	(*ForgetVerifier)(nil),         // 11: roster.store.v1.ForgetVerifier
+	(*ResizePools)(nil),            // 12: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 13: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 14: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 15: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 16: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 17: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 18: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 19: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 20: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 21: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 22: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 23: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 24: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 25: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 26: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 27: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 28: roster.store.v1.RetryNode
+	(*MoveQueue)(nil),              // 29: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 30: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 31: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 32: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 33: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 34: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 35: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 36: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 37: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 38: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 39: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 40: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 41: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 42: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 43: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 44: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 45: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 46: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 47: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 48: roster.store.v1.Refusal
+	(*Result)(nil),                 // 49: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 50: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 51: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 52: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 53: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 54: roster.store.v1.Authorities
+	(*Authority)(nil),              // 55: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 56: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 57: roster.store.v1.Token
+	(*CreateToken)(nil),            // 58: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 59: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 60: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 61: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 62: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 63: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 64: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 65: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 66: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 67: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 68: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 69: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 70: roster.store.v1.AbortMaintenance
+	(*PutUserTable)(nil),           // 71: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 72: roster.store.v1.ConfirmFenced
+	nil,                            // 73: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 74: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 75: google.protobuf.Timestamp
+	(*v1.UnusableServers)(nil),     // 76: roster.v1.UnusableServers
+	(*v1.VerifyRound)(nil),         // 77: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 78: google.protobuf.Duration
+	(*v1.VerifyMailbox)(nil),       // 79: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 80: roster.v1.Incident
+	(*v1.Reason)(nil),              // 81: roster.v1.Reason
+	(*v1.PoolSize)(nil),            // 82: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 83: roster.v1.Cluster
+	(*v1.Member)(nil),              // 84: roster.v1.Member
+	(*v1.Topology)(nil),            // 85: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 86: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 87: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 88: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 89: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 90: roster.v1.SafeMode
+	(v1.NodeState)(0),              // 91: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 92: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 93: roster.v1.Approval
+	(*v1.Pause)(nil),               // 94: roster.v1.Pause
+	(*v1.Slot)(nil),                // 95: roster.v1.Slot
+	(*v1.Canary)(nil),              // 96: roster.v1.Canary
+	(*v1.Move)(nil),                // 97: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 98: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 99: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 100: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 101: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 102: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 103: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 104: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 105: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 106: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	74,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	75,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	12,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	13,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	15,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	16,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	17,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	18,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	19,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	22,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	23,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	43,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	44,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	24,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	25,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	26,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	29,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	30,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	31,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	32,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	33,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	34,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	35,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	36,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	38,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	39,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	40,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	14,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	27,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	11,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	63,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	64,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	65,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	67,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	68,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	69,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	55,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	57,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	58,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	59,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	60,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	61,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	41,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	62,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	42,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	28,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	13,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	14,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	16,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	17,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	18,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	19,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	20,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	23,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	24,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	44,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	45,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	25,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	26,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	27,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	30,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	31,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	32,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	33,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	34,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	35,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	36,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	37,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	39,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	40,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	41,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	15,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	28,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	12,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	64,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	65,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	66,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	68,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	69,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	70,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	56,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	58,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	59,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	60,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	61,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	62,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	42,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	63,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	43,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	29,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
 	6,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
 	7,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
 	5,   // 50: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	70,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
-	71,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	71,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	72,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
 	8,   // 53: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
-	10,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
+	11,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
 	9,   // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
-	75,  // 56: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	76,  // 57: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	77,  // 58: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	77,  // 59: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	78,  // 60: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	79,  // 61: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	80,  // 62: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	81,  // 63: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	82,  // 64: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	83,  // 65: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	84,  // 66: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	85,  // 67: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	86,  // 68: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	87,  // 69: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	21,  // 70: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	20,  // 71: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	88,  // 72: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	89,  // 73: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	90,  // 74: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	89,  // 75: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	72,  // 76: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	74,  // 77: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	77,  // 78: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	91,  // 79: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	77,  // 80: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	74,  // 81: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	77,  // 82: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	92,  // 83: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	89,  // 84: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	89,  // 85: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	93,  // 86: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	94,  // 87: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	95,  // 88: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	74,  // 89: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	89,  // 90: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	45,  // 91: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	46,  // 92: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	50,  // 93: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	46,  // 94: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	96,  // 95: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	90,  // 96: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	89,  // 97: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	47,  // 98: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	49,  // 99: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	89,  // 100: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	73,  // 101: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	48,  // 102: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	74,  // 103: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	54,  // 104: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	77,  // 105: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	74,  // 106: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	53,  // 107: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	97,  // 108: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	56,  // 109: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	77,  // 110: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	98,  // 111: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	89,  // 112: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	99,  // 113: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	100, // 114: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	101, // 115: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	102, // 116: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	102, // 117: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	74,  // 118: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	74,  // 119: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	89,  // 120: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	89,  // 121: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	66,  // 122: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	28,  // 123: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	103, // 124: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	104, // 125: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	105, // 126: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	127, // [127:127] is the sub-list for method output_type
-	127, // [127:127] is the sub-list for method input_type
-	127, // [127:127] is the sub-list for extension type_name
-	127, // [127:127] is the sub-list for extension extendee
-	0,   // [0:127] is the sub-list for field type_name
+	10,  // 56: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
+	76,  // 57: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
+	77,  // 58: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	78,  // 59: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	78,  // 60: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	79,  // 61: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	80,  // 62: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	81,  // 63: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
+	82,  // 64: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	83,  // 65: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	84,  // 66: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	85,  // 67: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	86,  // 68: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	87,  // 69: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	88,  // 70: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	89,  // 71: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	22,  // 72: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	21,  // 73: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	90,  // 74: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	81,  // 75: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	91,  // 76: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	81,  // 77: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	73,  // 78: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	75,  // 79: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	78,  // 80: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	92,  // 81: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	78,  // 82: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	75,  // 83: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	78,  // 84: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	93,  // 85: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	81,  // 86: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	81,  // 87: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	94,  // 88: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	95,  // 89: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	96,  // 90: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	75,  // 91: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	81,  // 92: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	46,  // 93: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	47,  // 94: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	51,  // 95: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	47,  // 96: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	97,  // 97: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	91,  // 98: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	81,  // 99: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	48,  // 100: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	50,  // 101: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	81,  // 102: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	74,  // 103: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	49,  // 104: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	75,  // 105: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	55,  // 106: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	78,  // 107: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	75,  // 108: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	54,  // 109: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	98,  // 110: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	57,  // 111: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	78,  // 112: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	99,  // 113: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	81,  // 114: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	100, // 115: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	101, // 116: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	102, // 117: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	103, // 118: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	103, // 119: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	75,  // 120: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	75,  // 121: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	81,  // 122: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	81,  // 123: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	67,  // 124: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	29,  // 125: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	104, // 126: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	105, // 127: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	106, // 128: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	129, // [129:129] is the sub-list for method output_type
+	129, // [129:129] is the sub-list for method input_type
+	129, // [129:129] is the sub-list for extension type_name
+	129, // [129:129] is the sub-list for extension extendee
+	0,   // [0:129] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -6384,23 +6501,24 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_ReportVerifier)(nil),
 		(*Command_ForgetVerifier)(nil),
 		(*Command_NoteIncident)(nil),
+		(*Command_NoteSessions)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[22].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[17].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[23].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[24].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[25].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[26].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[27].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[29].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[43].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[28].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[30].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[44].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   74,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,42 @@
+package reasons
+
+// Sessions that are spread unevenly over the nodes of a service.
+const (
+	SessionsUneven      = "SESSIONS_UNEVEN"
+	SessionsStay        = "SESSIONS_STAY"
+	SessionsRebalancing = "SESSIONS_REBALANCING"
+	SessionsWait        = "SESSIONS_WAIT"
+	SessionsNeedPlan    = "SESSIONS_NEED_PLAN"
+	SessionsStopped     = "SESSIONS_STOPPED"
+	NodesChanged        = "NODES_CHANGED"
+	WorkIsUnderWay      = "WORK_IS_UNDER_WAY"
+	PeerNotReady        = "PEER_NOT_READY"
+	BalancerLags        = "BALANCER_LAGS"
+	AgentEndsNoSessions = "AGENT_ENDS_NO_SESSIONS"
+	ClientsDoNotMove    = "CLIENTS_DO_NOT_MOVE"
+	FewQuietSessions    = "FEW_QUIET_SESSIONS"
+	EvenedOutOnce       = "EVENED_OUT_ONCE"
+)
+
+var sessionTexts = map[string]string{
+	SessionsUneven: `{{.node}} has {{amount .sessions}} sessions of {{.service}}, where its share is {{amount .share}}` +
+		`{{with .others}}; {{list .}} {{if several .}}are{{else}}is{{end}} far above {{if several .}}theirs{{else}}its own{{end}} too{{end}}` +
+		`{{with .room}}; {{list .}} {{if several .}}have{{else}}has{{end}} room{{end}}`,
+	SessionsStay: "open sessions stay where they are; fix: give {{.service}} {{if not .idle}}`drain_idle: 30s` and {{end}}`rebalance_sessions: true` in the topology",
+	SessionsRebalancing: `Roster ends quiet sessions, so that their clients move: {{amount .ended}} so far, and about {{amount .surplus}} more must move` +
+		`{{if .slow}}; it ends fewer, since logins are slow{{end}}`,
+	SessionsWait:     `Roster evens out the sessions later`,
+	SessionsNeedPlan: "policy.rebalance needs an approval before quiet sessions end; fix: roster plan approve {{.plan}}",
+	SessionsStopped: `Roster ends no more sessions until the nodes or the topology change{{with .details}} ({{join . "; "}}){{end}}; ` +
+		`fix: {{if .steering}}let the balancer or DNS send clients to any node, and {{end}}run roster node retry {{.node}} to try again`,
+	NodesChanged:   `the nodes or the topology have just changed`,
+	WorkIsUnderWay: `a {{.during}} is under way`,
+	PeerNotReady:   `{{.service}} on {{.node}} is not ready`,
+	BalancerLags:   `the balancer {{.name}} does not run its newest file`,
+	AgentEndsNoSessions: `the agent of {{.node}} ends no quiet sessions: {{if eq .why "old"}}it is too old` +
+		`{{else if eq .why "protocol"}}they may wait for the confirmation of a message` +
+		`{{else if eq .why "shared_port"}}another service has the same port{{else}}its log has the error{{end}}`,
+	ClientsDoNotMove: `after {{plural .ended "ended session"}}, too few clients came to the emptier nodes`,
+	FewQuietSessions: `too few sessions were quiet for {{.idle}}`,
+	EvenedOutOnce:    `it has evened them out once`,
+}
