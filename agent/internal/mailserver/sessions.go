@@ -2,6 +2,7 @@ package mailserver
 
 import (
 	"context"
+	"time"
 
 	"roster/agent/daemon/procfs"
 	v1 "roster/proto/roster/v1"
@@ -26,4 +27,23 @@ type SessionView interface {
 	Remote(endpoints []*v1.Endpoint, reported int) (int, error)
 	// CanReset reports whether sessions can be ended without the driver.
 	CanReset() bool
+}
+
+// Surplus follows the sessions of one service through one attempt to even them out. About once a second,
+// call Count, and then End if sessions are due.
+type Surplus interface {
+	// Count returns the number of open sessions, and the logins since its first call.
+	Count(ctx context.Context, endpoints []*v1.Endpoint) (open int, logins Logins, err error)
+	// End ends up to due quiet sessions, and returns their number. If the sessions of a user must end
+	// together, there may be up to limit.
+	End(ctx context.Context, due, limit int) (ended int, err error)
+}
+
+// Logins counts the sessions that have begun, and those of them that had to wait for the daemon.
+type Logins struct{ Arrived, Slow int }
+
+// SurplusView gives the Surplus of a service. Without one, the agent asks the kernel.
+type SurplusView interface {
+	// Surplus gets the time for which a quiet session has carried no data.
+	Surplus(service string, idle time.Duration) Surplus
 }

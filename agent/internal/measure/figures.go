@@ -31,7 +31,9 @@ func (meters Meters) Figures(reports []*v1.ServiceReport, given func(service str
 		}
 		for i, f := range own { // the first figure of a metric counts
 			if !slices.ContainsFunc(own[:i], func(other *v1.Figure) bool { return other.GetMetric() == f.GetMetric() }) {
-				all.Figures = append(all.Figures, &v1.Figure{Service: r.GetService(), Metric: f.GetMetric(), Value: f.GetValue(), Store: f.GetStore()})
+				all.Figures = append(all.Figures, &v1.Figure{
+					Service: r.GetService(), Metric: f.GetMetric(), Value: f.GetValue(), Store: f.GetStore(), Progress: m.progressFor(r.GetService(), f.GetMetric()),
+				})
 			}
 		}
 	}

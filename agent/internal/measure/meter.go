@@ -64,6 +64,8 @@ type Meter struct {
 	measured map[figureKey]measurement
 	// lastClients has, for each service whose clients can be counted, its last Count.Newest.
 	lastClients map[string]time.Time
+	// progress has, by service, what the agent has done to even out its sessions.
+	progress map[string]*v1.SessionProgress
 }
 
 type figureKey struct{ service, metric string }
@@ -78,7 +80,9 @@ type measurement struct {
 
 // NewMeter returns the meter of a daemon. It starts nothing.
 func NewMeter(cfg MeterConfig) *Meter {
-	m := &Meter{cfg: cfg, measured: make(map[figureKey]measurement), lastClients: make(map[string]time.Time)}
+	m := &Meter{
+		cfg: cfg, measured: make(map[figureKey]measurement), lastClients: make(map[string]time.Time), progress: make(map[string]*v1.SessionProgress),
+	}
 	if q, can := cfg.Driver.(sharedQueue); can && q.SharesQueue() {
 		m.shared = q
 	}
@@ -106,6 +110,23 @@ func (m *Meter) putLastClient(service string, count Count) {
 	} else if !counted || count.Newest.After(last) {
 		m.lastClients[service] = count.Newest
 	}
+}
+
+// PutProgress sets what goes with the figure `sessions` of a service. p may be nil, and must not change later.
+func (m *Meter) PutProgress(service string, p *v1.SessionProgress) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.progress[service] = p
+}
+
+// progressFor returns the progress that goes with a figure, or nil.
+func (m *Meter) progressFor(service, name string) *v1.SessionProgress {
+	if name != metric.Sessions {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.progress[service]
 }
 
 // Observed takes the counts from a driver's observation.

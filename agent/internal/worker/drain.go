@@ -104,22 +104,29 @@ func (s *service) beginDrain(ctx context.Context, asked decide.Request) drain {
 	if asked.Idle == 0 {
 		return d
 	}
+	switch refusal := s.refuseQuietEnds(ctx); {
+	case ctx.Err() != nil:
+		d.idle = 0 // the next step asks the service again
+	case refusal != nil:
+		d.refused = refusal
+	default:
+		d.Idle = asked.Idle
+	}
+	return d
+}
+
+// refuseQuietEnds returns why it is not safe to end a quiet session of the service, or nil.
+func (s *service) refuseQuietEnds(ctx context.Context) error {
 	for _, e := range s.claim.GetEndpoints() {
 		switch confirms, err := s.prober.ConfirmsMessages(ctx, e); {
-		case ctx.Err() != nil:
-			d.idle = 0 // the next step asks the service again
-			return d
 		case err != nil:
-			d.refused = diagnosis.Errorf("the protocol of port %d is unknown: %w; fix: read the daemon's log", e.GetPort(), err)
-			return d
+			return diagnosis.Errorf("the protocol of port %d is unknown: %w; fix: read the daemon's log", e.GetPort(), err)
 		case confirms:
-			d.refused = diagnosis.Errorf("port %d speaks SMTP, LMTP or POP3, where a quiet session may wait for the answer that confirms a message; "+
+			return diagnosis.Errorf("port %d speaks SMTP, LMTP or POP3, where a quiet session may wait for the answer that confirms a message; "+
 				"fix: remove drain_idle from this service in the topology", e.GetPort())
-			return d
 		}
 	}
-	d.Idle = asked.Idle
-	return d
+	return nil
 }
 
 // endDrainSessions ends the sessions that a choice names. It returns why the drain cannot follow drain_idle.

@@ -138,6 +138,7 @@ func (w *Worker) Start(ctx context.Context, wait *sync.WaitGroup) {
 		isNew := w.host.Observes && last.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED
 		s.resetProbes(decide.HadAnswered(last) && !isNew)
 		wait.Go(func() { w.endSickSessions(ctx, s) })
+		wait.Go(func() { w.followSessionOrders(ctx, s) })
 	}
 	wait.Go(func() { w.run(ctx) })
 	if w.host.Probe == nil { // otherwise the host is simulated

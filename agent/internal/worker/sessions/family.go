@@ -125,9 +125,9 @@ func (f *family) throughLogins(login string, sessions map[string]session) map[st
 	return found
 }
 
-// kick ends the sessions of users whose sessions may all end, until it has ended most. It
-// returns their number.
-func (f *family) kick(most int, mayEnd func(*process) bool) (ended int) {
+// kick ends the sessions of users whose sessions may all end, until it has ended most. The last user may
+// take it up to limit. It returns their number.
+func (f *family) kick(most, limit int, mayEnd func(*process) bool) (ended int) {
 	users := make(map[string][]*process)
 	for _, p := range f.processes {
 		if len(p.connections) > 0 && p.kicked.IsZero() {
@@ -135,7 +135,7 @@ func (f *family) kick(most int, mayEnd func(*process) bool) (ended int) {
 		}
 	}
 	for _, all := range users {
-		if ended >= most || slices.ContainsFunc(all, func(p *process) bool { return !mayEnd(p) }) {
+		if ended >= most || ended+len(all) > limit || slices.ContainsFunc(all, func(p *process) bool { return !mayEnd(p) }) {
 			continue
 		}
 		for _, p := range all {

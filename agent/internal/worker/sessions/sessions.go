@@ -1,5 +1,5 @@
-// Package sessions ends the sessions of a service at an even pace: the quiet ones of a drain, or all
-// of them. A session is quiet if it carried no data for some time, and the server has answered the
+// Package sessions ends the sessions of a service at an even pace: the quiet ones of a drain or of a
+// node above its share, or all of them. A session is quiet if it carried no data for some time, and the server has answered the
 // client's last data or the client is lost. The kernel knows all that for every connection, so this
 // works for any daemon and with TLS.
 //
@@ -116,7 +116,7 @@ func (e *Ender) EndQuiet(count int, endAny func(most int) error) error {
 			return err
 		}
 	}
-	ended := e.family.kick(most, e.quietProcess)
+	ended := e.family.kick(most, math.MaxInt, e.quietProcess)
 	reset := e.unowned(most-ended, e.quiet)
 	e.pace.spend(ended + len(reset))
 	return sockets.Reset(reset)

@@ -1,0 +1,81 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"roster/agent/daemon/sockets"
+	"roster/agent/internal/mailserver"
+	v1 "roster/proto/roster/v1"
+)
+
+// slowAnswer is the wait for the server from which a new session counts as slow.
+const slowAnswer = time.Second
+
+// Surplus is the mailserver.Surplus of this host. It ends only sessions that were open at its first look.
+// So a client that comes back to this node is not disturbed again.
+type Surplus struct {
+	Ender
+	// EndAny ends some sessions in the daemon's own way. It cannot choose among them, so it is used only
+	// if all are quiet. It may be nil.
+	EndAny func(most int) error
+
+	// old has the inodes of the first look. It is nil before that.
+	old map[string]bool
+	// newer has those of the later sessions that are still open, and whether each has been slow.
+	newer  map[string]bool
+	logins mailserver.Logins
+}
+
+// Count implements mailserver.Surplus.
+func (s *Surplus) Count(_ context.Context, endpoints []*v1.Endpoint) (int, mailserver.Logins, error) {
+	s.endpoints = endpoints
+	if err := s.read(); err != nil {
+		return 0, s.logins, err
+	}
+	s.noteSessions()
+	return len(s.sessions), s.logins, nil
+}
+
+func (s *Surplus) noteSessions() {
+	if s.old == nil {
+		s.old = make(map[string]bool, len(s.sessions))
+		for inode := range s.sessions {
+			s.old[inode] = true
+		}
+	}
+	before := s.newer
+	s.newer = make(map[string]bool)
+	for inode, one := range s.sessions {
+		if s.old[inode] {
+			continue
+		}
+		wasSlow, known := before[inode]
+		isSlow := (one.waits() || one.Sent == 0) && one.Silent >= slowAnswer
+		if !known {
+			s.logins.Arrived++
+		}
+		if isSlow && !wasSlow {
+			s.logins.Slow++
+		}
+		s.newer[inode] = wasSlow || isSlow
+	}
+}
+
+// End implements mailserver.Surplus.
+func (s *Surplus) End(ctx context.Context, due, limit int) (ended int, err error) {
+	if err := s.Look(ctx, s.endpoints); err != nil {
+		return 0, err
+	}
+	if s.EndAny != nil && s.AllQuiet(due) {
+		return due, s.EndAny(due)
+	}
+	isOld := func(inode string) bool { return s.old[inode] }
+	ended = s.family.kick(due, limit, func(p *process) bool { return slices.ContainsFunc(p.connections, isOld) && s.quietProcess(p) })
+	reset := s.unowned(due-ended, func(one session) bool { return isOld(one.Inode) && s.quiet(one) })
+	if err := sockets.Reset(reset); err != nil {
+		return ended, err
+	}
+	return ended + len(reset), nil
+}
