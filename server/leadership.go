@@ -2,14 +2,12 @@ package server
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"roster/proto/pause"
-	v1 "roster/proto/roster/v1"
 	"roster/server/internal/channel"
 	"roster/server/internal/load"
 	"roster/server/raftnode"
@@ -93,13 +91,10 @@ func (m *Member) sampleLoad(ctx context.Context, board *load.Board) error {
 	return ctx.Err()
 }
 
-// followScaled asks the leader for the weights and the missing figures of the pools with `scale`,
-// while there is such a pool.
+// followScaled asks the leader what it concludes from the figures.
 func (m *Member) followScaled(ctx context.Context) error {
 	for pause.For(ctx, m.hub.Heartbeat()*time.Duration(load.Stride(m.machine.State().NodeCount()))) {
-		if !slices.ContainsFunc(m.machine.State().Effective().GetPools(), func(p *v1.Pool) bool { return p.GetScale() != nil }) {
-			m.hub.SetScaled(nil)
-		} else if scaled, err := m.services.Scaled(ctx); err != nil {
+		if scaled, err := m.services.Scaled(ctx); err != nil {
 			m.log.Debug("the leader does not tell the weights", "error", err)
 		} else {
 			m.hub.SetScaled(scaled)

@@ -11,6 +11,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
+	"roster/server/internal/backends"
 	"roster/server/problem"
 )
 
@@ -33,17 +34,19 @@ func (b *backendServer) GetBackends(ctx context.Context, r *v1.GetBackendsReques
 }
 
 // WatchBackends implements BackendService. It looks after each pause, because weights also change
-// when a plan is ready, without a new state.
+// when a plan is ready or sessions are evened out, without a new state.
 func (b *backendServer) WatchBackends(r *v1.WatchBackendsRequest, stream v1.BackendService_WatchBackendsServer) error {
 	ctx, source := stream.Context(), b.backends()
 	var rule *whatif.Traffic
+	var steered backends.Percents
 	var sent *v1.Traffic
 	for began := time.Now(); ctx.Err() == nil; began = time.Now() {
 		state := b.Machine.State()
 		epoch := state.Cluster().GetEpoch()
 		lags := state.Cluster() == nil || epoch == r.GetEpoch() && state.Index() < r.GetAfterIndex()
-		if next := source.Rule(state); !lags && next != rule {
-			rule = next
+		next, steering := source.Rule(state), source.Steering()
+		if changed := next != rule || !steering.Equal(steered); changed && !lags {
+			rule, steered = next, steering
 			if answer := source.Answer(state); !proto.Equal(answer, sent) {
 				sent = answer
 				if err := stream.Send(&v1.WatchBackendsResponse{Index: state.Index(), Epoch: epoch, Traffic: answer}); err != nil {

@@ -28,7 +28,7 @@ func (m *Member) Figures(ctx context.Context) (map[string][]*v1.Figure, error) {
 	return byNode, err
 }
 
-// Scaled returns what the leader knows about the pools with `scale`.
+// Scaled returns what the leader concludes from the figures.
 func (m *Member) Scaled(ctx context.Context) (*peerv1.GetScaledResponse, error) {
 	return askForFigures(ctx, m, &peerv1.GetScaledRequest{}, (*figures).GetScaled, peerv1.FigureService_GetScaled_FullMethodName)
 }

@@ -6,9 +6,12 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm"
+	"roster/internal/health"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
+	"roster/server/internal/load/even"
 )
 
 // nodeFigures are the newest figures of a session.
@@ -66,22 +69,32 @@ func inParts(all []*peerv1.NodeFigures) iter.Seq[[]*peerv1.NodeFigures] {
 
 type nodeService struct{ node, service string }
 
-// scaled is what the leader last said about the pools with `scale`.
+// scaled is what the leader last concluded from the figures.
 type scaled struct {
 	percents map[nodeService]uint32
+	orders   map[nodeService]*v1.SessionOrder
 	missing  []*peerv1.MissingMetric
 	capped   []*v1.Reason
+	uneven   []*v1.UnevenSessions
 	until    time.Time
 }
 
-// SetScaled stores what the leader says about the pools with `scale`. It is valid as long as
+// SetScaled stores what the leader concludes from the figures. It is valid as long as
 // figures are. So without a leader, weights soon follow from capacity alone.
 func (h *Hub) SetScaled(from *peerv1.GetScaledResponse) {
-	next := &scaled{make(map[nodeService]uint32), from.GetMissing(), from.GetCapped(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
+	next := &scaled{
+		percents: make(map[nodeService]uint32), orders: make(map[nodeService]*v1.SessionOrder),
+		missing: from.GetMissing(), capped: from.GetCapped(), uneven: from.GetUneven(), until: time.Now().Add(load.MaxAge(h.cfg.Heartbeat)),
+	}
 	for _, w := range from.GetWeights() {
 		next.percents[nodeService{w.GetNode(), w.GetService()}] = w.GetPercent()
 	}
+	for _, s := range from.GetSteering() {
+		at := nodeService{s.GetNode(), s.GetService()}
+		next.percents[at], next.orders[at] = s.GetPercent(), s.GetOrder()
+	}
 	h.scaled.Store(next)
+	h.cfg.Backends.Steer(from.GetSteering(), next.until)
 }
 
 func (h *Hub) scaledNow() scaled {
@@ -96,3 +109,27 @@ func (h *Hub) MissingMetrics() []*peerv1.MissingMetric { return h.scaledNow().mi
 
 // CappedFigures names the figures that do not count in full for their pool.
 func (h *Hub) CappedFigures() []*v1.Reason { return h.scaledNow().capped }
+
+// UnevenSessions returns the services whose nodes are far from their shares, as the leader last said.
+func (h *Hub) UnevenSessions() []*v1.UnevenSessions { return h.scaledNow().uneven }
+
+// sessionOrders returns the orders for a node. The leader's decision is some seconds old, so it leaves out
+// those that the newest state holds.
+func (h *Hub) sessionOrders(all *common, n *v1.Node) (orders []*v1.SessionOrder) {
+	for _, a := range n.GetAssignments() {
+		order := h.scaledNow().orders[nodeService{n.GetId(), a.GetService()}]
+		if order != nil && all.mayEvenOut()[health.GroupOf(n, a.GetService())] {
+			orders = append(orders, order)
+		}
+	}
+	return orders
+}
+
+// groupsWithoutHold returns the groups whose sessions may end in a state.
+func groupsWithoutHold(state *fsm.State, now time.Time) map[health.Group]bool {
+	free := make(map[health.Group]bool)
+	for _, g := range even.Groups(state, nil, now) {
+		free[g.Group] = g.Rebalances && g.Hold == nil
+	}
+	return free
+}

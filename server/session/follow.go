@@ -126,6 +126,7 @@ type common struct {
 	domains     func() review.Domains
 	badFiles    func() map[string][]string
 	granted     func() []string
+	mayEvenOut  func() map[health.Group]bool
 }
 
 // commonNow returns the common part of the newest state.
@@ -142,6 +143,7 @@ func (h *Hub) commonNow() *common {
 	next.domains = sync.OnceValue(func() review.Domains { return review.FailingDomains(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
 	next.granted = sync.OnceValue(func() []string { return grantedNodes(state) })
+	next.mayEvenOut = sync.OnceValue(func() map[health.Group]bool { return groupsWithoutHold(state, state.Later(h.cfg.Clock())) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

@@ -151,6 +151,7 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
 	c.acked.Drained = isDrained(n)
 	c.acked.FailingDomains = all.domains().For(n)
+	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() == v1.Wanted_WANTED_SERVING && !rule.Peers.AnyReady(n, a.GetService()) {

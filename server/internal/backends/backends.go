@@ -24,7 +24,8 @@ const largeCluster = 500
 // Source has the rule for a recent state. The zero value is ready for use, and safe for concurrent use.
 type Source struct {
 	// leaving is nil if no drain is planned, and while Run does not run.
-	leaving atomic.Pointer[whatif.Drains]
+	leaving  atomic.Pointer[whatif.Drains]
+	steering atomic.Pointer[steering]
 
 	mu   sync.Mutex
 	rule *whatif.Traffic
@@ -71,7 +72,9 @@ func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
 
 // Answer returns the backends of a state, with all that its DNS zone needs.
 func (s *Source) Answer(state *fsm.State) *v1.Traffic {
-	answer := s.Rule(state).Answer()
+	rule := s.Rule(state)
+	answer := rule.Answer()
+	s.Steering().lower(answer, rule, state)
 	answer.Members, answer.DnsSerial = state.MemberAddresses(), uint32(state.ZoneVersion())
 	return answer
 }

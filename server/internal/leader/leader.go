@@ -113,9 +113,10 @@ func New(cfg Config) *Loop {
 
 // Run works until ctx ends, which happens when the member loses leadership.
 func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
-	var scaling sync.WaitGroup
-	defer scaling.Wait()
-	scaling.Go(func() { l.runScaling(ctx, liveness) })
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { l.runScaling(ctx, liveness) })
+	beside.Go(func() { l.evenOutSessions(ctx, liveness.Board()) })
 	tick := time.Tick(l.cfg.Tick)
 	last := time.Now()
 	for ctx.Err() == nil {

@@ -178,10 +178,16 @@ func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Loa
 	}
 }
 
-// Scaled returns the weights and the missing figures of the pools with `scale`, or nil before the
-// first sample. Callers must not change the result.
+// Scaled returns what follows from the figures, or nil before the first sample. Callers must not change
+// the parts of the result.
 func (b *Board) Scaled() *peerv1.GetScaledResponse {
 	b.sampling.RLock()
 	defer b.sampling.RUnlock()
-	return b.scaled.answer
+	if b.scaled.answer == nil {
+		return nil
+	}
+	return &peerv1.GetScaledResponse{
+		Weights: b.scaled.answer.GetWeights(), Missing: b.scaled.answer.GetMissing(), Capped: b.scaled.answer.GetCapped(),
+		Uneven: b.evening.Uneven, Steering: b.evening.Steering,
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/load/even"
 )
 
 // Interval returns the time between two samples, in a cluster with this heartbeat.
@@ -43,6 +44,8 @@ type Board struct {
 	samples int
 	history history
 	scaled  scaled
+	// evening is the last decision about the sessions of the nodes. It is never changed, only replaced.
+	evening even.Decision
 }
 
 // received has the figures of a node. They are never changed.
@@ -91,4 +94,11 @@ func (b *Board) All(now time.Time) map[string][]*v1.Figure {
 		}
 	}
 	return all
+}
+
+// PutEvening stores a decision about the sessions of the nodes.
+func (b *Board) PutEvening(d even.Decision) {
+	b.sampling.Lock()
+	defer b.sampling.Unlock()
+	b.evening = d
 }

@@ -46,6 +46,7 @@ func (b *Board) Totals(c Cluster, r *v1.ListLoadRequest, now time.Time) *v1.Load
 		began = oldest.Truncate(dayTier.step).Add(dayTier.step)
 	}
 	load.Time, load.HistoryStartTime = timestamppb.New(now), timestamppb.New(began)
+	load.Uneven = b.evening.Uneven
 	if length := min(r.GetHistoryDuration().AsDuration(), dayTier.length()); length > 0 {
 		known := min(length, now.Sub(began))
 		w := window{now.Add(-length), max(r.GetStepDuration().AsDuration(), known/maxValues*time.Duration(len(b.history.totals)))}
