@@ -21,6 +21,8 @@ const (
 	PoolLacksNodes   = "POOL_LACKS_NODES"
 	PoolWaits        = "POOL_WAITS"
 	PoolOverloaded   = "POOL_OVERLOADED"
+	NodesOverloaded  = "NODES_OVERLOADED"
+	LoadStays        = "LOAD_STAYS"
 	FigureCapped     = "FIGURE_CAPPED"
 	PoolKeepsNodes   = "POOL_KEEPS_NODES"
 	PoolNeedsStandIn = "POOL_NEEDS_STAND_IN"
@@ -63,6 +65,10 @@ var scaleTexts = map[string]string{
 		`{{with .drained}}, unless the pool can use {{list .}} after the drain{{end}}{{with .lost}}, and bring back or replace {{list .}}{{end}}`,
 	PoolWaits:      needsNodes + `, and waits`,
 	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
+	NodesOverloaded: `{{nodes . "is" "are"}} overloaded in pool {{.pool}}{{with .room}}, while {{list .}} {{if several .}}have{{else}}has{{end}} room{{end}}: ` +
+		`{{.fullest}} has {{load .load .metric}}, {{.percent}} % of its target`,
+	LoadStays: `{{if .rebalances}}Roster ends quiet sessions only if they stay far from their shares{{else}}Roster does not move this load{{end}}; ` +
+		"fix: if it lasts, check the capacity of {{.node}}, and {{if eq .metric \"queue\"}}why mail waits there{{else}}whether the balancer follows Roster's weights{{end}}",
 	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
 		"fix: if the figure is wrong, run `roster agent check` there",
 	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for it{{end}}`,

@@ -68,6 +68,8 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		MissingMetrics:  c.Hub.MissingMetrics(),
 		Capped:          c.Hub.CappedFigures(),
+		Uneven:          c.Hub.UnevenSessions(),
+		Overloaded:      c.Hub.OverloadedNodes(),
 		SecondaryFaults: faults, SecondaryWarnings: warnings,
 	})
 	if age, known := c.stateAge(); stale && known {

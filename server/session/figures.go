@@ -71,12 +71,13 @@ type nodeService struct{ node, service string }
 
 // scaled is what the leader last concluded from the figures.
 type scaled struct {
-	percents map[nodeService]uint32
-	orders   map[nodeService]*v1.SessionOrder
-	missing  []*peerv1.MissingMetric
-	capped   []*v1.Reason
-	uneven   []*v1.UnevenSessions
-	until    time.Time
+	percents   map[nodeService]uint32
+	orders     map[nodeService]*v1.SessionOrder
+	missing    []*peerv1.MissingMetric
+	capped     []*v1.Reason
+	uneven     []*v1.UnevenSessions
+	overloaded []*v1.Reason
+	until      time.Time
 }
 
 // SetScaled stores what the leader concludes from the figures. It is valid as long as
@@ -84,7 +85,8 @@ type scaled struct {
 func (h *Hub) SetScaled(from *peerv1.GetScaledResponse) {
 	next := &scaled{
 		percents: make(map[nodeService]uint32), orders: make(map[nodeService]*v1.SessionOrder),
-		missing: from.GetMissing(), capped: from.GetCapped(), uneven: from.GetUneven(), until: time.Now().Add(load.MaxAge(h.cfg.Heartbeat)),
+		missing: from.GetMissing(), capped: from.GetCapped(), uneven: from.GetUneven(), overloaded: from.GetOverloaded(),
+		until: time.Now().Add(load.MaxAge(h.cfg.Heartbeat)),
 	}
 	for _, w := range from.GetWeights() {
 		next.percents[nodeService{w.GetNode(), w.GetService()}] = w.GetPercent()
@@ -112,6 +114,9 @@ func (h *Hub) CappedFigures() []*v1.Reason { return h.scaledNow().capped }
 
 // UnevenSessions returns the services whose nodes are far from their shares, as the leader last said.
 func (h *Hub) UnevenSessions() []*v1.UnevenSessions { return h.scaledNow().uneven }
+
+// OverloadedNodes names the nodes that stay far above the target of their pool, as the leader last said.
+func (h *Hub) OverloadedNodes() []*v1.Reason { return h.scaledNow().overloaded }
 
 // sessionOrders returns the orders for a node. The leader's decision is some seconds old, so it leaves out
 // those that the newest state holds.

@@ -50,6 +50,9 @@ type Input struct {
 	MissingMetrics []*peerv1.MissingMetric
 	// Capped names the figures that do not count in full, as the leader last said.
 	Capped []*v1.Reason
+	// Uneven and Overloaded name the nodes that are far above their share or their target, as the leader last said.
+	Uneven     []*v1.UnevenSessions
+	Overloaded []*v1.Reason
 	// SecondaryFaults and SecondaryWarnings name the name servers that may lack the current zone.
 	SecondaryFaults, SecondaryWarnings []*v1.Reason
 }

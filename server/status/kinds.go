@@ -69,10 +69,11 @@ var kinds = map[string]kind{
 	reasons.NodeUnconfirmed:     {effect: reasons.EffectUnknown, command: getNode},
 	reasons.SafeModeOn:          {effect: reasons.EffectUnknown, command: "roster safe-mode status"},
 
-	reasons.PoolAtMax:      {effect: reasons.EffectMayBeSlow, command: explainPool},
-	reasons.PoolLacksNodes: {effect: reasons.EffectMayBeSlow, command: explainPool},
-	reasons.PoolWaits:      {effect: reasons.EffectMayBeSlow, command: explainPool},
-	reasons.PoolOverloaded: {effect: reasons.EffectMayBeSlow, command: explainPool},
+	reasons.PoolAtMax:       {effect: reasons.EffectMayBeSlow, command: explainPool},
+	reasons.PoolLacksNodes:  {effect: reasons.EffectMayBeSlow, command: explainPool},
+	reasons.PoolWaits:       {effect: reasons.EffectMayBeSlow, command: explainPool},
+	reasons.PoolOverloaded:  {effect: reasons.EffectMayBeSlow, command: explainPool},
+	reasons.NodesOverloaded: {effect: reasons.EffectMayBeSlow, command: "roster top"},
 
 	reasons.MemberSilent:                 {effect: reasons.EffectNone, command: listMembers},
 	reasons.MemberUnreached:              {effect: reasons.EffectNone, command: listMembers},

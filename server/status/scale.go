@@ -38,7 +38,7 @@ func (t *sources) sizes() (all []*problem) {
 
 // overload returns the problem of a pool that does not get the nodes that its load needs.
 func (t *sources) overload(s *v1.PoolSize) *problem {
-	p := fault(t.withAbsent(s.GetLimit()))
+	p := fault(t.withAbsent(s.GetLimit())).Is(limitOfPool(s.GetPool())...)
 	for _, l := range t.losses {
 		if p.Cause.GetCode() == reasons.PoolOverloaded && t.slowsPool(l, s.GetPool()) {
 			p.Adds = problems.Addition{Actions: present(p.Cause), Rank: rankLoad}

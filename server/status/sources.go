@@ -39,7 +39,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), t.zone(),
 		t.shortages(),
 
-		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(),
+		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(), t.overloadedNodes(), t.unevenSessions(),
 		t.canary(), t.rolloutWaits(), t.drains(), t.queues(), t.drainedMailboxes(), t.backoffs(), t.unusedNodes(),
 		notes(f.users.Moves...), t.missingFigures(),
 		t.versions(), t.daemonVersions(),
@@ -83,6 +83,8 @@ var (
 	shortageOf     = keys("shortage of service")
 	shortageBy     = keys("shortage by")
 	overloadOf     = keys("overload")
+	limitOfPool    = keys("limit of pool")
+	fullNodesOf    = keys("full nodes of pool")
 )
 
 // keys returns a function that makes one key of a kind for each name.

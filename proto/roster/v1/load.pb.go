@@ -670,7 +670,7 @@ type UnevenSessions struct {
 	Remedy *Reason `protobuf:"bytes,6,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// True while Roster evens them out.
 	Rebalancing bool `protobuf:"varint,7,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
-	// Set while policy.rebalance holds that: the id of the proposed plan.
+	// The id of the proposed plan, unless policy.rebalance is `auto`.
 	Plan string `protobuf:"bytes,8,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The fewest sessions that must move to give each node its share.
 	Surplus       uint32 `protobuf:"varint,9,opt,name=surplus,proto3" json:"surplus,omitempty"`
@@ -914,7 +914,13 @@ type PoolLoad struct {
 	NodesWithoutMetric []string `protobuf:"bytes,9,rep,name=nodes_without_metric,json=nodesWithoutMetric,proto3" json:"nodes_without_metric,omitempty"`
 	// With `scale`, names a figure that does not count in full for the size.
 	// Otherwise null. The series have the figures as they were reported.
-	Capped        *Reason `protobuf:"bytes,10,opt,name=capped,proto3" json:"capped,omitempty"`
+	Capped *Reason `protobuf:"bytes,10,opt,name=capped,proto3" json:"capped,omitempty"`
+	// With `scale`, the ready node that has the most load for its capacity. Null
+	// if no node has a figure of its own, as for a shared queue.
+	Fullest *NodeUse `protobuf:"bytes,11,opt,name=fullest,proto3" json:"fullest,omitempty"`
+	// With `scale`, names the nodes that stay far above their target while others
+	// have room. Otherwise null.
+	Overloaded    *Reason `protobuf:"bytes,12,opt,name=overloaded,proto3" json:"overloaded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1019,6 +1025,82 @@ func (x *PoolLoad) GetCapped() *Reason {
 	return nil
 }
 
+func (x *PoolLoad) GetFullest() *NodeUse {
+	if x != nil {
+		return x.Fullest
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetOverloaded() *Reason {
+	if x != nil {
+		return x.Overloaded
+	}
+	return nil
+}
+
+// NodeUse compares the load of a node with its target.
+type NodeUse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Load  float64                `protobuf:"fixed64,2,opt,name=load,proto3" json:"load,omitempty"`
+	// The pool's target, by the node's capacity.
+	Target        float64 `protobuf:"fixed64,3,opt,name=target,proto3" json:"target,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeUse) Reset() {
+	*x = NodeUse{}
+	mi := &file_roster_v1_load_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeUse) ProtoMessage() {}
+
+func (x *NodeUse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeUse.ProtoReflect.Descriptor instead.
+func (*NodeUse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *NodeUse) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeUse) GetLoad() float64 {
+	if x != nil {
+		return x.Load
+	}
+	return 0
+}
+
+func (x *NodeUse) GetTarget() float64 {
+	if x != nil {
+		return x.Target
+	}
+	return 0
+}
+
 // NodeLoad has the figures of a node's ready services.
 type NodeLoad struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1032,7 +1114,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_roster_v1_load_proto_msgTypes[12]
+	mi := &file_roster_v1_load_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1126,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[12]
+	mi := &file_roster_v1_load_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1139,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *NodeLoad) GetNode() string {
@@ -1102,7 +1184,7 @@ type Series struct {
 
 func (x *Series) Reset() {
 	*x = Series{}
-	mi := &file_roster_v1_load_proto_msgTypes[13]
+	mi := &file_roster_v1_load_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1196,7 @@ func (x *Series) String() string {
 func (*Series) ProtoMessage() {}
 
 func (x *Series) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[13]
+	mi := &file_roster_v1_load_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1209,7 @@ func (x *Series) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Series.ProtoReflect.Descriptor instead.
 func (*Series) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Series) GetMetric() string {
@@ -1191,7 +1273,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_roster_v1_load_proto_msgTypes[14]
+	mi := &file_roster_v1_load_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1285,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_load_proto_msgTypes[14]
+	mi := &file_roster_v1_load_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1298,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_roster_v1_load_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Span) GetStartTime() *timestamppb.Timestamp {
@@ -1303,7 +1385,7 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1f\n" +
 	"\vready_nodes\x18\x02 \x01(\rR\n" +
 	"readyNodes\x12)\n" +
-	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xf6\x02\n" +
+	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xd7\x03\n" +
 	"\bPoolLoad\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x1a\n" +
 	"\bservices\x18\x02 \x03(\tR\bservices\x12\x12\n" +
@@ -1316,7 +1398,15 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\fsize_history\x18\b \x03(\v2\x0f.roster.v1.SpanR\vsizeHistory\x120\n" +
 	"\x14nodes_without_metric\x18\t \x03(\tR\x12nodesWithoutMetric\x12)\n" +
 	"\x06capped\x18\n" +
-	" \x01(\v2\x11.roster.v1.ReasonR\x06capped\"e\n" +
+	" \x01(\v2\x11.roster.v1.ReasonR\x06capped\x12,\n" +
+	"\afullest\x18\v \x01(\v2\x12.roster.v1.NodeUseR\afullest\x121\n" +
+	"\n" +
+	"overloaded\x18\f \x01(\v2\x11.roster.v1.ReasonR\n" +
+	"overloaded\"I\n" +
+	"\aNodeUse\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04load\x18\x02 \x01(\x01R\x04load\x12\x16\n" +
+	"\x06target\x18\x03 \x01(\x01R\x06target\"e\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bcapacity\x18\x02 \x01(\rR\bcapacity\x12)\n" +
@@ -1357,7 +1447,7 @@ func file_roster_v1_load_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_load_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_roster_v1_load_proto_goTypes = []any{
 	(SessionRefusal)(0),           // 0: roster.v1.SessionRefusal
 	(*Figure)(nil),                // 1: roster.v1.Figure
@@ -1372,52 +1462,55 @@ var file_roster_v1_load_proto_goTypes = []any{
 	(*SessionShare)(nil),          // 10: roster.v1.SessionShare
 	(*ServiceLoad)(nil),           // 11: roster.v1.ServiceLoad
 	(*PoolLoad)(nil),              // 12: roster.v1.PoolLoad
-	(*NodeLoad)(nil),              // 13: roster.v1.NodeLoad
-	(*Series)(nil),                // 14: roster.v1.Series
-	(*Span)(nil),                  // 15: roster.v1.Span
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*Reason)(nil),                // 18: roster.v1.Reason
-	(*Scale)(nil),                 // 19: roster.v1.Scale
+	(*NodeUse)(nil),               // 13: roster.v1.NodeUse
+	(*NodeLoad)(nil),              // 14: roster.v1.NodeLoad
+	(*Series)(nil),                // 15: roster.v1.Series
+	(*Span)(nil),                  // 16: roster.v1.Span
+	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
+	(*Reason)(nil),                // 19: roster.v1.Reason
+	(*Scale)(nil),                 // 20: roster.v1.Scale
 }
 var file_roster_v1_load_proto_depIdxs = []int32{
 	2,  // 0: roster.v1.Figure.progress:type_name -> roster.v1.SessionProgress
 	0,  // 1: roster.v1.SessionProgress.refusal:type_name -> roster.v1.SessionRefusal
 	1,  // 2: roster.v1.Figures.figures:type_name -> roster.v1.Figure
-	16, // 3: roster.v1.ListLoadRequest.history_duration:type_name -> google.protobuf.Duration
-	16, // 4: roster.v1.ListLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	17, // 3: roster.v1.ListLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	17, // 4: roster.v1.ListLoadRequest.step_duration:type_name -> google.protobuf.Duration
 	8,  // 5: roster.v1.ListLoadResponse.load:type_name -> roster.v1.Load
-	16, // 6: roster.v1.WatchLoadRequest.history_duration:type_name -> google.protobuf.Duration
-	16, // 7: roster.v1.WatchLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	17, // 6: roster.v1.WatchLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	17, // 7: roster.v1.WatchLoadRequest.step_duration:type_name -> google.protobuf.Duration
 	8,  // 8: roster.v1.WatchLoadResponse.load:type_name -> roster.v1.Load
-	17, // 9: roster.v1.Load.time:type_name -> google.protobuf.Timestamp
-	17, // 10: roster.v1.Load.history_start_time:type_name -> google.protobuf.Timestamp
+	18, // 9: roster.v1.Load.time:type_name -> google.protobuf.Timestamp
+	18, // 10: roster.v1.Load.history_start_time:type_name -> google.protobuf.Timestamp
 	11, // 11: roster.v1.Load.services:type_name -> roster.v1.ServiceLoad
 	12, // 12: roster.v1.Load.pools:type_name -> roster.v1.PoolLoad
-	13, // 13: roster.v1.Load.nodes:type_name -> roster.v1.NodeLoad
+	14, // 13: roster.v1.Load.nodes:type_name -> roster.v1.NodeLoad
 	9,  // 14: roster.v1.Load.uneven:type_name -> roster.v1.UnevenSessions
 	10, // 15: roster.v1.UnevenSessions.above:type_name -> roster.v1.SessionShare
 	10, // 16: roster.v1.UnevenSessions.below:type_name -> roster.v1.SessionShare
-	18, // 17: roster.v1.UnevenSessions.cause:type_name -> roster.v1.Reason
-	18, // 18: roster.v1.UnevenSessions.remedy:type_name -> roster.v1.Reason
-	14, // 19: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
-	14, // 20: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
-	19, // 21: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
-	15, // 22: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
-	18, // 23: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
-	14, // 24: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
-	15, // 25: roster.v1.Series.history:type_name -> roster.v1.Span
-	17, // 26: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
-	16, // 27: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
-	4,  // 28: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
-	6,  // 29: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
-	5,  // 30: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
-	7,  // 31: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
-	30, // [30:32] is the sub-list for method output_type
-	28, // [28:30] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	19, // 17: roster.v1.UnevenSessions.cause:type_name -> roster.v1.Reason
+	19, // 18: roster.v1.UnevenSessions.remedy:type_name -> roster.v1.Reason
+	15, // 19: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
+	15, // 20: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
+	20, // 21: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
+	16, // 22: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
+	19, // 23: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
+	13, // 24: roster.v1.PoolLoad.fullest:type_name -> roster.v1.NodeUse
+	19, // 25: roster.v1.PoolLoad.overloaded:type_name -> roster.v1.Reason
+	15, // 26: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
+	16, // 27: roster.v1.Series.history:type_name -> roster.v1.Span
+	18, // 28: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
+	17, // 29: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
+	4,  // 30: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
+	6,  // 31: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
+	5,  // 32: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
+	7,  // 33: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
+	32, // [32:34] is the sub-list for method output_type
+	30, // [30:32] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_load_proto_init() }
@@ -1427,14 +1520,14 @@ func file_roster_v1_load_proto_init() {
 	}
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_scale_proto_init()
-	file_roster_v1_load_proto_msgTypes[13].OneofWrappers = []any{}
+	file_roster_v1_load_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_load_proto_rawDesc), len(file_roster_v1_load_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

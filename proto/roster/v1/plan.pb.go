@@ -1249,9 +1249,11 @@ type ProposedPlan struct {
 	State PlanState `protobuf:"varint,3,opt,name=state,proto3,enum=roster.v1.PlanState" json:"state,omitempty"`
 	Plan  *Plan     `protobuf:"bytes,4,opt,name=plan,proto3" json:"plan,omitempty"`
 	// Who decided, when and why. Empty while the plan is pending.
-	Actor         string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
-	DecideTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=decide_time,json=decideTime,proto3" json:"decide_time,omitempty"`
-	Reason        *Reason                `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor      string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	DecideTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=decide_time,json=decideTime,proto3" json:"decide_time,omitempty"`
+	Reason     *Reason                `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Set if the plan ends quiet sessions to even them out. It then has no moves.
+	Sessions      *UnevenSessions `protobuf:"bytes,8,opt,name=sessions,proto3" json:"sessions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1331,6 +1333,13 @@ func (x *ProposedPlan) GetDecideTime() *timestamppb.Timestamp {
 func (x *ProposedPlan) GetReason() *Reason {
 	if x != nil {
 		return x.Reason
+	}
+	return nil
+}
+
+func (x *ProposedPlan) GetSessions() *UnevenSessions {
+	if x != nil {
+		return x.Sessions
 	}
 	return nil
 }
@@ -1493,7 +1502,8 @@ func (x *ListPlansRequest) GetPageToken() string {
 	return ""
 }
 
-// At most one plan for each cause, repair first.
+// At most one plan with moves for each cause, repair first. With
+// rebalance_sessions, each service and store can also have a plan.
 type ListPlansResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Plans []*ProposedPlan        `protobuf:"bytes,1,rep,name=plans,proto3" json:"plans,omitempty"`
@@ -1877,7 +1887,7 @@ var File_roster_v1_plan_proto protoreflect.FileDescriptor
 
 const file_roster_v1_plan_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/plan.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xea\x02\n" +
+	"\x14roster/v1/plan.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/load.proto\x1a\x16roster/v1/reason.proto\"\xea\x02\n" +
 	"\x04Move\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x12\n" +
@@ -1964,7 +1974,7 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x11expected_duration\x18\x11 \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\x1a>\n" +
 	"\x10LowestReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x95\x02\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xcc\x02\n" +
 	"\fProposedPlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05cause\x18\x02 \x01(\x0e2\x10.roster.v1.CauseR\x05cause\x12*\n" +
@@ -1973,7 +1983,8 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x05actor\x18\x05 \x01(\tR\x05actor\x12;\n" +
 	"\vdecide_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"decideTime\x12)\n" +
-	"\x06reason\x18\a \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x83\x02\n" +
+	"\x06reason\x18\a \x01(\v2\x11.roster.v1.ReasonR\x06reason\x125\n" +
+	"\bsessions\x18\b \x01(\v2\x19.roster.v1.UnevenSessionsR\bsessions\"\x83\x02\n" +
 	"\bApproval\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05cause\x18\x02 \x01(\x0e2\x10.roster.v1.CauseR\x05cause\x12\x1a\n" +
@@ -2080,6 +2091,7 @@ var file_roster_v1_plan_proto_goTypes = []any{
 	(*Reason)(nil),                // 26: roster.v1.Reason
 	(*durationpb.Duration)(nil),   // 27: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
+	(*UnevenSessions)(nil),        // 29: roster.v1.UnevenSessions
 }
 var file_roster_v1_plan_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Move.action:type_name -> roster.v1.Action
@@ -2116,25 +2128,26 @@ var file_roster_v1_plan_proto_depIdxs = []int32{
 	14, // 31: roster.v1.ProposedPlan.plan:type_name -> roster.v1.Plan
 	28, // 32: roster.v1.ProposedPlan.decide_time:type_name -> google.protobuf.Timestamp
 	26, // 33: roster.v1.ProposedPlan.reason:type_name -> roster.v1.Reason
-	1,  // 34: roster.v1.Approval.cause:type_name -> roster.v1.Cause
-	3,  // 35: roster.v1.Approval.moves:type_name -> roster.v1.Move
-	28, // 36: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
-	26, // 37: roster.v1.Approval.reason:type_name -> roster.v1.Reason
-	15, // 38: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
-	15, // 39: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
-	17, // 40: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
-	19, // 41: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
-	21, // 42: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
-	23, // 43: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
-	18, // 44: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
-	20, // 45: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
-	22, // 46: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
-	24, // 47: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
-	44, // [44:48] is the sub-list for method output_type
-	40, // [40:44] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	29, // 34: roster.v1.ProposedPlan.sessions:type_name -> roster.v1.UnevenSessions
+	1,  // 35: roster.v1.Approval.cause:type_name -> roster.v1.Cause
+	3,  // 36: roster.v1.Approval.moves:type_name -> roster.v1.Move
+	28, // 37: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
+	26, // 38: roster.v1.Approval.reason:type_name -> roster.v1.Reason
+	15, // 39: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
+	15, // 40: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
+	17, // 41: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
+	19, // 42: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
+	21, // 43: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
+	23, // 44: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
+	18, // 45: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
+	20, // 46: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
+	22, // 47: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
+	24, // 48: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
+	45, // [45:49] is the sub-list for method output_type
+	41, // [41:45] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_plan_proto_init() }
@@ -2142,6 +2155,7 @@ func file_roster_v1_plan_proto_init() {
 	if File_roster_v1_plan_proto != nil {
 		return
 	}
+	file_roster_v1_load_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_plan_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}

@@ -880,7 +880,10 @@ type ExplainResponse struct {
 	Alternatives []*Alternative `protobuf:"bytes,6,rep,name=alternatives,proto3" json:"alternatives,omitempty"`
 	// Why pools have their size, and why they cannot grow: the requested pool, or
 	// the pools with `scale` that have the service.
-	Sizes         []*Reason `protobuf:"bytes,7,rep,name=sizes,proto3" json:"sizes,omitempty"`
+	Sizes []*Reason `protobuf:"bytes,7,rep,name=sizes,proto3" json:"sizes,omitempty"`
+	// Which nodes have too much load, what Roster does about it or waits for, and
+	// why it last ended sessions. Empty for a request with a file.
+	Load          []*Reason `protobuf:"bytes,8,rep,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -964,6 +967,13 @@ func (x *ExplainResponse) GetSizes() []*Reason {
 	return nil
 }
 
+func (x *ExplainResponse) GetLoad() []*Reason {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
 var File_roster_v1_whatif_proto protoreflect.FileDescriptor
 
 const file_roster_v1_whatif_proto_rawDesc = "" +
@@ -1027,7 +1037,7 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\fR\x06source\x12\x1b\n" +
 	"\tfile_name\x18\x04 \x01(\tR\bfileName\x12\x14\n" +
 	"\x05stale\x18\x05 \x01(\bR\x05stale\x12\x12\n" +
-	"\x04pool\x18\x06 \x01(\tR\x04pool\"\x95\x02\n" +
+	"\x04pool\x18\x06 \x01(\tR\x04pool\"\xbc\x02\n" +
 	"\x0fExplainResponse\x12\x16\n" +
 	"\x06wanted\x18\x01 \x01(\bR\x06wanted\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x19\n" +
@@ -1035,7 +1045,8 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\apresent\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\apresent\x12)\n" +
 	"\x06reason\x18\x05 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12:\n" +
 	"\falternatives\x18\x06 \x03(\v2\x16.roster.v1.AlternativeR\falternatives\x12'\n" +
-	"\x05sizes\x18\a \x03(\v2\x11.roster.v1.ReasonR\x05sizes*\x8f\x01\n" +
+	"\x05sizes\x18\a \x03(\v2\x11.roster.v1.ReasonR\x05sizes\x12%\n" +
+	"\x04load\x18\b \x03(\v2\x11.roster.v1.ReasonR\x04load*\x8f\x01\n" +
 	"\bLossKind\x12\x19\n" +
 	"\x15LOSS_KIND_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eLOSS_KIND_NODE\x10\x01\x12\x13\n" +
@@ -1106,17 +1117,18 @@ var file_roster_v1_whatif_proto_depIdxs = []int32{
 	11, // 23: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
 	4,  // 24: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
 	11, // 25: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
-	5,  // 26: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
-	7,  // 27: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
-	9,  // 28: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
-	6,  // 29: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
-	8,  // 30: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
-	10, // 31: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
-	29, // [29:32] is the sub-list for method output_type
-	26, // [26:29] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	11, // 26: roster.v1.ExplainResponse.load:type_name -> roster.v1.Reason
+	5,  // 27: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
+	7,  // 28: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
+	9,  // 29: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
+	6,  // 30: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
+	8,  // 31: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
+	10, // 32: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
+	30, // [30:33] is the sub-list for method output_type
+	27, // [27:30] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_whatif_proto_init() }

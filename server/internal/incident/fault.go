@@ -45,7 +45,7 @@ var serviceFaults = []string{
 // consequences can have their own findings for a moment before and after that of their cause.
 var consequences = []string{
 	reasons.FloorBroken, reasons.FloorNotReached, reasons.FloorShort, reasons.PoolShort, reasons.StandInServes, reasons.ServiceInBackoff,
-	reasons.SafeModeOn, reasons.UsersArrive, reasons.NoNodeForUsers, reasons.UsersWithoutNode, reasons.PoolOverloaded,
+	reasons.SafeModeOn, reasons.UsersArrive, reasons.NoNodeForUsers, reasons.UsersWithoutNode, reasons.PoolOverloaded, reasons.NodesOverloaded,
 }
 
 // symptoms show that something is wrong before Roster knows what.

@@ -140,6 +140,7 @@ type poolNode struct{ pool, node string }
 type scaled struct {
 	balance    balance
 	lacksSince map[poolNode]time.Time
+	overloads  overloads
 	// answer is never changed, only replaced.
 	answer *peerv1.GetScaledResponse
 }
@@ -147,6 +148,7 @@ type scaled struct {
 // update takes a step. A node is missing if it has lacked its metric for the time grace, since a
 // service that has just started has no figures yet.
 func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time, grace time.Duration) {
+	s.overloads = s.overloads.next(c, figures, now, grace)
 	s.answer = &peerv1.GetScaledResponse{}
 	s.balance = s.balance.next(c.Nodes, c.Pools, func(node, service string) (float64, bool) {
 		for _, f := range figures[node] {
@@ -188,6 +190,6 @@ func (b *Board) Scaled() *peerv1.GetScaledResponse {
 	}
 	return &peerv1.GetScaledResponse{
 		Weights: b.scaled.answer.GetWeights(), Missing: b.scaled.answer.GetMissing(), Capped: b.scaled.answer.GetCapped(),
-		Uneven: b.evening.Uneven, Steering: b.evening.Steering,
+		Uneven: b.evening.Uneven, Steering: b.evening.Steering, Overloaded: b.scaled.overloads.found,
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"roster/internal/health"
 	"roster/internal/load/metric"
 	"roster/internal/node"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,6 +48,9 @@ func (b *Board) Totals(c Cluster, r *v1.ListLoadRequest, now time.Time) *v1.Load
 	}
 	load.Time, load.HistoryStartTime = timestamppb.New(now), timestamppb.New(began)
 	load.Uneven = b.evening.Uneven
+	for _, p := range load.GetPools() {
+		p.Overloaded = slice.Find(b.scaled.overloads.found, func(r *v1.Reason) string { return r.GetArgs()["pool"] }, p.GetPool())
+	}
 	if length := min(r.GetHistoryDuration().AsDuration(), dayTier.length()); length > 0 {
 		known := min(length, now.Sub(began))
 		w := window{now.Add(-length), max(r.GetStepDuration().AsDuration(), known/maxValues*time.Duration(len(b.history.totals)))}

@@ -124,6 +124,9 @@ func addScaled(load *v1.Load, c Cluster, figures map[string][]*v1.Figure) {
 			rule := slice.Find(c.Pools, (*v1.Pool).GetName, size.GetPool())
 			p.Size = size.GetSize()
 			p.Capped = scale.DemandOf(rule, c.Nodes, func(node string) []*v1.Figure { return figures[node] }).CappedReason(rule)
+			if uses := usesOf(rule, c.Nodes, figures); len(uses) > 0 {
+				p.Fullest = uses[0]
+			}
 		}
 	}
 }

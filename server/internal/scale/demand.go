@@ -83,6 +83,11 @@ func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 	return d
 }
 
+// Shares returns the loads of a pool's ready nodes. It leaves out the figures of shared stores.
+func Shares(pool *v1.Pool, nodes []*v1.Node, figures Figures) []Share {
+	return collect(pool, nodes, figures, takesClients(nodes)).own
+}
+
 // takesClients returns a function that reports whether a service is ready, and does not leave its clients
 // to better peers. The low load of such a node says nothing about the demand.
 func takesClients(nodes []*v1.Node) func(*v1.Node, string) bool {

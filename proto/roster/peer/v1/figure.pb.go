@@ -309,7 +309,9 @@ type GetScaledResponse struct {
 	Uneven []*v1.UnevenSessions `protobuf:"bytes,4,rep,name=uneven,proto3" json:"uneven,omitempty"`
 	// One for each node of a service and store whose sessions are being evened
 	// out.
-	Steering      []*NodeSteering `protobuf:"bytes,5,rep,name=steering,proto3" json:"steering,omitempty"`
+	Steering []*NodeSteering `protobuf:"bytes,5,rep,name=steering,proto3" json:"steering,omitempty"`
+	// PoolLoad.overloaded of the pools that have it.
+	Overloaded    []*v1.Reason `protobuf:"bytes,6,rep,name=overloaded,proto3" json:"overloaded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +377,13 @@ func (x *GetScaledResponse) GetUneven() []*v1.UnevenSessions {
 func (x *GetScaledResponse) GetSteering() []*NodeSteering {
 	if x != nil {
 		return x.Steering
+	}
+	return nil
+}
+
+func (x *GetScaledResponse) GetOverloaded() []*v1.Reason {
+	if x != nil {
+		return x.Overloaded
 	}
 	return nil
 }
@@ -582,13 +591,16 @@ const file_roster_peer_v1_figure_proto_rawDesc = "" +
 	"\arequest\x18\x01 \x01(\v2\x1a.roster.v1.ListLoadRequestR\arequest\"K\n" +
 	"\x10ReadLoadResponse\x127\n" +
 	"\bresponse\x18\x01 \x01(\v2\x1b.roster.v1.ListLoadResponseR\bresponse\"\x12\n" +
-	"\x10GetScaledRequest\"\x9a\x02\n" +
+	"\x10GetScaledRequest\"\xcd\x02\n" +
 	"\x11GetScaledResponse\x124\n" +
 	"\aweights\x18\x01 \x03(\v2\x1a.roster.peer.v1.LoadWeightR\aweights\x127\n" +
 	"\amissing\x18\x02 \x03(\v2\x1d.roster.peer.v1.MissingMetricR\amissing\x12)\n" +
 	"\x06capped\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\x06capped\x121\n" +
 	"\x06uneven\x18\x04 \x03(\v2\x19.roster.v1.UnevenSessionsR\x06uneven\x128\n" +
-	"\bsteering\x18\x05 \x03(\v2\x1c.roster.peer.v1.NodeSteeringR\bsteering\"\x85\x01\n" +
+	"\bsteering\x18\x05 \x03(\v2\x1c.roster.peer.v1.NodeSteeringR\bsteering\x121\n" +
+	"\n" +
+	"overloaded\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\n" +
+	"overloaded\"\x85\x01\n" +
 	"\fNodeSteering\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x18\n" +
@@ -650,18 +662,19 @@ var file_roster_peer_v1_figure_proto_depIdxs = []int32{
 	14, // 7: roster.peer.v1.GetScaledResponse.capped:type_name -> roster.v1.Reason
 	15, // 8: roster.peer.v1.GetScaledResponse.uneven:type_name -> roster.v1.UnevenSessions
 	7,  // 9: roster.peer.v1.GetScaledResponse.steering:type_name -> roster.peer.v1.NodeSteering
-	16, // 10: roster.peer.v1.NodeSteering.order:type_name -> roster.v1.SessionOrder
-	1,  // 11: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
-	3,  // 12: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
-	5,  // 13: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
-	2,  // 14: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
-	4,  // 15: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
-	6,  // 16: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
-	14, // [14:17] is the sub-list for method output_type
-	11, // [11:14] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	14, // 10: roster.peer.v1.GetScaledResponse.overloaded:type_name -> roster.v1.Reason
+	16, // 11: roster.peer.v1.NodeSteering.order:type_name -> roster.v1.SessionOrder
+	1,  // 12: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
+	3,  // 13: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
+	5,  // 14: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
+	2,  // 15: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
+	4,  // 16: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
+	6,  // 17: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
+	15, // [15:18] is the sub-list for method output_type
+	12, // [12:15] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_figure_proto_init() }

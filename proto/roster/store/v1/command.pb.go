@@ -3180,8 +3180,11 @@ func (x *ExitSafeMode) GetDuration() *durationpb.Duration {
 // Records the operator's decision on a proposed plan. The actor and the time
 // come from the envelope.
 type DecidePlan struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Approval      *v1.Approval           `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Approval *v1.Approval           `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	// Set for a plan that ends sessions of this service. Only an event records the
+	// decision.
+	Service       string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3221,6 +3224,13 @@ func (x *DecidePlan) GetApproval() *v1.Approval {
 		return x.Approval
 	}
 	return nil
+}
+
+func (x *DecidePlan) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
 }
 
 // Records that all moves of the operator's last order are done. Later moves are
@@ -5990,10 +6000,11 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\vexpire_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x125\n" +
-	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\"=\n" +
+	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\"W\n" +
 	"\n" +
 	"DecidePlan\x12/\n" +
-	"\bapproval\x18\x01 \x01(\v2\x13.roster.v1.ApprovalR\bapproval\"U\n" +
+	"\bapproval\x18\x01 \x01(\v2\x13.roster.v1.ApprovalR\bapproval\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\"U\n" +
 	"\rSettleRollout\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\x04R\x05order\x12\x12\n" +
