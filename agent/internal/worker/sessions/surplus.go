@@ -52,7 +52,9 @@ func (s *Surplus) noteSessions() {
 			continue
 		}
 		wasSlow, known := before[inode]
-		isSlow := (one.waits() || one.Sent == 0) && one.Silent >= slowAnswer
+		// A prompt answer has the same time as its command, so only a later command shows a wait.
+		waits := !one.Answered && !one.Tied || one.Sent == 0
+		isSlow := waits && one.Silent >= slowAnswer
 		if !known {
 			s.logins.Arrived++
 		}
