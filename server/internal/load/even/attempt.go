@@ -185,11 +185,25 @@ func (a *attempt) beginRound(s spread, now time.Time) {
 	} else {
 		a.pace = min(a.pace*2, 1)
 	}
-	ends := s.giveUp(min(a.credit, max(1, a.pace*largestRound(s))))
+	ends := s.giveUp(min(a.credit, max(1, a.pace*largestRound(s)), a.room(s)))
 	a.round, a.began, a.earlier, a.orders = a.round+1, now, a.total, make(map[string]order)
 	for _, n := range s.givers() {
 		a.orders[n.ID] = order{most: ends[n.ID], keep: uint32(n.share)}
 	}
+}
+
+// room returns how many clients the receivers can get by their weights, before one of them is too full.
+// Its new sessions could not end again.
+func (a *attempt) room(s spread) float64 {
+	var parts float64
+	least := math.Inf(1)
+	for _, n := range s.nodes {
+		if a.receivers[n.ID] {
+			parts += n.part
+			least = min(least, (aimedPart*n.share-n.surplus())/n.part)
+		}
+	}
+	return max(1, least*parts)
 }
 
 // failure returns why the attempt no longer helps.

@@ -15,8 +15,9 @@ const (
 	farPart = 0.2
 	// byChance is how many standard deviations a node may differ when clients choose nodes at random.
 	byChance = 3
-	// nearPart is the part of its share within which an attempt brings each node.
-	nearPart = 0.1
+	// An attempt ends enough sessions to bring each node within aimedPart of its share. Some clients go to
+	// other nodes, so it is content with nearPart.
+	aimedPart, nearPart = 0.1, 0.15
 )
 
 // load compares a node with its share.
@@ -83,6 +84,16 @@ func (s spread) misplaced() (sum float64) {
 	return sum
 }
 
+// needed returns the fewest sessions that must move to bring each node within aimedPart of its share.
+func (s spread) needed() float64 {
+	var excess, lack float64
+	for _, n := range s.nodes {
+		excess += max(0, n.surplus()-aimedPart*n.share)
+		lack += max(0, -n.surplus()-aimedPart*n.share)
+	}
+	return math.Ceil(max(excess, lack))
+}
+
 // partWithRoom returns the part of the clients that a choice by capacity sends to nodes with room.
 func (s spread) partWithRoom() (sum float64) {
 	for _, n := range s.withRoom() {
@@ -98,7 +109,7 @@ func (s spread) giveUp(limit float64) map[string]uint32 {
 	for _, n := range s.givers() {
 		surplus += n.surplus()
 	}
-	all := min(math.Floor(limit), math.Round(surplus))
+	all := min(math.Floor(limit), s.needed(), math.Round(surplus))
 	ends, left := make(map[string]uint32), all
 	for _, n := range s.givers() {
 		own := min(math.Ceil(all*n.surplus()/surplus), math.Ceil(n.surplus()), left)
