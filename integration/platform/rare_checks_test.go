@@ -3,6 +3,7 @@ package platform
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -97,37 +98,73 @@ func TestBenchRareChecksBesideFrequentOnes(t *testing.T) {
 	if p == nil {
 		return
 	}
-	second := p.Network.Addresses(1)[0]
-	sides := []balancerSide{{"rare", netns.Hub, p.Balancer}, {"frequent", second, p.plainBalancer(second, haproxy.Frequent)}}
+	sides := []balancerSide{p.rareSide(), p.frequentSide()}
 	for _, f := range []struct {
-		name     string
-		fault    platform.Fault
-		services []string
+		name  string
+		fault platform.Fault
 	}{
-		{"daemons-are-killed", daemonsAreKilled, platform.Services()},
-		{"agent-is-dead-too", agentAndDaemonsAreKilled, platform.Services()},
-		{"power-cut", platform.PoweredOff, platform.Services()},
-		{"frozen", platform.Frozen, platform.Services()},
-		{"daemons-hang", daemonsHang, platform.Services()},
-		{"milter-hangs", milterHangs, []string{"smtp-inbound", "submission"}},
+		{"daemons-are-killed", daemonsAreKilled},
+		{"agent-is-dead-too", agentAndDaemonsAreKilled},
+		{"power-cut", platform.PoweredOff},
+		{"frozen", platform.Frozen},
+		{"daemons-hang", daemonsHang},
 	} {
-		for _, every := range []time.Duration{time.Second / 10, 3 * time.Second} {
-			t.Run(fmt.Sprint(f.name, "/a-client-every-", every), func(t *testing.T) {
-				h := p.Hosts[rand.N(len(p.Hosts))]
-				p.awaitAllInUse(sides)
-				p.Balancer.AwaitFullWeight("smtp-inbound", p.Names()...) // so that both sides give it the same share
-				pause.For(t.Context(), rand.N(4*time.Second))            // so that the fault comes at any phase of the checks
-				defer f.fault(h)()
-				var measuring sync.WaitGroup
-				for _, side := range sides {
-					for _, service := range f.services {
-						measuring.Go(func() { t.Logf("%s, %s checks: %s", service, side.name, side.suffers(t, service, h.Name, every)) })
-					}
-				}
-				measuring.Wait()
-			})
+		for _, every := range []time.Duration{manyClients, fewClients} {
+			t.Run(fmt.Sprint(f.name, "/a-client-every-", every), func(t *testing.T) { p.compare(t, f.fault, platform.Services(), every, sides...) })
 		}
 	}
+}
+
+// These are the pauses between two clients of a service.
+const manyClients, fewClients = time.Second / 10, 3 * time.Second
+
+// The result depends much on the moment of the fault, so each comparison has several rounds.
+func TestBenchRareChecksWithAHungMilter(t *testing.T) {
+	outage.Require(t)
+	p := start(t, platform.Options{Hosts: 3})
+	if p == nil {
+		return
+	}
+	rounds := func(name string, every time.Duration, sides ...balancerSide) {
+		t.Run(name, func(t *testing.T) {
+			for range 5 {
+				p.compare(t, milterHangs, []string{"smtp-inbound", "submission"}, every, sides...)
+			}
+		})
+	}
+	// The agent takes a frequent check for a client that waits. That would help the other side if clients are few.
+	rounds("few-clients-rare", fewClients, p.rareSide())
+	frequent := p.frequentSide()
+	rounds("few-clients-frequent", fewClients, frequent)
+	rounds("many-clients", manyClients, p.rareSide(), frequent)
+}
+
+// compare gives one host a fault, and prints what the clients of each side suffer.
+func (p *fixture) compare(t *testing.T, fault platform.Fault, services []string, every time.Duration, sides ...balancerSide) {
+	h := p.Hosts[rand.N(len(p.Hosts))]
+	p.awaitAllInUse(sides)
+	if slices.Contains(sides, p.rareSide()) {
+		for _, service := range services {
+			p.Balancer.AwaitFullWeight(service, p.Names()...) // so that both sides give it the same share
+		}
+	}
+	pause.For(t.Context(), rand.N(7500*time.Millisecond)) // so that the fault comes at any phase of the checks
+	defer fault(h)()
+	var measuring sync.WaitGroup
+	for _, side := range sides {
+		for _, service := range services {
+			measuring.Go(func() { t.Logf("%s, %s checks: %s", service, side.name, side.suffers(t, service, h.Name, every)) })
+		}
+	}
+	measuring.Wait()
+}
+
+func (p *fixture) rareSide() balancerSide { return balancerSide{"rare", netns.Hub, p.Balancer} }
+
+// frequentSide starts a second HAProxy.
+func (p *fixture) frequentSide() balancerSide {
+	address := p.Network.Addresses(1)[0]
+	return balancerSide{"frequent", address, p.plainBalancer(address, haproxy.Frequent)}
 }
 
 type balancerSide struct {

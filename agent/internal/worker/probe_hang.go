@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +12,8 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
+	traits "roster/internal/mail/service"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -21,6 +24,11 @@ import (
 const (
 	// lookEvery is how often the agent asks the kernel for signs of a hang.
 	lookEvery = time.Second
+	// longWait is how long a client must wait for its greeting to be a sign of a hang.
+	longWait = 500 * time.Millisecond
+	// restAfterSign lets at most every third look make the probes due. A busy port 25 always has clients
+	// that wait, because of slow lookups of their names, or on purpose.
+	restAfterSign = 2*lookEvery + lookEvery/2
 	// slowObservation is how long due probes wait for an observation. The commands of a
 	// driver may hang with the daemon.
 	slowObservation = 500 * time.Millisecond
@@ -33,27 +41,61 @@ const (
 	lastChance = 250 * time.Millisecond
 )
 
-// hangSigns follows the signs of a hang between two steps.
+// hangSigns follows the signs of a hang. A sign only makes the probes due.
 type hangSigns struct {
 	// waiting is how many clients the daemon had not accepted at the last look.
 	waiting int
+	// last is when a sign last made the probes due.
+	last time.Time
 }
 
-// look reports whether the daemon's process is stopped, or has accepted none of the
-// clients that waited at the last look. That only makes the probes due.
+// kernelView is what one look shows of a daemon.
+type kernelView struct {
+	suspended bool
+	// waiting is how many clients it has not accepted. ungreeted has how long clients have waited for a greeting.
+	waiting   int
+	ungreeted []time.Duration
+}
+
+// look asks the kernel about the services that serve, and reports whether their probes are due.
 func (h *hangSigns) look(pid int64, services []*service) bool {
-	var endpoints []*v1.Endpoint
+	var all, greeting []*v1.Endpoint
 	for _, s := range services {
 		if s.managed && s.serves() {
-			endpoints = append(endpoints, s.claim.GetEndpoints()...)
+			all = append(all, s.claim.GetEndpoints()...)
+			greeting = append(greeting, s.watchedGreetings()...)
 		}
 	}
-	if len(endpoints) == 0 {
+	if len(all) == 0 {
 		return false
 	}
-	before := h.waiting
-	h.waiting = sockets.Waiting(endpoints)
-	return procfs.Suspended(int(pid)) || before > 0 && h.waiting >= before
+	return h.judge(kernelView{procfs.Suspended(int(pid)), sockets.Waiting(all), sockets.Ungreeted(greeting)}, time.Now())
+}
+
+// watchedGreetings returns the endpoints at which a client that has got nothing waits for the server. With
+// implicit TLS, the client speaks first. IMAP has too many sessions to list them each second, and
+// HAProxy checks it more often.
+func (s *service) watchedGreetings() []*v1.Endpoint {
+	if is := traits.Of(s.name); is.Greeting == "" || is.EndsWhenSick() {
+		return nil
+	}
+	return slice.Filter(s.claim.GetEndpoints(), func(e *v1.Endpoint) bool { return e.GetTls() != v1.Tls_TLS_IMPLICIT })
+}
+
+// judge reports whether the daemon's process is stopped, has accepted none of the clients that waited at
+// the last look, or lets a new client wait for its greeting.
+func (h *hangSigns) judge(seen kernelView, now time.Time) bool {
+	acceptsNone := h.waiting > 0 && seen.waiting >= h.waiting
+	h.waiting = seen.waiting
+	// The probes after the last sign have answered for the clients that waited then.
+	sinceSign := now.Sub(h.last)
+	greetsLate := slices.ContainsFunc(seen.ungreeted, func(age time.Duration) bool { return age >= longWait && age < sinceSign })
+	hasSign := seen.suspended || acceptsNone || greetsLate
+	if !hasSign || sinceSign < restAfterSign {
+		return false
+	}
+	h.last = now
+	return true
 }
 
 // attempt is a probe of a service that began before the observation had ended.

@@ -98,3 +98,54 @@ func TestADaemonThatAcceptsNoWaitingClientLooksHung(t *testing.T) {
 	}
 	await.True(t, time.Minute, "it looks hung", looksHung)
 }
+
+func TestAClientWithoutAGreetingLooksLikeAHangOnlyWhereTheServerSpeaksFirst(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	server, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	looksHung := func(name string, tls v1.Tls) bool {
+		s := servingService(&v1.Endpoint{Service: name, Tls: tls, Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)})
+		return new(hangSigns).look(0, []*service{s})
+	}
+	await.True(t, time.Minute, "it looks hung", func() bool { return looksHung("submission", v1.Tls_TLS_STARTTLS) })
+	if looksHung("submission", v1.Tls_TLS_IMPLICIT) || looksHung("jmap", v1.Tls_TLS_NONE) || looksHung("xmpp", v1.Tls_TLS_NONE) {
+		t.Error("it looks hung although it waits for the client")
+	}
+}
+
+func TestClientsThatWaitCauseFewProbes(t *testing.T) {
+	for name, c := range map[string]struct {
+		// waits returns the ages of the clients at a look.
+		waits func(sinceStart time.Duration) []time.Duration
+		// probes is their number in 30 looks.
+		probes int
+	}{
+		"prompt greetings":       {func(time.Duration) []time.Duration { return []time.Duration{longWait / 2} }, 0},
+		"one client in a tarpit": {func(since time.Duration) []time.Duration { return []time.Duration{since} }, 1},
+		"ever new clients":       {func(time.Duration) []time.Duration { return []time.Duration{longWait, time.Minute} }, 10},
+	} {
+		var signs hangSigns
+		start, probes := time.Now(), 0
+		for i := range 30 {
+			since := time.Duration(i) * lookEvery
+			if signs.judge(kernelView{ungreeted: c.waits(since)}, start.Add(since)) {
+				probes++
+			}
+		}
+		if probes != c.probes {
+			t.Errorf("%s: %d probes, want %d", name, probes, c.probes)
+		}
+	}
+}

@@ -81,6 +81,7 @@ type Worker struct {
 	// goal is the goal of the last step.
 	goal  decide.Goal
 	retry retry
+	signs hangSigns
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32
@@ -213,7 +214,6 @@ func (w *Worker) warnIfSlow(phase string) (done func() bool) {
 func (w *Worker) sleep(ctx, current context.Context, pause time.Duration) (afterStep func()) {
 	over := time.After(pause)
 	var look <-chan time.Time
-	var signs hangSigns
 	// A builtin daemon is a part of the agent, so it cannot hang alone.
 	if !w.builtin && slices.ContainsFunc(w.services, (*service).serves) {
 		look = time.After(w.host.Ticks.Until(lookEvery))
@@ -231,7 +231,7 @@ func (w *Worker) sleep(ctx, current context.Context, pause time.Duration) (after
 			probeNow(w.services)
 		case <-look:
 			look = time.After(w.host.Ticks.Until(lookEvery))
-			if w.host.Probe != nil || !signs.look(w.process.pid, w.services) {
+			if w.host.Probe != nil || !w.signs.look(w.process.pid, w.services) {
 				continue
 			}
 			probeNow(w.services)
