@@ -159,6 +159,7 @@ func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)
 
 // once prints or installs the file.
 func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) error {
+	r.options.Once = true
 	file, err := r.chosen().Render(ctx, link)
 	if err != nil {
 		return err

@@ -53,6 +53,8 @@ type Backend struct {
 	// HasSocket is true if the balancer has a stats socket, through which Roster ends sessions.
 	HasSocket bool
 
+	// watched is true if a renderer keeps asking the balancer through that socket.
+	watched bool
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
 	// differentPorts is nil unless its port follows its nodes, and they disagree.
@@ -136,6 +138,7 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	for _, kind := range []endpointKind{plain, implicitTLS} {
 		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, HasSocket: o.Socket != "", usualPort: traits.Port}
 		names := append([]string{from.GetName()}, from.GetAliases()...)
+		b.watched = b.HasSocket && !o.Once
 		b.main = slices.Contains(names, b.Service)
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {
 		case endsTLS && kind == plain:

@@ -22,6 +22,8 @@ const (
 	silentFor = 5 * time.Second
 	// avoidAfter is how long an agent must be silent before its node needs a new check to get clients.
 	avoidAfter = 2 * time.Second
+	// tellsOfLateGreetings is the capability from which agents give a silent daemon the lowest weight.
+	tellsOfLateGreetings = 5
 )
 
 // rareCheck returns the pause between HAProxy's own checks of a backend, or 0 for the usual one.
@@ -29,9 +31,9 @@ const (
 // A daemon logs each check that waits for its greeting, and so does each milter. Such checks can be
 // rare where the agents tell HAProxy of a daemon that is dead or hangs, and Silence of a silent host.
 func rareCheck(b *Backend) time.Duration {
-	lacksAgent := func(s Server) bool { return s.AgentPort == 0 }
+	lacksAgent := func(s Server) bool { return s.AgentPort == 0 || s.agentCapability < tellsOfLateGreetings }
 	switch {
-	case b.Greeting == "", !b.HasSocket, slices.ContainsFunc(b.Servers, lacksAgent):
+	case b.Greeting == "", !b.watched, slices.ContainsFunc(b.Servers, lacksAgent):
 		return 0
 	case service.Of(b.Service).EndsWhenSick():
 		return 3500 * time.Millisecond // Silence needs a failed check within about silentFor

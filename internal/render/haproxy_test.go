@@ -1,6 +1,7 @@
 package render
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -78,17 +79,26 @@ func TestAServerWithASilentAgentIsAvoidedOnce(t *testing.T) {
 }
 
 func TestChecksAreRareOnlyWhereAgentsAndTheRendererWatch(t *testing.T) {
-	asked, alone := Server{AgentPort: 7410}, Server{}
+	const port, current, released = ":7410", 5, 4
 	for name, c := range map[string]struct {
-		backend Backend
-		rare    bool
+		options Options
+		// address and capability are those of the second agent.
+		address    string
+		capability uint32
+		rare       bool
 	}{
-		"both watch":          {Backend{Greeting: "220", HasSocket: true, Servers: []Server{asked, asked}}, true},
-		"no socket":           {Backend{Greeting: "220", Servers: []Server{asked, asked}}, false},
-		"an agent lacks port": {Backend{Greeting: "220", HasSocket: true, Servers: []Server{asked, alone}}, false},
+		"both watch":           {Options{Socket: DefaultSocket}, port, current, true},
+		"no socket":            {Options{}, port, current, false},
+		"no renderer stays":    {Options{Socket: DefaultSocket, Once: true}, port, current, false},
+		"an agent has no port": {Options{Socket: DefaultSocket}, "", current, false},
+		"an agent is older":    {Options{Socket: DefaultSocket}, port, released, false},
 	} {
-		if pause := rareCheck(&c.backend); pause > 0 != c.rare {
-			t.Errorf("%s: the pause is %v", name, pause)
+		first, second := nodeOf(1, "", "smtp-inbound:25"), nodeOf(2, "", "smtp-inbound:25")
+		first.Claims.BalancerAddress, first.AgentCapability = port, current
+		second.Claims.BalancerAddress, second.AgentCapability = c.address, c.capability
+		file, err := Named("haproxy")(inputOf(first, second), c.options)
+		if err != nil || strings.Contains(string(file.Text), "inter 7500ms") != c.rare {
+			t.Errorf("%s: %v\n%s", name, err, file.Text)
 		}
 	}
 }

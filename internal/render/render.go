@@ -36,7 +36,9 @@ type Options struct {
 	Fragment bool
 	// Socket is the path of HAProxy's stats socket. Empty: it has none.
 	Socket string
-	Host   Host
+	// Once means that no renderer keeps running beside the file.
+	Once bool
+	Host Host
 	// Last is the file that the new one replaces. It may be empty.
 	Last []byte
 

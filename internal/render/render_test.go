@@ -21,7 +21,7 @@ import (
 // nodeOf returns a node that serves at these endpoints. An endpoint is SERVICE:PORT, with the
 // optional suffixes +tls, +v1, +v2, +draining, +free and +/PATH.
 func nodeOf(number int, store string, endpoints ...string) *v1.Node {
-	n := &v1.Node{Id: fmt.Sprint("mail-", number), Region: "a", State: v1.NodeState_NODE_STATE_UP, Capacity: 100, Claims: &v1.NodeClaims{}}
+	n := &v1.Node{Id: fmt.Sprint("mail-", number), Region: "a", State: v1.NodeState_NODE_STATE_UP, Capacity: 100, AgentCapability: 5, Claims: &v1.NodeClaims{}}
 	for _, text := range endpoints {
 		words := strings.Split(text, "+")
 		service, port, _ := strings.Cut(words[0], ":")

@@ -46,7 +46,7 @@ func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 	claim := node.Claim(n, service)
 	return &v1.BackendServer{
 		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(), Software: node.Daemon(n, claim.GetDaemon()).GetSoftware(),
-		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(),
+		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(), AgentCapability: n.GetAgentCapability(),
 		Assigned: node.Assignment(n, service) != nil, Verdict: node.Verdict(n, service),
 		GetsClients: r.GetsClients(n, service), Weight: r.Weight(n, service, 0),
 	}

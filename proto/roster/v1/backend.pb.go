@@ -223,9 +223,11 @@ type BackendServer struct {
 	// Its share of new clients, from 1 to 100.
 	Weight uint32 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"`
 	// As in DaemonReport.software. Empty if the agent does not say.
-	Software      string `protobuf:"bytes,10,opt,name=software,proto3" json:"software,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Software string `protobuf:"bytes,10,opt,name=software,proto3" json:"software,omitempty"`
+	// As in Node. 0 if the member does not say.
+	AgentCapability uint32 `protobuf:"varint,11,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *BackendServer) Reset() {
@@ -326,6 +328,13 @@ func (x *BackendServer) GetSoftware() string {
 		return x.Software
 	}
 	return ""
+}
+
+func (x *BackendServer) GetAgentCapability() uint32 {
+	if x != nil {
+		return x.AgentCapability
+	}
+	return 0
 }
 
 // Which member may answer.
@@ -906,7 +915,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
 	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\x12\x1f\n" +
 	"\vmixes_users\x18\x06 \x01(\bR\n" +
-	"mixesUsers\"\xd2\x02\n" +
+	"mixesUsers\"\xfd\x02\n" +
 	"\rBackendServer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
@@ -918,7 +927,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\fgets_clients\x18\b \x01(\bR\vgetsClients\x12\x16\n" +
 	"\x06weight\x18\t \x01(\rR\x06weight\x12\x1a\n" +
 	"\bsoftware\x18\n" +
-	" \x01(\tR\bsoftware\"*\n" +
+	" \x01(\tR\bsoftware\x12)\n" +
+	"\x10agent_capability\x18\v \x01(\rR\x0fagentCapability\"*\n" +
 	"\x12GetBackendsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"Y\n" +
 	"\x13GetBackendsResponse\x12,\n" +
