@@ -54,6 +54,28 @@ type answer struct {
 	IsLocal bool
 }
 
+// isNewRefusal reports whether a refuses something that an earlier answer has not refused in that way.
+func (a answer) isNewRefusal(earlier *answer) bool {
+	return a.Refusal != "" && earlier.isComparable(a) && a.Refusal != earlier.Refusal
+}
+
+// isComparable reports whether the session of a has asked what a later one was refused. If not, that refusal
+// may be older than Roster, and clients worked then. a may be nil.
+func (a *answer) isComparable(later answer) bool {
+	switch {
+	case a == nil:
+		return false
+	case later.IsLocal: // the refusal is about one address
+		return a.Recipient == later.Recipient
+	}
+	return a.Recipient != "" || later.Recipient == ""
+}
+
+// saysLess reports whether a session has passed only because it has named no recipient this time.
+func (a answer) saysLess(earlier *answer) bool {
+	return a.Recipient == "" && a.Refusal == "" && earlier != nil && earlier.Recipient != ""
+}
+
 // refusals remembers the answers of one port.
 type refusals struct {
 	// harmless is the last answer beside which clients worked, or nil. record is its file, or empty.
@@ -81,9 +103,11 @@ func recordOf(dir string, e *v1.Endpoint) string {
 func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 	isLocal := own.meaning == smtpreply.Accepted || own.meaning == smtpreply.AddressRefused
 	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply), IsLocal: isLocal}
+	h.recall()
+	isNew := got.isNewRefusal(h.harmless)
 	if got != h.latest || h.since.IsZero() {
 		h.latest, h.since = got, now
-		h.onTrial = own.meaning == smtpreply.CallerRefused && h.isNewRefusal(got, own.meaning)
+		h.onTrial = own.meaning == smtpreply.CallerRefused && isNew
 	}
 	h.countClients(mail)
 	mailCameSince := mail.last.After(h.since)
@@ -91,11 +115,11 @@ func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 	switch {
 	case own.meaning == smtpreply.ServerFails && own.reply != "" && mailCameSince:
 		return contradicted
-	case !own.acceptsOrRefuses(), h.saysLess(got):
+	case !own.acceptsOrRefuses(), got.saysLess(h.harmless):
 		return stands
 	case mailCameSince && mailHasStopped:
 		return unsettled
-	case mailCameSince, !h.isNewRefusal(got, own.meaning):
+	case mailCameSince, !isNew:
 		h.remember(got)
 		return stands
 	case !mail.seen && !own.defersCaller():
@@ -123,23 +147,6 @@ func (r result) acceptsOrRefuses() bool {
 
 func (r result) defersCaller() bool {
 	return r.meaning == smtpreply.CallerRefused && strings.HasPrefix(r.reply, "4")
-}
-
-// isNewRefusal is false for the first answer that this host ever gets: its clients worked before Roster came.
-func (h *refusals) isNewRefusal(got answer, meaning smtpreply.Meaning) bool {
-	h.recall()
-	if got.Refusal == "" || h.harmless == nil || got.Refusal == h.harmless.Refusal {
-		return false
-	}
-	isOfFirstRecipient := h.harmless.Recipient == "" && got.Recipient != ""
-	isOfOtherAddress := meaning == smtpreply.AddressRefused && got.Recipient != h.harmless.Recipient
-	return !isOfFirstRecipient && !isOfOtherAddress
-}
-
-// saysLess reports whether a session has passed only because it has named no recipient this time.
-func (h *refusals) saysLess(got answer) bool {
-	h.recall()
-	return got.Recipient == "" && got.Refusal == "" && h.harmless != nil && h.harmless.Recipient != ""
 }
 
 // localRecipient returns the recipient of the harmless answer if the port took mail for its domain, or "".
