@@ -75,6 +75,8 @@ type member struct {
 	refused []*v1.RefusedService
 	// refuse, if set, is the answer to a Hello.
 	refuse error
+	// orders are in each acknowledgement too.
+	orders []*v1.SessionOrder
 	// silent stops acknowledgements. leaderless means that the member knows no
 	// leader.
 	silent, leaderless bool
@@ -146,6 +148,7 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 		m.mu.Lock()
 		m.heartbeats = append(m.heartbeats, r.GetHeartbeat())
 		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused, FailureTime: m.failure, Drained: m.drained}
+		ack.SessionOrders = m.orders
 		if len(m.revoked) > 0 {
 			ack.Members, ack.RevokedMembers = m.members, m.revoked
 		}
