@@ -2,6 +2,7 @@ package probe
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -12,8 +13,9 @@ import (
 // bareWithin is how long a port may take to show that it answers without a PROXY header.
 const bareWithin = 2 * time.Second
 
-// forThisHost returns the endpoint without its PROXY header, if the header is optional and the
-// port answers this host without it.
+// forThisHost returns the endpoint without its PROXY header, unless the header is needed. An optional one
+// is needed only if the port answers with it, and directly afterwards not without it. A port that
+// is not open yet, or whose server still starts, does not answer without it either.
 func (p *Prober) forThisHost(ctx context.Context, e *v1.Endpoint) *v1.Endpoint {
 	if !p.HeaderOptional || e.GetProxyProtocol() <= 0 || p.answeredAsConfigured(e) {
 		return e
@@ -22,14 +24,36 @@ func (p *Prober) forThisHost(ctx context.Context, e *v1.Endpoint) *v1.Endpoint {
 	if p.answeredAsConfigured(bare) {
 		return bare
 	}
-	ctx, cancel := context.WithTimeout(ctx, bareWithin)
-	defer cancel()
-	trial := &Prober{Dial: p.Dial, OnHandshake: p.OnHandshake, wish: p.wish}
-	if trial.Check(ctx, bare) != nil {
+	switch err := p.try(ctx, bare, bareWithin); {
+	case err == nil, errors.Is(err, ErrRefused):
+		return bare
+	case p.backoffError(e) != nil:
 		return e
 	}
-	p.answered(bare)
-	return bare
+	began := time.Now()
+	withHeader := p.trial().Check(ctx, e)
+	if p.try(ctx, bare, bareWithin+min(time.Since(began), bareWithin)) == nil {
+		return bare
+	}
+	if errors.Is(withHeader, ErrRefused) || errors.Is(withHeader, ErrTimeout) {
+		return bare // nothing is known yet, and an answer to a needless header must not be remembered
+	}
+	return e
+}
+
+// try checks an endpoint, and remembers only a success.
+func (p *Prober) try(ctx context.Context, e *v1.Endpoint, within time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	err := p.trial().Check(ctx, e)
+	if err == nil {
+		p.answered(e)
+	}
+	return err
+}
+
+func (p *Prober) trial() *Prober {
+	return &Prober{Dial: p.Dial, OnHandshake: p.OnHandshake, wish: p.wish}
 }
 
 func withoutHeader(e *v1.Endpoint) *v1.Endpoint {
