@@ -32,7 +32,7 @@ const (
 	trialPart  = 0.02
 	// leastSuccess says when ending sessions helps: this part of the clients must move that would do so
 	// without weights.
-	leastSuccess = 1.0 / 3
+	leastSuccess = 0.5
 	// patience is how long an attempt goes on without success, in addition to drain_idle.
 	patience = 2 * time.Minute
 
@@ -62,9 +62,10 @@ type attempt struct {
 	pace float64
 
 	credit float64
-	// best is the most even spread so far. It was seen at helped.
-	best   spread
-	helped time.Time
+	// best is the most even spread so far. It was seen at helped, when endedThen sessions had ended.
+	best      spread
+	helped    time.Time
+	endedThen uint32
 
 	// reported has the last counts of each node, and ended its sum over restarts of the agent.
 	reported map[string]counts
@@ -153,13 +154,14 @@ func (a *attempt) steer(s spread, now time.Time) {
 
 // noteSuccess adds to the credit if clients have moved to the emptier nodes.
 func (a *attempt) noteSuccess(s spread, now time.Time) {
-	clients := moved(a.best, s)
+	// Short sessions come and go on the emptier nodes too, and look like clients that have moved.
+	clients := min(moved(a.best, s), float64(a.total.ended-a.endedThen))
 	if clients < 0.5 {
 		return
 	}
 	a.credit += clients / a.best.partWithRoom() / leastSuccess
 	a.credit = min(a.credit, max(trial(s), largestRound(s)))
-	a.best, a.helped = s, now
+	a.best, a.helped, a.endedThen = s, now, a.total.ended
 }
 
 // moved returns how many clients have moved to emptier nodes between two spreads. A load that rises on all
