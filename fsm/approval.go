@@ -22,7 +22,7 @@ import (
 // refused one by one later.
 func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 	a := c.GetApproval()
-	if err := checkApproval(a); err != nil {
+	if err := checkDecision(c); err != nil {
 		return invalid(err)
 	}
 	name, who := "rebalance", d.effective.GetPolicy().GetRebalance()
@@ -36,6 +36,10 @@ func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.NotAsked, "policy", name, "automation", "off")
 	case who != v1.Automation_AUTOMATION_APPROVE:
 		return refused(codeFailedPrecondition, reasons.NotAsked, "policy", name, "automation", "auto")
+	}
+	if c.GetService() != "" {
+		// The leader has this plan only in memory, and looks for the event.
+		return d.announceDecision(c, "policy", name, "service", c.GetService())
 	}
 	kept := &v1.Approval{
 		Id: a.GetId(), Cause: a.GetCause(), Rejected: a.GetRejected(),
@@ -51,9 +55,15 @@ func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 	approvals = append(approvals, kept)
 	slices.SortFunc(approvals, func(a, b *v1.Approval) int { return cmp.Compare(a.GetCause(), b.GetCause()) })
 	d.approvals = approvals
+	return d.announceDecision(c, "policy", name, "moves", reasons.Number(len(kept.GetMoves())))
+}
+
+// announceDecision emits the event of a decision. args describe the plan.
+func (d *draft) announceDecision(c *storev1.DecidePlan, args ...string) *storev1.Result {
+	a := c.GetApproval()
 	event := &v1.Event{
-		Kind: EventPlanApproved, Revision: d.revision(), Reason: a.GetReason(),
-		Message: reasons.New(reasons.PlanApproved, "plan", a.GetId(), "policy", name, "moves", reasons.Number(len(kept.GetMoves()))),
+		Kind: EventPlanApproved, Revision: d.revision(), Service: c.GetService(), Reason: a.GetReason(),
+		Message: reasons.New(reasons.PlanApproved, append(args, "plan", a.GetId())...),
 	}
 	if a.GetRejected() {
 		event.Kind, event.Message.Code = EventPlanRejected, reasons.PlanRejected
@@ -62,11 +72,16 @@ func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-func checkApproval(a *v1.Approval) error {
+func checkDecision(c *storev1.DecidePlan) error {
+	a := c.GetApproval()
 	if err := cmp.Or(checkIdentifier("plan id", a.GetId()), checkText("reason", quotedText(a.GetReason()), maxText)); err != nil {
 		return err
 	}
 	switch {
+	case c.GetService() != "" && (a.GetCause() != v1.Cause_CAUSE_REBALANCE || len(a.GetMoves()) > 0):
+		return errors.New("a plan to end sessions must have the cause rebalance, and no move")
+	case c.GetService() != "":
+		return naming.Err(naming.Plain(c.GetService()))
 	case a.GetCause() != v1.Cause_CAUSE_REPAIR && a.GetCause() != v1.Cause_CAUSE_REBALANCE:
 		return errors.New("the plan's cause must be repair or rebalance")
 	case len(a.GetMoves()) == 0:

@@ -173,3 +173,25 @@ func TestAnOrderIsOpenUntilItsRolloutIsSettled(t *testing.T) {
 		}
 	}
 }
+
+func TestADecisionOnSessionsIsOnlyAnEvent(t *testing.T) {
+	b := withPolicy(t, auto, approve)
+	b.mustDo(decision("moves", v1.Cause_CAUSE_REBALANCE, start("node-1", "imap")))
+	for kind, rejected := range map[string]bool{EventPlanApproved: false, EventPlanRejected: true} {
+		c := decision("sessions", v1.Cause_CAUSE_REBALANCE)
+		c.Service, c.Approval.Rejected = "imap", rejected
+		b.mustDo(c)
+		events, _, err := b.m.State().Events(b.m.State().Index()-1, 1)
+		if err != nil || len(events) != 1 || events[0].GetKind() != kind || events[0].GetService() != "imap" || events[0].GetMessage().GetArgs()["plan"] != "sessions" {
+			t.Errorf("the events are %v, %v", events, err)
+		}
+		if kept := b.m.State().Approvals(); len(kept) != 1 || kept[0].GetId() != "moves" {
+			t.Errorf("the approvals are %v", kept)
+		}
+	}
+	for _, wrong := range []*storev1.DecidePlan{decision("p", v1.Cause_CAUSE_REPAIR), decision("p", v1.Cause_CAUSE_REBALANCE, start("node-1", "imap"))} {
+		if wrong.Service = "imap"; b.do(wrong).GetRefusal() == nil {
+			t.Errorf("accepted: %v", wrong)
+		}
+	}
+}

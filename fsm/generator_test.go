@@ -204,7 +204,9 @@ func (s commandGenerator) failover(id string) proto.Message {
 		return &storev1.ExitSafeMode{Reason: "r", Duration: within}
 	case 7:
 		c := &storev1.DecidePlan{Approval: &v1.Approval{Id: freeze, Cause: v1.Cause(rapid.IntRange(0, 2).Draw(s.t, "cause")), Rejected: !s.often()}}
-		c.Approval.Moves = s.moves(id)
+		if c.Approval.Moves = s.moves(id); !s.often() {
+			c.Service, c.Approval.Moves = "imap", nil
+		}
 		return c
 	case 8:
 		c := &storev1.SettleRollout{Revision: s.m.State().Topology().GetRevision(), Order: s.m.State().RolloutOrder().GetOrder()}

@@ -19,7 +19,7 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective),
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.oldAgents(effective),
 		c.senders(effective, target), c.doubtfulSlots(target))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
@@ -87,18 +87,24 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 	return notices
 }
 
-// withoutDrainIdle returns notices about nodes that serve a service with drain_idle, and whose
-// agents are too old for it. Invented nodes have no agents.
-func (c *Cluster) withoutDrainIdle(effective *v1.Topology) (notices []*v1.Reason) {
-	for _, s := range effective.GetServices() {
-		var old []string
-		for _, n := range c.Nodes {
-			if c.PlanningIndex > 0 && s.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) && node.Assignment(n, s.GetName()) != nil {
-				old = append(old, n.GetId())
-			}
+// oldAgents returns notices about nodes that serve a service with drain_idle or rebalance_sessions, and
+// whose agents are too old for it.
+func (c *Cluster) oldAgents(effective *v1.Topology) (notices []*v1.Reason) {
+	if c.PlanningIndex == 0 {
+		return nil // invented nodes have no agents
+	}
+	add := func(code, service string, knows func(*v1.Node) bool) {
+		old := slice.Filter(c.Nodes, func(n *v1.Node) bool { return !knows(n) && node.Assignment(n, service) != nil })
+		if ids := slices.Sorted(slices.Values(slice.Map(old, (*v1.Node).GetId))); len(ids) > 0 {
+			notices = append(notices, reasons.New(code, "service", service, "nodes", reasons.List(ids)))
 		}
-		if slices.Sort(old); len(old) > 0 {
-			notices = append(notices, reasons.New(reasons.DrainIdleUnknown, "service", s.GetName(), "nodes", reasons.List(old)))
+	}
+	for _, s := range effective.GetServices() {
+		if s.GetDrainIdle() != nil {
+			add(reasons.DrainIdleUnknown, s.GetName(), record.KnowsDrainIdle)
+		}
+		if s.GetRebalanceSessions() {
+			add(reasons.SessionOrdersUnknown, s.GetName(), record.KnowsSessionOrders)
 		}
 	}
 	return notices

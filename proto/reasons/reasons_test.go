@@ -40,7 +40,7 @@ var samples = map[string]string{
 
 	"ended": "40", "surplus": "60", "slow": "true", "steering": "true", "idle": "30s", "room": "mail-1,mail-2", "share": "20", "SESSIONS_UNEVEN sessions": "41",
 	"SESSIONS_STAY idle": leftOut, "AGENT_ENDS_NO_SESSIONS why": "old", "BALANCER_LAGS name": "lb-1",
-	"fullest": "mail-3", "rebalances": "true", "NODES_OVERLOADED load": "3280", "NODES_OVERLOADED percent": "164",
+	"PLAN_APPROVED service": leftOut, "PLAN_REJECTED moves": leftOut, "fullest": "mail-3", "rebalances": "true", "NODES_OVERLOADED load": "3280", "NODES_OVERLOADED percent": "164",
 
 	"NUMBER_READ_AS written": "2.500", "NUMBER_READ_AS line": "3", "decimal": "2.5", "thousands": "2500",
 	"REPLAY_READS_DATE written": "3/4/2026 08:00", "REPLAY_READS_DATE line": "2", "REPLAY_READS_DATE date": "3 April 2026", "REPLAY_READS_DATE other": "4 March 2026",

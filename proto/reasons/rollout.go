@@ -113,8 +113,8 @@ var rolloutTexts = map[string]string{
 	NothingToDrain:      `it does not serve, so there is nothing to drain`,
 	MoveBreaksFloor:     `no order of moves keeps the floor`,
 
-	PlanApproved: `plan {{.plan}} for {{.policy}} was approved: {{plural .moves "move"}}`,
-	PlanRejected: `plan {{.plan}} for {{.policy}} was rejected: {{plural .moves "move"}}`,
+	PlanApproved: `plan {{.plan}} for {{.policy}} was approved: ` + planContent,
+	PlanRejected: `plan {{.plan}} for {{.policy}} was rejected: ` + planContent,
 
 	SafeModeHolds:       `safe mode allows only moves that restore a floor`,
 	SafeModeOneNode:     `safe mode repairs pool {{.pool}} one node at a time`,
@@ -187,3 +187,5 @@ var rolloutTexts = map[string]string{
 	RevertUndrain:      `it drains again`,
 	RevertRecordChange: `its record changes back`,
 }
+
+const planContent = `{{with .service}}evening out the sessions of {{.}}{{end}}{{with .moves}}{{plural . "move"}}{{end}}`

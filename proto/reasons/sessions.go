@@ -2,20 +2,25 @@ package reasons
 
 // Sessions that are spread unevenly over the nodes of a service.
 const (
-	SessionsUneven      = "SESSIONS_UNEVEN"
-	SessionsStay        = "SESSIONS_STAY"
-	SessionsRebalancing = "SESSIONS_REBALANCING"
-	SessionsWait        = "SESSIONS_WAIT"
-	SessionsNeedPlan    = "SESSIONS_NEED_PLAN"
-	SessionsStopped     = "SESSIONS_STOPPED"
-	NodesChanged        = "NODES_CHANGED"
-	WorkIsUnderWay      = "WORK_IS_UNDER_WAY"
-	PeerNotReady        = "PEER_NOT_READY"
-	BalancerLags        = "BALANCER_LAGS"
-	AgentEndsNoSessions = "AGENT_ENDS_NO_SESSIONS"
-	ClientsDoNotMove    = "CLIENTS_DO_NOT_MOVE"
-	FewQuietSessions    = "FEW_QUIET_SESSIONS"
-	EvenedOutOnce       = "EVENED_OUT_ONCE"
+	SessionsUneven       = "SESSIONS_UNEVEN"
+	SessionsStay         = "SESSIONS_STAY"
+	SessionsRebalancing  = "SESSIONS_REBALANCING"
+	SessionsWait         = "SESSIONS_WAIT"
+	SessionsNeedPlan     = "SESSIONS_NEED_PLAN"
+	SessionsRejected     = "SESSIONS_REJECTED"
+	SessionsPlan         = "SESSIONS_PLAN"
+	SessionsBeganToEnd   = "SESSIONS_BEGAN_TO_END"
+	SessionsEnded        = "SESSIONS_ENDED"
+	SessionOrdersUnknown = "SESSION_ORDERS_UNKNOWN"
+	SessionsStopped      = "SESSIONS_STOPPED"
+	NodesChanged         = "NODES_CHANGED"
+	WorkIsUnderWay       = "WORK_IS_UNDER_WAY"
+	PeerNotReady         = "PEER_NOT_READY"
+	BalancerLags         = "BALANCER_LAGS"
+	AgentEndsNoSessions  = "AGENT_ENDS_NO_SESSIONS"
+	ClientsDoNotMove     = "CLIENTS_DO_NOT_MOVE"
+	FewQuietSessions     = "FEW_QUIET_SESSIONS"
+	EvenedOutOnce        = "EVENED_OUT_ONCE"
 )
 
 var sessionTexts = map[string]string{
@@ -25,8 +30,14 @@ var sessionTexts = map[string]string{
 	SessionsStay: "open sessions stay where they are; fix: give {{.service}} {{if not .idle}}`drain_idle: 30s` and {{end}}`rebalance_sessions: true` in the topology",
 	SessionsRebalancing: `Roster ends quiet sessions, so that their clients move: {{amount .ended}} so far, and about {{amount .surplus}} more must move` +
 		`{{if .slow}}; it ends fewer, since logins are slow{{end}}`,
-	SessionsWait:     `Roster evens out the sessions later`,
-	SessionsNeedPlan: "policy.rebalance needs an approval before quiet sessions end; fix: roster plan approve {{.plan}}",
+	SessionsWait: `Roster {{if .plan}}ends no session{{else}}evens out the sessions later{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
+		"{{with .plan}}; fix: read `roster plan show {{.}}`, and set the policy to `approve` or `auto`{{end}}",
+	SessionsNeedPlan:     "a plan to end quiet sessions needs your approval; fix: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
+	SessionsRejected:     "Roster ends no session, because plan {{.plan}} was rejected; fix: to let it, run `roster plan approve {{.plan}}`",
+	SessionsPlan:         `the plan ends quiet sessions of {{.service}} on the full nodes, at most a tenth at a time, so that about {{plural .surplus "client"}} can move`,
+	SessionsBeganToEnd:   `at {{.since}}, Roster began to end quiet sessions of {{.service}} on {{list .nodes}}{{with .details}}; its reason was: {{join . "; "}}{{end}}`,
+	SessionsEnded:        `by {{.until}}, Roster had ended {{plural .ended "quiet session"}} of {{.service}}, and {{with .details}}stopped: {{join . "; "}}{{else}}the sessions were even{{end}}`,
+	SessionOrdersUnknown: `no session of {{.service}} ends on {{list .nodes}}, whose agents do not know rebalance_sessions; fix: upgrade Roster there, and restart the agent`,
 	SessionsStopped: `Roster ends no more sessions until the nodes or the topology change{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: {{if .steering}}let the balancer or DNS send clients to any node, and {{end}}run roster node retry {{.node}} to try again`,
 	NodesChanged:   `the nodes or the topology have just changed`,

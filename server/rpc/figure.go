@@ -33,6 +33,14 @@ func (m *Member) Scaled(ctx context.Context) (*peerv1.GetScaledResponse, error) 
 	return askForFigures(ctx, m, &peerv1.GetScaledRequest{}, (*figures).GetScaled, peerv1.FigureService_GetScaled_FullMethodName)
 }
 
+// judgement returns what the leader last said about the load of single nodes. A Member may have no Hub.
+func (m *Member) judgement() load.Judgement {
+	if m.Hub == nil {
+		return load.Judgement{}
+	}
+	return load.Judgement{Uneven: m.Hub.UnevenSessions(), Overloaded: m.Hub.OverloadedNodes()}
+}
+
 // askForFigures calls a method of FigureService on the leader, which may be this member.
 func askForFigures[R, A any](ctx context.Context, m *Member, r *R, here func(*figures, context.Context, *R) (*A, error), method string) (answer *A, err error) {
 	err = m.Leader.withLeader(ctx, reads, func(ctx context.Context, leader peerv1.PeerServiceClient) (err error) {

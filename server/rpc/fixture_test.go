@@ -21,6 +21,7 @@ import (
 	"roster/fsm"
 	"roster/integration/rig/fixture"
 	"roster/server/raftnode"
+	"roster/server/session"
 )
 
 // singleMemberGroup is a group whose only member is the leader. It writes to the log of a
@@ -85,6 +86,7 @@ type testAPI struct {
 	log     *fixture.Log
 	group   *singleMemberGroup
 	members *fakeVoters
+	hub     *session.Hub
 }
 
 // serve serves a fixture's state over a real gRPC server.
@@ -100,7 +102,10 @@ func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
 	l := &testAPI{t: t, log: log, group: &singleMemberGroup{log: log}, members: &fakeVoters{voting: []string{self}}}
 	toLeader := &LeaderClient{self: self, raft: l.group, machine: log.Machine, plans: queryQueue(maxPlans)}
 	server := NewServer(ServerConfig{ClusterName: fixture.ClusterName, Machine: log.Machine})
-	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Queries: NewQueryQueue()}
+	var err error
+	l.hub, err = session.New(session.Config{Machine: log.Machine, Proposer: toLeader, HasLeader: func() bool { return true }, Fresh: toLeader.Fresh})
+	mustDo(t, err)
+	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Hub: l.hub, Queries: NewQueryQueue()}
 	v1.RegisterNodeServiceServer(server, &Nodes{Member: m, Members: l.members})
 	v1.RegisterPlanServiceServer(server, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(server, &Freezes{Member: m})

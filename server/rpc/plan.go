@@ -18,11 +18,12 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
+	"roster/server/internal/load"
 	"roster/server/problem"
 )
 
-// Plans implements PlanService. The proposed plans depend only on the state, so each
-// member computes them itself.
+// Plans implements PlanService. The plans with moves depend only on the state, so each
+// member computes them itself. Those that end sessions come from the leader.
 type Plans struct {
 	v1.UnimplementedPlanServiceServer
 	Member
@@ -48,7 +49,7 @@ func (p *Plans) ListPlans(ctx context.Context, r *v1.ListPlansRequest) (*v1.List
 // proposed returns the plans that follow from a state.
 func (p *Plans) proposed(ctx context.Context, state *fsm.State) ([]*v1.ProposedPlan, error) {
 	return runQueued(ctx, p.Leader.plans, func() ([]*v1.ProposedPlan, error) {
-		return planner.Proposed(state, p.Leader.timeOf(state)), nil
+		return append(planner.Proposed(state, p.Leader.timeOf(state)), load.Plans(state, p.judgement().Uneven)...), nil
 	})
 }
 
@@ -111,6 +112,7 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	}
 	result, err := p.Leader.write(ctx, requestID, &storev1.DecidePlan{
 		Approval: &v1.Approval{Id: id, Cause: plan.GetCause(), Rejected: rejected, Moves: movesOf(plan.GetPlan()), Reason: reasons.Quote(reason)},
+		Service:  plan.GetSessions().GetService(),
 	})
 	if problem.Is(err, problem.RequestIDReused) && p.Leader.Fresh(ctx) == nil {
 		// The same request came twice at the same time. The two commands differ only in

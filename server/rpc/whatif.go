@@ -176,6 +176,9 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 		case errors.Is(err, placement.ErrUnknownService):
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: no pool of the topology has it, and no node serves it", err)
 		}
+		if err == nil && top == nil { // figures exist only for the cluster as it is
+			answer.Load = w.judgement().Explain(w.Machine.State(), r, c.Now)
+		}
 		return answer, planError(err)
 	})
 }

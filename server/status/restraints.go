@@ -140,7 +140,9 @@ func (t *sources) repairWait() (all []*problem) {
 // plans returns the plans that wait for the operator.
 func (t *sources) plans() []*problem {
 	held, _ := t.heldRepair()
-	return some(slice.Filter(t.s.GetPlans(), isUndecided), func(plan *v1.ProposedPlan) *problem {
+	// The remedy of uneven sessions names their plan.
+	withMoves := slice.Filter(t.s.GetPlans(), func(plan *v1.ProposedPlan) bool { return plan.GetSessions() == nil })
+	return some(slice.Filter(withMoves, isUndecided), func(plan *v1.ProposedPlan) *problem {
 		code, isOff := reasons.FixDecidePlan, plan.GetState() == v1.PlanState_PLAN_STATE_OFF
 		if isOff {
 			code = reasons.FixShowPlan

@@ -85,3 +85,17 @@ func TestAPoolThatLacksNodesExplainsItsOverloadedNodes(t *testing.T) {
 		}
 	})
 }
+
+func TestAPlanToEndSessionsIsInTheStatusOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := scaledSite(t, 5, "rebalance: approve")
+		s.uneven(reasons.New(reasons.SessionsNeedPlan, "plan", "9c41"))
+		s.in.Uneven[0].Plan = "9c41"
+		if f := s.onlyFinding(v1.StatusState_STATUS_STATE_OK); f.GetFix().GetArgs()["plan"] != "9c41" {
+			t.Error(f)
+		}
+		if plans := s.status().GetPlans(); len(plans) != 1 || plans[0].GetId() != "9c41" || plans[0].GetState() != v1.PlanState_PLAN_STATE_PENDING {
+			t.Error(plans)
+		}
+	})
+}

@@ -18,6 +18,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
 	"roster/server/internal/grades"
+	"roster/server/internal/load"
 	"roster/server/internal/problems"
 )
 
@@ -70,6 +71,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	s.OfflineUserGroups = uint32(found.users.Offline)
 	if in.effective() != nil {
 		found.addNextStep(s, in, c.place(in))
+		s.Plans = slices.Concat(s.GetPlans(), load.Plans(in.State, in.Uneven))
 	}
 	derive(s, problemsOf(s, in, found), found.workInProgress)
 	return s

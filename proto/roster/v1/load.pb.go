@@ -673,7 +673,9 @@ type UnevenSessions struct {
 	// The id of the proposed plan, unless policy.rebalance is `auto`.
 	Plan string `protobuf:"bytes,8,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The fewest sessions that must move to give each node its share.
-	Surplus       uint32 `protobuf:"varint,9,opt,name=surplus,proto3" json:"surplus,omitempty"`
+	Surplus uint32 `protobuf:"varint,9,opt,name=surplus,proto3" json:"surplus,omitempty"`
+	// The nodes that are neither in `above` nor in `below`. At most 50.
+	Between       []*SessionShare `protobuf:"bytes,10,rep,name=between,proto3" json:"between,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -769,6 +771,13 @@ func (x *UnevenSessions) GetSurplus() uint32 {
 		return x.Surplus
 	}
 	return 0
+}
+
+func (x *UnevenSessions) GetBetween() []*SessionShare {
+	if x != nil {
+		return x.Between
+	}
+	return nil
 }
 
 // SessionShare compares the sessions of a node with its share by capacity.
@@ -1366,7 +1375,7 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x05pools\x18\x04 \x03(\v2\x13.roster.v1.PoolLoadR\x05pools\x12)\n" +
 	"\x05nodes\x18\x05 \x03(\v2\x13.roster.v1.NodeLoadR\x05nodes\x122\n" +
 	"\x15nodes_without_figures\x18\x06 \x03(\tR\x13nodesWithoutFigures\x121\n" +
-	"\x06uneven\x18\a \x03(\v2\x19.roster.v1.UnevenSessionsR\x06uneven\"\xc2\x02\n" +
+	"\x06uneven\x18\a \x03(\v2\x19.roster.v1.UnevenSessionsR\x06uneven\"\xf5\x02\n" +
 	"\x0eUnevenSessions\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05store\x18\x02 \x01(\tR\x05store\x12-\n" +
@@ -1376,7 +1385,9 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x06remedy\x18\x06 \x01(\v2\x11.roster.v1.ReasonR\x06remedy\x12 \n" +
 	"\vrebalancing\x18\a \x01(\bR\vrebalancing\x12\x12\n" +
 	"\x04plan\x18\b \x01(\tR\x04plan\x12\x18\n" +
-	"\asurplus\x18\t \x01(\rR\asurplus\"T\n" +
+	"\asurplus\x18\t \x01(\rR\asurplus\x121\n" +
+	"\abetween\x18\n" +
+	" \x03(\v2\x17.roster.v1.SessionShareR\abetween\"T\n" +
 	"\fSessionShare\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bsessions\x18\x02 \x01(\rR\bsessions\x12\x14\n" +
@@ -1491,26 +1502,27 @@ var file_roster_v1_load_proto_depIdxs = []int32{
 	10, // 16: roster.v1.UnevenSessions.below:type_name -> roster.v1.SessionShare
 	19, // 17: roster.v1.UnevenSessions.cause:type_name -> roster.v1.Reason
 	19, // 18: roster.v1.UnevenSessions.remedy:type_name -> roster.v1.Reason
-	15, // 19: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
-	15, // 20: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
-	20, // 21: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
-	16, // 22: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
-	19, // 23: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
-	13, // 24: roster.v1.PoolLoad.fullest:type_name -> roster.v1.NodeUse
-	19, // 25: roster.v1.PoolLoad.overloaded:type_name -> roster.v1.Reason
-	15, // 26: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
-	16, // 27: roster.v1.Series.history:type_name -> roster.v1.Span
-	18, // 28: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
-	17, // 29: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
-	4,  // 30: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
-	6,  // 31: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
-	5,  // 32: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
-	7,  // 33: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
-	32, // [32:34] is the sub-list for method output_type
-	30, // [30:32] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	10, // 19: roster.v1.UnevenSessions.between:type_name -> roster.v1.SessionShare
+	15, // 20: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
+	15, // 21: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
+	20, // 22: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
+	16, // 23: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
+	19, // 24: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
+	13, // 25: roster.v1.PoolLoad.fullest:type_name -> roster.v1.NodeUse
+	19, // 26: roster.v1.PoolLoad.overloaded:type_name -> roster.v1.Reason
+	15, // 27: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
+	16, // 28: roster.v1.Series.history:type_name -> roster.v1.Span
+	18, // 29: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
+	17, // 30: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
+	4,  // 31: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
+	6,  // 32: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
+	5,  // 33: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
+	7,  // 34: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
+	33, // [33:35] is the sub-list for method output_type
+	31, // [31:33] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_load_proto_init() }

@@ -71,6 +71,8 @@ type memory struct {
 	unevenSince, evenSince time.Time
 	// attempt is nil unless one is under way.
 	attempt *attempt
+	// plan is the one that has allowed the attempt, or empty.
+	plan string
 	// outcome says how the attempt for this version has ended. It is nil before that.
 	outcome *v1.Reason
 }
@@ -97,12 +99,12 @@ func (m *memory) decide(g Group, verdicts Verdicts, now time.Time, d *Decision) 
 		report.Remedy, report.Plan = m.obstacle(g, s, verdicts, now)
 	}
 	if m.attempt == nil && report.GetRemedy() == nil {
-		m.attempt = begin(g, s, now)
+		m.attempt, m.plan = begin(g, s, now), report.GetPlan()
 		givers := slice.Map(s.givers(), func(n load) string { return n.ID })
 		d.Events = append(d.Events, event(g, fsm.EventSessionsRebalancing, givers, 0, report.GetCause()))
 	}
 	if m.attempt != nil {
-		report.Rebalancing, report.Remedy = true, m.attempt.progress(s)
+		report.Rebalancing, report.Remedy, report.Plan = true, m.attempt.progress(s), m.plan
 		d.Steering = append(d.Steering, m.attempt.steering(g, now)...)
 	}
 	// Without the key, an empty node among many is not worth a note: none of the others is overloaded.
@@ -144,7 +146,7 @@ func (m *memory) end(g Group, kind string, why *v1.Reason, d *Decision) {
 	}
 }
 
-// obstacle returns why no attempt begins for an uneven group, or nil. plan is set if the policy holds it.
+// obstacle returns why no attempt begins for an uneven group, or nil. plan is set if the policy asks for one.
 func (m *memory) obstacle(g Group, s spread, verdicts Verdicts, now time.Time) (why *v1.Reason, plan string) {
 	waits := reasons.New(reasons.SessionsWait)
 	switch fullest := s.nodes[0]; {
@@ -163,11 +165,17 @@ func (m *memory) obstacle(g Group, s spread, verdicts Verdicts, now time.Time) (
 	plan = planID(g, m.calmSince, m.unevenSince)
 	switch {
 	case g.Policy == v1.Automation_AUTOMATION_OFF:
-		return reasons.With(waits, reasons.New(reasons.PolicyOff, "policy", "rebalance")), plan
-	case g.Policy == v1.Automation_AUTOMATION_APPROVE && verdicts(plan) != v1.PlanState_PLAN_STATE_APPROVED:
-		return reasons.New(reasons.SessionsNeedPlan, "plan", plan), plan
+		return reasons.With(reasons.New(reasons.SessionsWait, "plan", plan), reasons.New(reasons.PolicyOff, "policy", "rebalance")), plan
+	case g.Policy != v1.Automation_AUTOMATION_APPROVE:
+		return nil, ""
 	}
-	return nil, ""
+	switch verdicts(plan) {
+	case v1.PlanState_PLAN_STATE_APPROVED:
+		return nil, plan
+	case v1.PlanState_PLAN_STATE_REJECTED:
+		return reasons.New(reasons.SessionsRejected, "plan", plan), plan
+	}
+	return reasons.New(reasons.SessionsNeedPlan, "plan", plan), plan
 }
 
 // planID identifies one imbalance. So an approval does not cover the next one.

@@ -224,6 +224,11 @@ func TestThePolicyHoldsIt(t *testing.T) {
 	w.run(time.Hour).wantRemedy(t, reasons.SessionsWait, reasons.PolicyOff)
 	w.group.Policy = v1.Automation_AUTOMATION_APPROVE
 	w.run(time.Hour).wantEnded(t, 0, 0)
+	w.verdict[w.last.Uneven[0].GetPlan()] = v1.PlanState_PLAN_STATE_REJECTED
+	w.run(time.Hour).wantEnded(t, 0, 0)
+	if remedy := w.last.Uneven[0].GetRemedy(); remedy.GetCode() != reasons.SessionsRejected {
+		t.Error(remedy)
+	}
 	w.verdict[w.last.Uneven[0].GetPlan()] = v1.PlanState_PLAN_STATE_APPROVED
 	if !w.run(5 * time.Minute).within() {
 		t.Fatal(w.sessions())

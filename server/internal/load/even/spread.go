@@ -124,11 +124,13 @@ func (s spread) giveUp(limit float64) map[string]uint32 {
 // describe returns the report on a group, without its remedy.
 func (s spread) describe(g Group) *v1.UnevenSessions {
 	above := slice.Filter(s.nodes, func(n load) bool { return n.surplus() > farPart*n.share })
+	between := slice.Filter(s.nodes, func(n load) bool { return !n.hasRoom() && n.surplus() <= farPart*n.share })
 	below := s.withRoom()
 	slices.Reverse(below)
 	report := &v1.UnevenSessions{
 		Service: g.Service, Store: g.Store, Surplus: uint32(math.Round(s.misplaced())),
 		Above: slice.Map(firstNamed(above), load.message), Below: slice.Map(firstNamed(below), load.message),
+		Between: slice.Map(firstNamed(between), load.message),
 	}
 	fullest := s.nodes[0].message()
 	others := slices.DeleteFunc(slice.Map(report.GetAbove(), (*v1.SessionShare).GetNode), func(id string) bool { return id == fullest.GetNode() })
