@@ -47,6 +47,8 @@ housekeeping, indexing and push. The plan then changes these, and nothing else.`
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
 	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
 	cmd.Flags().DurationVar(&with.DrainIdle, "drain-idle", 0, "let a drain end sessions of imap, jmap and managesieve that were quiet for this `duration`")
+	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false,
+		"let Roster end quiet sessions of imap and managesieve to even them out; they get a drain_idle of 30s unless you give one")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
 			return fmt.Errorf("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)

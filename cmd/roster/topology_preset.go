@@ -35,6 +35,7 @@ can run all services. With a file, it uses the regions and services in the file.
 	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
 	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
 	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
+	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end quiet sessions of imap to even them out")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !input.enabled(cmd) {

@@ -47,6 +47,7 @@ func filesWithAHole() (files []string) {
 		pool + "  scale:\n    metric: cpu\n    target: 9\n    min: 8\n    ": "max",
 		pool + "  scale:\n    metric: cpu\n    target: 9\n    max: 3\n    ": "min shrink_after",
 		whole + "services:\n- name: imap\n  ":                               "floor drain_timeout drain_idle",
+		whole + "services:\n- name: imap\n  drain_idle: 30s\n  ":            "rebalance_sessions",
 		whole + "services:\n- name: imap\n  floors:\n  - per: zone\n    ":   "min",
 		whole + "policy:\n  ":                                     "max_moving down_after replace_after return_after drain_delay safe_mode_above safe_mode_max repair rebalance",
 		whole + "policy:\n  rollout:\n    ":                       "canary bake on_fail",

@@ -87,6 +87,9 @@ func drawTopology(t *rapid.T) *v1.Topology {
 			if rapid.Bool().Draw(t, "has drain") {
 				s.DrainTimeout = drawDuration(t, "drain", minDrain, maxDrain)
 			}
+			if !slices.Contains(confirming, name) && rapid.Bool().Draw(t, "has drain_idle") {
+				s.DrainIdle, s.RebalanceSessions = seconds(presetIdle), rapid.Bool().Draw(t, "rebalances sessions")
+			}
 			s.Floors = drawFloors(t, top, name)
 			top.Services = append(top.Services, s)
 		}

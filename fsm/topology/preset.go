@@ -114,6 +114,8 @@ type PresetOptions struct {
 	// Tasks adds shared pools for housekeeping, indexing and push. Push is left out if the nodes list
 	// housekeeping without it.
 	Tasks bool
+	// RebalanceSessions gives imap the key rebalance_sessions.
+	RebalanceSessions bool
 }
 
 // extend returns the pools with the added services.
@@ -143,7 +145,7 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	if err != nil {
 		return nil, fmt.Errorf("the model %s: %w", model, err)
 	}
-	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle)}}
+	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle), RebalanceSessions: o.RebalanceSessions}}
 	if o.Tasks {
 		t.Pools = append(t.Pools, background.Pool(background.Housekeeping, len(nodes)), background.Pool(background.Indexing, len(nodes)))
 		if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none

@@ -59,22 +59,30 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		out.WriteString("  - " + line + "\n")
 	}
 	comment("A drain ends quiet IMAP sessions early.")
-	return []byte(out.String() + presetServices()), nil
+	if o.RebalanceSessions {
+		comment("They also end on a node that has far more than its share.")
+	}
+	return []byte(out.String() + o.services()), nil
 }
 
-// presetServices returns the last lines of a preset.
-func presetServices() string {
-	return strictyaml.MarkGenerated(fmt.Sprintf("services:\n  - {name: imap, drain_idle: %ds}\n", presetIdle), "services")
+// services returns the last lines of a preset.
+func (o PresetOptions) services() string {
+	keys := fmt.Sprintf("drain_idle: %ds", presetIdle)
+	if o.RebalanceSessions {
+		keys += ", rebalance_sessions: true"
+	}
+	return strictyaml.MarkGenerated("services:\n  - {name: imap, "+keys+"}\n", "services")
 }
 
 // WithoutPresetIdle returns a file without the drain_idle that PresetSource wrote, for a cluster
 // with schema 1. found is false if the file lacks these lines, or is not valid without them.
 func WithoutPresetIdle(source []byte) (without []byte, found bool) {
-	before, after, found := strings.Cut(string(source), presetServices())
+	lines := PresetOptions{}.services()
+	before, after, found := strings.Cut(string(source), lines)
 	if !found {
 		return nil, false
 	}
-	without = []byte(before + strings.Repeat("\n", strings.Count(presetServices(), "\n")) + after)
+	without = []byte(before + strings.Repeat("\n", strings.Count(lines, "\n")) + after)
 	_, err := Parse("topology", without)
 	return without, err == nil
 }

@@ -61,7 +61,7 @@ func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte,
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(ready)) {
-		if entry := o.entry(service); entry != nil {
+		if entry := o.entry(service, nodes); entry != nil {
 			t.Services = append(t.Services, entry)
 		}
 	}

@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -20,7 +21,12 @@ type Options struct {
 	Tasks bool
 	// DrainIdle is the drain_idle of the services with idle sessions. 0: none.
 	DrainIdle time.Duration
+	// RebalanceSessions gives that key to the services that can have it, with the drain_idle that it needs.
+	RebalanceSessions bool
 }
+
+// usualIdle is the drain_idle that RebalanceSessions adds, as in a preset.
+const usualIdle = 30 * time.Second
 
 // sharesTask reports whether a service of a node belongs in a shared pool. A node with its own store must
 // do all work for it.
@@ -61,10 +67,14 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 }
 
 // entry returns what a service needs under `services:`, or nil.
-func (o Options) entry(name string) *v1.Service {
+func (o Options) entry(name string, nodes []*v1.Node) *v1.Service {
 	traits := service.Of(name)
+	idles := traits.Long && !traits.Confirms
+	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return node.HasUsers(n, name) && n.GetUserGroups() > 0 })
 	switch {
-	case o.DrainIdle > 0 && traits.Long && !traits.Confirms:
+	case o.RebalanceSessions && idles && !traits.Web && !keepsUsers: // web services usually share their port
+		return &v1.Service{Name: name, DrainIdle: durationpb.New(cmp.Or(o.DrainIdle, usualIdle)), RebalanceSessions: true}
+	case o.DrainIdle > 0 && idles:
 		return &v1.Service{Name: name, DrainIdle: durationpb.New(o.DrainIdle)}
 	case !slices.Contains(topology.KnownServices(), name):
 		return &v1.Service{Name: name}

@@ -1,6 +1,8 @@
 package draft_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -33,5 +35,33 @@ func TestEachSharedStoreGetsPoolsForItsTasks(t *testing.T) {
 			t.Fatal(err)
 		}
 		golden.Compare(t, "testdata/"+name+".yaml", string(text))
+	}
+}
+
+func TestRebalanceSessionsGoesOnlyToServicesThatCanHaveIt(t *testing.T) {
+	keepsUsers := observing("a-1", "imap")
+	keepsUsers.Claims.Services[0].Daemon, keepsUsers.UserGroups = "dovecot", 256
+	keepsUsers.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{}}}
+	for _, c := range []struct {
+		idle time.Duration
+		node *v1.Node
+		want []string
+	}{
+		{0, observing("a-1", "imap", "jmap", "managesieve", "pop3", "smtp-inbound"), []string{"imap 30s true", "managesieve 30s true"}},
+		{time.Minute, observing("a-1", "imap", "jmap"), []string{"imap 1m0s true", "jmap 1m0s false"}},
+		{0, keepsUsers, nil},
+	} {
+		text, err := draft.Options{RebalanceSessions: true, DrainIdle: c.idle}.From("t", &v1.Status{Schema: 5}, []*v1.Node{c.node})
+		if err != nil {
+			t.Fatal(err)
+		}
+		top, err := topology.Parse("t", text)
+		var got []string
+		for _, s := range top.GetServices() {
+			got = append(got, fmt.Sprintf("%s %s %t", s.GetName(), s.GetDrainIdle().AsDuration(), s.GetRebalanceSessions()))
+		}
+		if err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("got %q, %v; want %q", got, err, c.want)
+		}
 	}
 }
