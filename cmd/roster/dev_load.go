@@ -26,7 +26,10 @@ func newDevLoad(sh *shell) *cobra.Command {
 		Short: "Set the simulated load of a service in `roster dev`",
 		Long: `Set the simulated load of a service in "roster dev". The total spreads evenly over the nodes on
 which the service is ready, and stays until you set another one. Pools with "scale" follow it,
-such as those of "roster dev --model elastic".`,
+such as those of "roster dev --model elastic".
+
+If the cluster started with rebalance_sessions for the service, its sessions stay on their nodes,
+as real ones do. Roster then evens them out, which takes some minutes.`,
 		Example: "  roster dev load imap 9000\n  roster dev load smtp 80\n  roster dev load imap 0",
 		Args:    arguments(2, 2),
 		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {

@@ -23,7 +23,8 @@ func newExplain(sh *shell) *cobra.Command {
 the service there, and says why Roster chose this node. For each other pool with the
 service, it says why the node is not in that pool.
 
-With the name of a pool, explain why it has its size, and why it cannot grow.
+With the name of a pool, explain why it has its size, and why it cannot grow. Both forms
+also say if the load is uneven, what Roster does about it, and why it last ended sessions.
 With "user" and a login name, show the group and the node of that user of Dovecot.` + offlineHelp,
 		Example: `  roster explain imap node-3
   roster explain mailbox

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,6 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	b.shows(".chart[data-key=mailbox]", "9,000 sessions on 5 nodes: 1,800 per node, target 2,000")
 	t.Logf("the page showed five nodes after %.0f s", time.Since(began).Seconds())
 	b.shows(".headline", "· settled")
-	b.photograph("elastic") // for the tour
 	b.click("nav a[href='#/load']")
 	// The pool may grow in steps, because the nodes send their figures at different times.
 	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to ")
@@ -38,4 +38,63 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	b.untilValue("(box => String(box.width > 0 && box.y < 50))(document.querySelector('.chart[data-key=mailbox] .plots .value').getBBox())", "true")
 	b.shows(".chart[data-key=web]", "on 3 nodes")
 	b.photograph("load")
+}
+
+// unevenPool returns a page that shows a pool whose three new nodes have no sessions.
+func unevenPool(t *testing.T) (*cluster.Cluster, *browser) {
+	require.Browser(t)
+	t.Parallel()
+	c := cluster.Dev(t, "--model", "elastic", "--members", "1")
+	c.Settled(time.Minute, "elastic")
+	b := openBrowser(t)
+	b.resize(1200)
+	b.open(c.PageLink())
+	b.shows(".chart[data-key=mailbox]", "0 sessions on 2 nodes")
+	c.CLI("dev", "load", "imap", "9000").OK(t)
+	b.shows(".chart[data-key=mailbox]", "on 5 nodes")
+	b.shows(".chart[data-key=mailbox] .bad", "has 4,500 (225\u00a0%)")
+	b.shows(".headline .finding", "are overloaded in pool mailbox")
+	b.shows(".shares .above", "4,500over 1,800")
+	return c, b
+}
+
+// fullestBar is a script that gives the sessions of the fullest node in the chart of shares.
+const fullestBar = `Math.max(...[...document.querySelectorAll(".shares .bar + td")].map((cell) => Number(cell.textContent.replace(",", ""))))`
+
+func TestThePageShowsUnevenSessionsThatBeginToMove(t *testing.T) {
+	require.Long(t)
+	_, b := unevenPool(t)
+	b.shows(".matrix", "4,500 imap sessions, share 1,800")
+	b.shows(".headline .finding", "Roster ends quiet sessions")
+	b.untilValue("String((most => most > 0 && most < 4500)("+fullestBar+"))", "true")
+	b.resize(360)
+	b.untilValue("String(document.documentElement.scrollWidth <= innerWidth)", "true")
+	b.photograph("uneven-phone")
+	b.resize(1200)
+	b.click("nav a[href='#/load']")
+	b.shows(".shares > p", "Roster ends quiet sessions")
+	b.photograph("uneven-load")
+	b.click(".shares .above a")
+	b.shows("#load", "Far above its share")
+}
+
+func TestTheSessionsOfDevBecomeEven(t *testing.T) {
+	require.Slow(t)
+	c, b := unevenPool(t)
+	began := time.Now()
+	for _, below := range []string{"4500", "4200", "3900", "3600", "3300", "3000", "2700", "2400"} {
+		b.untilValue("String("+fullestBar+" < "+below+")", "true")
+		if below == "3900" {
+			b.photograph("elastic") // for the tour
+		}
+	}
+	cluster.Until(t, 3*time.Minute, "the sessions are even", func() error {
+		if events := c.CLI("event", "list", "--kind", "sessions").Stdout; !strings.Contains(events, "sessions.rebalanced") {
+			return errors.New(events)
+		}
+		return nil
+	})
+	t.Logf("they were even after %.0f s:\n%s", time.Since(began).Seconds(), c.CLI("event", "list", "--kind", "sessions").Stdout)
+	b.shows(".headline h1", "OK")
+	b.untilValue("String(document.querySelector('.shares'))", "null")
 }

@@ -64,6 +64,9 @@ func (w *Worker) surplusOf(ctx context.Context, s *service, idle time.Duration) 
 	if own, has := mailserver.As[mailserver.SurplusView](w.server); has {
 		return own.Surplus(s.name, idle)
 	}
+	if own, has := madeUp(w.server, s.name); has {
+		return own
+	}
 	surplus := &sessions.Surplus{Ender: sessions.Ender{Server: known.SessionProcesses(), Idle: idle}}
 	// The command end_sessions is not used. It was written for a node that loses all its sessions.
 	if w.builtin {

@@ -37,7 +37,7 @@ func Start(ctx context.Context, o Options, top *v1.Topology) (*Cluster, error) {
 		return nil, err
 	}
 	topology.AddTasks(o.Nodes, top)
-	c := &Cluster{options: o, services: servicesOf(top), ports: newPorts()}
+	c := &Cluster{options: o, services: servicesOf(top), ports: newPorts(), demand: demand{crowds: crowdsOf(top)}}
 	// The cluster does not end with ctx, so that Close can end its parts in the
 	// right order.
 	c.ctx, c.cancel = context.WithCancelCause(context.WithoutCancel(ctx))

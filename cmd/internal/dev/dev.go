@@ -264,6 +264,7 @@ func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster
 		if err := show(frame); err != nil {
 			return err
 		}
+		cluster.demand.steer(ctx, api)
 		pause.For(ctx, 200*time.Millisecond)
 	}
 }

@@ -8,3 +8,5 @@ pools:
     services: [smtp]
     scale: {metric: connections, target: 20, min: 2, max: 5, shrink_after: 30s}
   - {name: web, services: [jmap, webdav], all: true, min: 2}
+services:
+  - {name: imap, drain_idle: 30s, rebalance_sessions: true}   # moves clients to new nodes

@@ -8,8 +8,11 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
+	"roster/client"
 	"roster/internal/load/metric"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -18,11 +21,68 @@ import (
 //go:embed elastic.yaml
 var Elastic []byte
 
-// demand is simulated load. It spreads evenly over the nodes on which its service is ready.
+// demand is simulated load. It spreads evenly over the nodes on which its service is ready. But the
+// sessions of a service that starts with rebalance_sessions are a crowd, so that there is something to even out.
 type demand struct {
 	mu     sync.Mutex
 	totals map[string]map[string]float64 // by service, then metric
 	ready  map[string]*v1.ServiceStatus
+	// crowds is by service. Its keys never change.
+	crowds map[string]*crowd
+}
+
+// crowdsOf returns an empty crowd for each service with rebalance_sessions.
+func crowdsOf(t *v1.Topology) map[string]*crowd {
+	all := map[string]*crowd{}
+	for _, s := range slice.Filter(t.GetServices(), (*v1.Service).GetRebalanceSessions) {
+		all[s.GetName()] = newCrowd()
+	}
+	return all
+}
+
+// steer lets the crowds follow the weights that a balancer gets. Without an answer, they keep the last ones.
+func (d *demand) steer(ctx context.Context, api *client.Client) {
+	if len(d.crowds) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	answer, err := v1.NewBackendServiceClient(api).GetBackends(ctx, &v1.GetBackendsRequest{})
+	if err != nil {
+		return
+	}
+	servers := map[string][]*v1.BackendServer{}
+	for _, b := range answer.GetTraffic().GetBackends() {
+		servers[b.GetService()] = append(servers[b.GetService()], b.GetServers()...)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for service, c := range d.crowds {
+		c.follow(servers[service])
+	}
+}
+
+// nodeDemand is the part of the demand that one node has.
+type nodeDemand struct {
+	*demand
+	node string
+}
+
+// MadeUpSessions lets the agent count the node's part of a crowd. has is false if the service has no crowd.
+func (d nodeDemand) MadeUpSessions(service string) (count int, has bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if c := d.crowds[service]; c != nil && c.total > 0 {
+		return int(c.sessions[d.node]), true
+	}
+	return 0, false
+}
+
+// EndMadeUpSessions lets the agent end up to most of these sessions. It returns their number.
+func (d nodeDemand) EndMadeUpSessions(service string, most int) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.crowds[service].end(d.node, most)
 }
 
 // follow notes on how many nodes each service is ready. status may be nil.
@@ -34,14 +94,17 @@ func (d *demand) follow(status *v1.Status) {
 	}
 }
 
-// figures returns one node's share of the load of a service.
-func (d *demand) figures(service string) (figures []*v1.Figure) {
+// figures returns the node's part of the load of a service.
+func (d nodeDemand) figures(service string) (figures []*v1.Figure) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for name, total := range d.totals[service] {
 		share := total / float64(max(1, d.ready[service].GetReady()))
 		if name == metric.CPU {
 			share = min(share, 100)
+		}
+		if c := d.crowds[service]; c != nil && name == metric.Sessions {
+			share = c.sessions[d.node]
 		}
 		figures = append(figures, &v1.Figure{Metric: name, Value: share})
 	}
@@ -69,6 +132,9 @@ func (c *Cluster) setLoad(order string) error {
 		d.totals[service] = map[string]float64{}
 	}
 	d.totals[service][name] = total
+	if crowd := d.crowds[service]; crowd != nil && name == metric.Sessions {
+		crowd.resize(total)
+	}
 	return nil
 }
 

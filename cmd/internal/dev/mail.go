@@ -14,9 +14,10 @@ import (
 // checkEvery is the pause between two reads of the store, as with Dovecot.
 const checkEvery = 2 * time.Second
 
-// mailDaemon is the builtin driver with a mail server at its ports.
+// mailDaemon is the builtin driver with a mail server at its ports, and with simulated load.
 type mailDaemon struct {
 	*builtin.Driver
+	nodeDemand
 	server *mailbox.Server
 }
 

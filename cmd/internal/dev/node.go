@@ -119,7 +119,7 @@ func (c *Cluster) startNode(n *node) error {
 	if n.stop != nil {
 		return fmt.Errorf("node %s runs already", n.id)
 	}
-	drivers := make(map[string]daemon.Driver)
+	drivers, load := make(map[string]daemon.Driver), nodeDemand{&c.demand, n.id}
 	for _, d := range n.daemons {
 		spec := daemon.Spec{Name: d.GetName()}
 		for _, s := range d.GetServices() {
@@ -132,11 +132,11 @@ func (c *Cluster) startNode(n *node) error {
 		}
 		servers.SetStartDelay(c.options.StartDelay)
 		servers.ServeWith(n.mail.Serve)
-		drivers[d.GetName()] = mailDaemon{Driver: servers, server: n.mail}
+		drivers[d.GetName()] = mailDaemon{Driver: servers, server: n.mail, nodeDemand: load}
 	}
 	a, err := agent.New(agent.Config{
 		Node: n.id, Dir: n.dir, Members: c.Addresses(), Claims: n.claims, Daemons: n.daemons, Version: c.options.Version,
-		Drivers: drivers, Balancer: n.balancer, Figures: c.demand.figures, Logger: c.options.Logger.With("node", n.id),
+		Drivers: drivers, Balancer: n.balancer, Figures: load.figures, Logger: c.options.Logger.With("node", n.id),
 	})
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ func (l Look) EventStyle(event *v1.Event) func(string) string {
 	switch {
 	case happened == "down", strings.Contains(kind, "fail"), strings.Contains(kind, "broken"):
 		return l.Paint.Bad
-	case slices.Contains(warningKinds, happened), kind == fsm.EventFreezeCreated, strings.Contains(kind, "refused"):
+	case slices.Contains(warningKinds, happened), kind == fsm.EventFreezeCreated, kind == fsm.EventSessionsStopped, strings.Contains(kind, "refused"):
 		return l.Paint.Warn
 	case slices.Contains(recoveryKinds, happened):
 		return l.Paint.Good
@@ -51,7 +51,7 @@ func (l Look) EventStyle(event *v1.Event) func(string) string {
 // those in recoveryKinds end a problem.
 var (
 	warningKinds  = []string{"suspect", "not_ready", "drain", "stop", "stand-in", "frozen", "ahead", "began", "rejected"}
-	recoveryKinds = []string{"ready", "up", "restored", "returned", "unfrozen", "confirmed", "adopted", "ended", "expired", "settled", "approved"}
+	recoveryKinds = []string{"ready", "up", "restored", "returned", "unfrozen", "confirmed", "adopted", "ended", "expired", "settled", "approved", "rebalanced"}
 )
 
 // EventText returns the event's message and reason.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"roster/cmd/internal/word"
@@ -15,7 +16,7 @@ func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 	var out strings.Builder
 	look = look.forText()
 	if node == "" {
-		look.sentences(&out, "", reasons.Texts(r.GetSizes()))
+		look.sentences(&out, "", reasons.Texts(slices.Concat(r.GetSizes(), r.GetLoad())))
 		return out.String()
 	}
 	head := look.Paint.Warn("not wanted there")
@@ -31,7 +32,7 @@ func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 			look.text(&out, "  "+look.Paint.Dim(line.lead), line.text)
 		}
 	}
-	look.sentences(&out, "  ", reasons.Texts(r.GetSizes()))
+	look.sentences(&out, "  ", reasons.Texts(slices.Concat(r.GetSizes(), r.GetLoad())))
 	t := look.table("NOT FOR POOL", "BECAUSE")
 	t.Indent = "  "
 	for _, a := range r.GetAlternatives() {

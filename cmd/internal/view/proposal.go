@@ -20,6 +20,14 @@ func planState(state v1.PlanState) string {
 	return word.Of(state)
 }
 
+// purpose returns what a plan is for.
+func purpose(p *v1.ProposedPlan) string {
+	if p.GetSessions() != nil {
+		return "sessions of " + p.GetSessions().GetService()
+	}
+	return word.Of(p.GetCause())
+}
+
 // ProposedPlans returns a table with one proposed or decided plan per line.
 func ProposedPlans(look Look, plans []*v1.ProposedPlan) string {
 	t := look.table("PLAN", "FOR", "STATE", ">STARTS", ">STOPS", ">MOVES", "DECIDED BY")
@@ -29,7 +37,7 @@ func ProposedPlans(look Look, plans []*v1.ProposedPlan) string {
 		if p.GetActor() != "" {
 			decided = word.By(p.GetActor(), reasons.Text(p.GetReason()))
 		}
-		t.Row(p.GetId(), word.Of(p.GetCause()), table.Paint(look.StateStyle(p.GetState()), planState(p.GetState())),
+		t.Row(p.GetId(), purpose(p), table.Paint(look.StateStyle(p.GetState()), planState(p.GetState())),
 			fmt.Sprint(summary.GetStarts()), summary.GetStops(), len(rollout.PlanMoves(p.GetPlan())), decided)
 	}
 	return orNone(t, "No plan waits for your approval.")
@@ -38,7 +46,7 @@ func ProposedPlans(look Look, plans []*v1.ProposedPlan) string {
 // ProposedPlan returns the waves of a plan, and whether it was approved.
 func ProposedPlan(look Look, p *v1.ProposedPlan) string {
 	var out strings.Builder
-	fmt.Fprintf(&out, "%s  %s, %s\n", look.Paint.Bold("Plan "+p.GetId()), word.Of(p.GetCause()), look.StateStyle(p.GetState())(planState(p.GetState())))
+	fmt.Fprintf(&out, "%s  %s, %s\n", look.Paint.Bold("Plan "+p.GetId()), purpose(p), look.StateStyle(p.GetState())(planState(p.GetState())))
 	if p.GetActor() != "" {
 		fmt.Fprintf(&out, "Decided %s by %s\n", word.Time(p.GetDecideTime()), word.By(p.GetActor(), reasons.Text(p.GetReason())))
 	}
@@ -47,7 +55,13 @@ func ProposedPlan(look Look, p *v1.ProposedPlan) string {
 	if plan != nil {
 		plan.Basis = "" // a proposed plan is approved by its id
 	}
-	out.WriteString(Plan(look, &v1.PlanTopologyResponse{Plan: plan}, false))
+	if p.GetSessions() != nil {
+		look.forText().sentences(&out, "", reasons.Texts(plan.GetNotices()))
+		section(&out, shares(look, p.GetSessions()))
+		out.WriteByte('\n')
+	} else {
+		out.WriteString(Plan(look, &v1.PlanTopologyResponse{Plan: plan}, false))
+	}
 	switch p.GetState() {
 	case v1.PlanState_PLAN_STATE_PENDING:
 		fmt.Fprintf(&out, "It waits for you: `roster plan approve %[1]s` or `roster plan reject %[1]s`.\n", p.GetId())

@@ -45,7 +45,7 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 	t.metrics = slices.Compact(t.metrics)
 	var out strings.Builder
 	fmt.Fprintf(&out, "Load at %s. The history begins at %s.\n", word.Clock(load.GetTime()), word.Time(load.GetHistoryStartTime()))
-	look.sentences(&out, "", t.unknown())
+	look.sentences(&out, "", append(t.unknown(), t.uneven()...))
 	section(&out, t.services())
 	section(&out, t.pools())
 	rows := t.nodeRows()
@@ -123,29 +123,31 @@ func (t top) chartHead() string {
 	return head
 }
 
+func (t top) narrow() bool { return t.Width > 0 && t.Width < 100 }
+
 func (t top) draw(s *v1.Series) table.Styled {
 	width := 20
-	if t.Width > 0 && t.Width < 100 {
+	if t.narrow() {
 		width = 12
 	}
 	return table.Paint(t.Paint.Note, t.chart.draw(s, t.load, width))
 }
 
-// figureTable returns a table with some columns, one for each metric, and the chart.
-func (t top) figureTable(first ...string) *table.Table {
+// figureTable returns a table with some columns, one for each metric, and the last ones.
+func (t top) figureTable(first []string, last ...string) *table.Table {
 	for _, name := range t.metrics {
 		head := map[string]string{metric.Connections: "conn/s", metric.CPU: "cpu %"}[name]
 		first = append(first, ">"+strings.ToUpper(cmp.Or(head, name)))
 	}
-	return t.table(append(first, t.chartHead())...)
+	return t.table(append(first, last...)...)
 }
 
-// cells returns a row of a figureTable.
-func (t top) cells(all []*v1.Series, drawn *v1.Series, first ...any) []any {
+// cells returns a row of a figureTable, without its last cells.
+func (t top) cells(all []*v1.Series, first ...any) []any {
 	for _, name := range t.metrics {
 		first = append(first, valueText(seriesOf(all, name)))
 	}
-	return append(first, t.draw(drawn))
+	return first
 }
 
 func seriesOf(all []*v1.Series, name string) *v1.Series {
@@ -174,16 +176,30 @@ func (t top) drawn(all []*v1.Series, fits func(*v1.PoolLoad) bool) *v1.Series {
 }
 
 func (t top) services() *table.Table {
-	rows := t.figureTable("SERVICE", ">NODES")
+	rows := t.figureTable([]string{"SERVICE", ">NODES"}, t.chartHead())
 	for _, s := range t.load.GetServices() {
 		drawn := t.drawn(s.GetSeries(), func(p *v1.PoolLoad) bool { return slices.Contains(p.GetServices(), s.GetService()) })
-		rows.Row(t.cells(s.GetSeries(), drawn, s.GetService(), s.GetReadyNodes())...)
+		rows.Row(append(t.cells(s.GetSeries(), s.GetService(), s.GetReadyNodes()), t.draw(drawn))...)
 	}
 	return rows
 }
 
+// withChart returns the last columns or cells of a table. extra is there only if it is needed. On a narrow
+// terminal it takes the place of the chart.
+func withChart[T any](t top, needed bool, extra, chart T) []T {
+	switch {
+	case !needed:
+		return []T{chart}
+	case t.narrow():
+		return []T{extra}
+	}
+	return []T{extra, chart}
+}
+
 func (t top) pools() *table.Table {
-	rows := t.table("POOL", "NODES", ">LOAD", "METRIC", ">PER NODE", ">TARGET", ">USED", t.chartHead())
+	namesFullest := slices.ContainsFunc(t.load.GetPools(), hidesFullNode)
+	heads := []string{"POOL", "NODES", ">LOAD", "METRIC", ">PER NODE", ">TARGET", ">USED"}
+	rows := t.table(append(heads, withChart(t, namesFullest, "FULLEST NODE", t.chartHead())...)...)
 	for _, p := range t.load.GetPools() {
 		nodes, drawn := fmt.Sprint(p.GetReadyNodes()), t.drawn(p.GetSeries(), func(other *v1.PoolLoad) bool { return other == p })
 		if p.GetReadyNodes() != p.GetSize() {
@@ -191,7 +207,8 @@ func (t top) pools() *table.Table {
 		}
 		scale := p.GetScale()
 		if scale == nil {
-			rows.Row(p.GetPool(), nodes, valueText(drawn), drawn.GetMetric(), "", "", "", t.draw(drawn))
+			cells := []any{p.GetPool(), nodes, valueText(drawn), drawn.GetMetric(), "", "", ""}
+			rows.Row(append(cells, withChart[any](t, namesFullest, "", t.draw(drawn))...)...)
 			continue
 		}
 		load, perNode, used := seriesOf(p.GetSeries(), scale.GetMetric()), "-", table.Paint(nil, "-")
@@ -200,23 +217,30 @@ func (t top) pools() *table.Table {
 		}
 		if load != nil && load.Value != nil && p.GetTotalTarget() > 0 {
 			share := load.GetValue() / p.GetTotalTarget()
-			perNode, used = figureText(share*scale.GetTarget()), t.used(share)
+			perNode, used = figureText(share*scale.GetTarget()), table.Paint(t.usedStyle(share), percent(share))
 		}
-		rows.Row(p.GetPool(), nodes, valueText(load), scale.GetMetric(), perNode, figureText(scale.GetTarget()), used, t.draw(drawn))
+		fullest := table.Paint(nil, "")
+		if hidesFullNode(p) {
+			fullest = table.Paint(t.usedStyle(usedByFullest(p)), percent(usedByFullest(p))+" "+p.GetFullest().GetNode())
+		}
+		cells := []any{p.GetPool(), nodes, valueText(load), scale.GetMetric(), perNode, figureText(scale.GetTarget()), used}
+		rows.Row(append(cells, withChart[any](t, namesFullest, fullest, t.draw(drawn))...)...)
 	}
 	return rows
 }
 
-// used returns a load as a share of its target.
-func (t top) used(share float64) table.Styled {
-	style := t.Paint.Good
-	if share > 1.1 {
-		style = t.Paint.Bad
-	} else if share > 1 {
-		style = t.Paint.Warn
+// usedStyle returns the colour of a load, which is a share of its target.
+func (t top) usedStyle(share float64) func(string) string {
+	switch {
+	case share > 1.1:
+		return t.Paint.Bad
+	case share > 1:
+		return t.Paint.Warn
 	}
-	return table.Paint(style, fmt.Sprintf("%.0f %%", 100*share))
+	return t.Paint.Good
 }
+
+func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
 // nodeRow is one service of a node.
 type nodeRow struct {
@@ -248,9 +272,11 @@ func (t top) nodes(all []nodeRow) *table.Table {
 			t.step = max(t.step, span.GetStepDuration().AsDuration())
 		}
 	}
-	rows := t.figureTable("NODE", "POOL", "SERVICE")
+	isUneven := len(t.load.GetUneven()) > 0
+	rows := t.figureTable([]string{"NODE", "POOL", "SERVICE"}, withChart(t, isUneven, ">SHARE", t.chartHead())...)
 	for _, r := range all {
-		rows.Row(t.cells(r.series, r.drawn, r.node, word.Or(r.series[0].GetPool()), r.series[0].GetService())...)
+		cells := t.cells(r.series, r.node, word.Or(r.series[0].GetPool()), r.series[0].GetService())
+		rows.Row(append(cells, withChart[any](t, isUneven, t.share(r), t.draw(r.drawn))...)...)
 	}
 	return rows
 }

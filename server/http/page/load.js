@@ -6,6 +6,7 @@ import { h } from "./dom.js";
 import { log } from "./history.js";
 import { polled } from "./poll.js";
 import { sentences } from "./sentences.js";
+import { aboveShare, unevenSessions } from "./sessions.js";
 import { count, figure, moment, unit } from "./words.js";
 
 const dayLength = 24 * 3600_000;
@@ -31,7 +32,7 @@ export function load({ status }, draw) {
   return [
     h("div", null, problem && h("p", { class: "problem", role: "alert" }, problem)),
     value && [
-      h("div", { class: "charts" }, value.pools.map((pool) => poolLoad(value, pool, draw, status))),
+      h("div", { class: "charts" }, unevenOf(value).map((one) => unevenSessions(one, true)), value.pools.map((pool) => poolLoad(value, pool, draw, status))),
       h("section", { class: "dim" },
         h("p", null, value.pools.length === 0 ? "No topology is in force." : `The leader's history begins at ${moment(value.history_start_time)}, and has at most one day.`),
         value.nodes_without_figures.length > 0 && h("p", { class: "warn" }, `No figures from ${value.nodes_without_figures.slice(0, 20).join(", ")}.`)),
@@ -39,21 +40,32 @@ export function load({ status }, draw) {
   ];
 }
 
-// scaledPools returns the charts of the pools with `scale`, without the list of events.
-export function scaledPools(status, draw) {
-  const { value } = polled("load", "", () => read(status), draw);
-  return value && h("div", { class: "charts" }, value.pools.filter((pool) => pool.scale).map((pool) => poolLoad(value, pool, draw)));
+// An older leader sends no list.
+const unevenOf = (all) => all.uneven ?? [];
+
+// overviewLoad returns the load if the overview has something to show of it, or null.
+function overviewLoad(status, draw) {
+  const isNeeded = status.scaled_pools.length > 0 || status.problems?.some(({ cause }) => cause.code === "SESSIONS_UNEVEN");
+  return isNeeded ? polled("load", "", () => read(status), draw).value : null;
 }
 
-// withSessions returns the status with the sessions that scaledPools draws, which are newer than its own.
+// overviewCharts returns the uneven sessions, and the charts of the pools with `scale` without the list of events.
+export function overviewCharts(status, draw) {
+  const value = overviewLoad(status, draw);
+  return value && h("div", { class: "charts" },
+    unevenOf(value).map((one) => unevenSessions(one, false)), value.pools.filter((pool) => pool.scale).map((pool) => poolLoad(value, pool, draw)));
+}
+
+// withSessions returns the status with the sessions that overviewCharts draws, which are newer than its own.
 export function withSessions(status, draw) {
-  if (status.scaled_pools.length === 0) return status;
+  const all = overviewLoad(status, draw);
+  if (!all) return status;
   const services = { ...status.services };
-  for (const { service, series } of polled("load", "", () => read(status), draw).value?.services ?? []) {
+  for (const { service, series } of all.services) {
     const value = series.find((one) => one.metric === "sessions")?.value ?? null;
     if (value !== null && services[service]) services[service] = { ...services[service], sessions: Math.round(value) };
   }
-  return { ...status, services };
+  return { ...status, services, nodes: status.nodes.map((node) => ({ ...node, above_share: aboveShare(all, node.id) })) };
 }
 
 // poolLoad draws one pool. With status, it also has a choice of metrics, the limit and a list of events.
@@ -81,7 +93,7 @@ function poolLoad(all, pool, draw, status) {
       h("p", { class: "actions" }, pool.series.map((one) => h("button", {
         type: "button", class: one.metric === metric && "main", "aria-pressed": String(one.metric === metric), onclick: () => { chosen.set(pool.pool, one.metric); draw(); },
       }, one.metric))),
-      h("div", { class: "warn" }, sentences(status.scaled_pools.filter((size) => size.pool === pool.pool && size.limit).map((size) => size.limit), 1)),
+      h("div", { class: "warn" }, sentences(status.scaled_pools.filter((size) => size.pool === pool.pool && size.limit).map((size) => size.limit).concat(pool.overloaded ?? []), 1)),
       log(changes.slice(0, mostEvents)),
     ]);
 }
@@ -94,7 +106,13 @@ function caption(pool, metric, now, scaled) {
   const total = `${figure(now)} ${unit(metric)} on ${nodes}`;
   if (!scaled) return total;
   const share = now / pool.total_target;
-  return [`${total}: ${figure(share * pool.scale.target)} per node, target ${figure(pool.scale.target)}`, share > 1.1 && h("b", { class: "bad" }, " (overloaded)")];
+  return [`${total}: ${figure(share * pool.scale.target)} per node, target ${figure(pool.scale.target)}`, share > 1.1 && h("b", { class: "bad" }, " (overloaded)"), fullest(pool, share)];
+}
+
+// fullest names a node that is above its target, and well above the mean of its pool.
+function fullest({ fullest: one }, mean) {
+  const used = one ? one.load / one.target : 0;
+  return used > Math.max(1, 1.05 * mean) && ["; ", h("b", { class: used > 1.1 ? "bad" : "warn" }, `${one.node} has ${figure(one.load)} (${Math.round(100 * used)}\u00a0%)`)];
 }
 
 // runs returns a list of [from, to, value] for each time without a gap. The present value ends the last one.

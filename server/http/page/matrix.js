@@ -123,6 +123,7 @@ export function notes(node) {
     (node.drained && "drained") || (node.being_drained && "draining") || (node.cordoned && "cordoned"),
     node.mode === "observe" && "observes", node.frozen && "frozen",
     node.health?.some((service) => service.grade === "impaired") && "impaired",
+    ...node.above_share ?? [],
   ].filter(Boolean);
 }
 

@@ -7,6 +7,7 @@ import { health } from "./health.js";
 import { log } from "./history.js";
 import { notes, userShare } from "./matrix.js";
 import { polled } from "./poll.js";
+import { aboveShare } from "./sessions.js";
 import { count, figure, moment, unit } from "./words.js";
 
 const mostEvents = 20;
@@ -30,7 +31,8 @@ export function node(state, draw, id) {
         h("div", null,
           part("errors", "Last errors", errors(n)),
           services(n, record.value.health),
-          part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.")),
+          part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.",
+            aboveShare(load.value?.load, id).map((text) => h("p", { class: "warn" }, `Far above its share: ${text}`)))),
         h("div", null,
           part("queue", "Queue", queues(n, row), "Nothing waits only on this node."),
           part("versions", "Versions", [["agent", n.agent_version || "unknown"], ...n.daemons.map(version)]),

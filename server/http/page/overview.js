@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { findings } from "./findings.js";
 import { spares } from "./health.js";
-import { scaledPools, withSessions } from "./load.js";
+import { overviewCharts, withSessions } from "./load.js";
 import { maintenance } from "./maintenance.js";
 import { matrix } from "./matrix.js";
 import { rollout } from "./rollout.js";
@@ -14,7 +14,7 @@ export function overview({ headline, status, events, may }, draw) {
     headlineOf(headline, status),
     maintenance(status.maintenance),
     rollout(status, may, draw),
-    h("div", null, status.scaled_pools.length > 0 && scaledPools(status, draw)),
+    h("div", null, overviewCharts(status, draw)),
     h("div", { class: "columns" },
       h("section", { class: "wide" }, h("h2", null, "Services and nodes"), matrix(withSessions(status, draw), draw)),
       h("div", null,
