@@ -34,9 +34,9 @@ var sessionTexts = map[string]string{
 		"{{with .plan}}; fix: read `roster plan show {{.}}`, and set the policy to `approve` or `auto`{{end}}",
 	SessionsNeedPlan:     "a plan to end quiet sessions needs your approval; fix: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
 	SessionsRejected:     "Roster ends no session, because plan {{.plan}} was rejected; fix: to let it, run `roster plan approve {{.plan}}`",
-	SessionsPlan:         `the plan ends quiet sessions of {{.service}} on the full nodes, at most a tenth at a time, so that about {{plural .surplus "client"}} can move`,
+	SessionsPlan:         `the plan ends quiet sessions of {{.service}} on the full nodes, at most a tenth at a time, so that about {{amount .surplus}} of their clients can move`,
 	SessionsBeganToEnd:   `at {{.since}}, Roster began to end quiet sessions of {{.service}} on {{list .nodes}}{{with .details}}; its reason was: {{join . "; "}}{{end}}`,
-	SessionsEnded:        `by {{.until}}, Roster had ended {{plural .ended "quiet session"}} of {{.service}}, and {{with .details}}stopped: {{join . "; "}}{{else}}the sessions were even{{end}}`,
+	SessionsEnded:        `by {{.until}}, Roster had ended {{amount .ended}} of the sessions of {{.service}}, and {{with .details}}stopped: {{join . "; "}}{{else}}the sessions were even{{end}}`,
 	SessionOrdersUnknown: `no session of {{.service}} ends on {{list .nodes}}, whose agents do not know rebalance_sessions; fix: upgrade Roster there, and restart the agent`,
 	SessionsStopped: `Roster ends no more sessions until the nodes or the topology change{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: {{if .steering}}let the balancer or DNS send clients to any node, and {{end}}run roster node retry {{.node}} to try again`,
