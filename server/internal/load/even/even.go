@@ -108,7 +108,8 @@ func (m *memory) decide(g Group, verdicts Verdicts, now time.Time, d *Decision) 
 		d.Steering = append(d.Steering, m.attempt.steering(g, now)...)
 	}
 	// Without the key, an empty node among many is not worth a note: none of the others is overloaded.
-	if g.Rebalances || len(report.GetAbove()) > 0 {
+	// An attempt may be even before its last round is over.
+	if g.Rebalances && !s.even() || len(report.GetAbove()) > 0 {
 		d.Uneven = append(d.Uneven, report)
 	}
 }
