@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"roster/fsm/placement"
+	"roster/internal/load/metric"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/load/even"
 	"roster/server/internal/scale"
 )
 
@@ -82,13 +84,20 @@ func (o overloads) next(c Cluster, figures map[string][]*v1.Figure, now time.Tim
 			continue
 		}
 		switch beside, room := besideRoom(full, uses, storesOf(pool, c.Nodes)); {
-		case len(beside) > 0:
+		case len(beside) > 0 && !areEvenEnough(pool, uses):
 			next.found = append(next.found, overloadReason(pool, beside, room))
 		case justLacked:
 			next.found = append(next.found, overloadReason(pool, full, nil))
 		}
 	}
 	return next
+}
+
+// areEvenEnough reports whether a pool follows its sessions, and they differ too little for an attempt
+// to even them out.
+func areEvenEnough(pool *v1.Pool, uses []*v1.NodeUse) bool {
+	nodes := slice.Map(uses, func(n *v1.NodeUse) even.Node { return even.Node{Capacity: n.GetTarget(), Sessions: n.GetLoad()} })
+	return pool.GetScale().GetMetric() == metric.Sessions && !even.Uneven(nodes)
 }
 
 // storesOf returns a text for each node that is equal for those that can take each other's clients in a pool.

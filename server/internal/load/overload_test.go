@@ -51,6 +51,7 @@ func TestANodeIsOverloadedOnlyBesideOneThatCouldTakeItsClients(t *testing.T) {
 	}{
 		"after growth":        {nil, []float64{3120, 3280, 80, 0}, "n0000,n0001", "n0002,n0003"},
 		"at 120 %":            {nil, []float64{2400, 2400, 0, 0}, "", ""},
+		"by chance":           {func(j *judged) { j.Pools[0].GetScale().Target = 25 }, []float64{31, 22, 22, 22}, "", ""},
 		"all are full":        {nil, []float64{3000, 2000, 2100, 2200}, "", ""},
 		"room is not known":   {nil, []float64{3000, 2100}, "", ""},
 		"by capacity":         {func(j *judged) { j.Cluster.Nodes[0].Capacity, j.Cluster.Nodes[1].Capacity = 200, 50 }, []float64{3900, 1300, 2000, 2000}, "n0001", "n0000"},

@@ -22,7 +22,7 @@ func Explains(u *v1.UnevenSessions, overload *v1.Reason) bool {
 func followsSessions(overload *v1.Reason) bool { return overload.GetArgs()["metric"] != metric.Queue }
 
 // Remedy returns what Roster or the operator can do for overloaded nodes that no uneven sessions explain.
-// The leader needs some time to call sessions uneven, and never does so for a difference that chance explains.
+// The leader needs some time to call sessions uneven.
 func Remedy(state *fsm.State, overload *v1.Reason, now time.Time) *v1.Reason {
 	fullest, name := overload.GetArgs()["fullest"], overload.GetArgs()["metric"]
 	rebalances := false

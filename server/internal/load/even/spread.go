@@ -61,9 +61,12 @@ func spreadOf(nodes []Node) (s spread) {
 	return s
 }
 
-// uneven reports whether the differences are worth an attempt, and even whether an attempt has reached its goal.
+// Uneven reports whether the sessions of some nodes differ enough for an attempt.
+func Uneven(nodes []Node) bool { return spreadOf(nodes).uneven() }
+
 func (s spread) uneven() bool { return slices.ContainsFunc(s.nodes, load.far) }
 
+// even reports whether an attempt has reached its goal.
 func (s spread) even() bool {
 	return !slices.ContainsFunc(s.nodes, func(n load) bool { return !n.near() })
 }
