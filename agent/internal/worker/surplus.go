@@ -53,26 +53,22 @@ func (w *Worker) followSessionOrders(ctx context.Context, s *service) {
 			continue
 		}
 		if e == nil || e.id != order.GetAttempt() {
-			e = &evening{id: order.GetAttempt(), surplus: w.surplusOf(ctx, s, order.GetIdleDuration().AsDuration()), round: decide.Missed(order)}
+			e = &evening{id: order.GetAttempt(), surplus: w.surplusOf(s, order.GetIdleDuration().AsDuration()), round: decide.Missed(order)}
 		}
 		e.ordered = time.Now()
 		w.followOrder(ctx, s, e, order)
 	}
 }
 
-func (w *Worker) surplusOf(ctx context.Context, s *service, idle time.Duration) mailserver.Surplus {
+func (w *Worker) surplusOf(s *service, idle time.Duration) mailserver.Surplus {
 	if own, has := mailserver.As[mailserver.SurplusView](w.server); has {
 		return own.Surplus(s.name, idle)
 	}
 	if own, has := madeUp(w.server, s.name); has {
 		return own
 	}
-	surplus := &sessions.Surplus{Ender: sessions.Ender{Server: known.SessionProcesses(), Idle: idle}}
 	// The command end_sessions is not used. It was written for a node that loses all its sessions.
-	if w.builtin {
-		surplus.EndAny = func(most int) error { return w.askToEndSessions(ctx, s, most) }
-	}
-	return surplus
+	return &sessions.Surplus{Ender: sessions.Ender{Server: known.SessionProcesses(), Idle: idle}}
 }
 
 // followOrder takes one turn, and gives the totals to the next heartbeat.

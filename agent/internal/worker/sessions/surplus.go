@@ -17,9 +17,6 @@ const slowAnswer = time.Second
 // So a client that comes back to this node is not disturbed again.
 type Surplus struct {
 	Ender
-	// EndAny ends some sessions in the daemon's own way. It cannot choose among them, so it is used only
-	// if all are quiet. It may be nil.
-	EndAny func(most int) error
 
 	// old has the inodes of the first look. It is nil before that.
 	old map[string]bool
@@ -69,9 +66,6 @@ func (s *Surplus) noteSessions() {
 func (s *Surplus) End(ctx context.Context, due, limit int) (ended int, err error) {
 	if err := s.Look(ctx, s.endpoints); err != nil {
 		return 0, err
-	}
-	if s.EndAny != nil && s.AllQuiet(due) {
-		return due, s.EndAny(due)
 	}
 	isOld := func(inode string) bool { return s.old[inode] }
 	ended = s.family.kick(due, limit, func(p *process) bool { return slices.ContainsFunc(p.connections, isOld) && s.quietProcess(p) })
