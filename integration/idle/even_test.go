@@ -138,8 +138,8 @@ func (s *evenSite) evensOut(after string) {
 	})
 	stopVisits()
 	ends := s.crowd.endsSince(began)
-	t.Logf("after %s: %v became %v, within 20 %% after %v; %d sessions ended, %.2f times the fewest, and at most %d in 30 s",
-		after, before, s.sessions(), took.Round(time.Second), len(ends), float64(len(ends))/float64(fewest), mostWithin(ends, 30*time.Second))
+	t.Logf("%s, after %s: %v became %v, within 20 %% after %v; %d sessions ended, %.2f times the fewest, and at most %d in 30 s",
+		t.Name(), after, before, s.sessions(), took.Round(time.Second), len(ends), float64(len(ends))/float64(fewest), mostWithin(ends, 30*time.Second))
 	if most := mostWithin(ends, 30*time.Second); most > s.crowd.size/10 {
 		t.Errorf("after %s, %d sessions ended within 30 s", after, most)
 	}
