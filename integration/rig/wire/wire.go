@@ -11,12 +11,16 @@ package wire
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"slices"
 	"sync"
 	"syscall"
 	"time"
 )
+
+// firstPort is where the ports of clients begin.
+const firstPort = 20000
 
 // Net is a network.
 type Net struct {
@@ -38,7 +42,7 @@ type Net struct {
 func New() *Net {
 	return &Net{
 		hosts: map[string]net.IP{}, names: map[string]string{}, listeners: map[string][]*listener{},
-		cuts: map[[2]string]bool{}, delays: map[[2]string]time.Duration{}, fixed: make(chan struct{}), port: 20000,
+		cuts: map[[2]string]bool{}, delays: map[[2]string]time.Duration{}, fixed: make(chan struct{}), port: firstPort,
 	}
 }
 
@@ -233,7 +237,9 @@ func (h *Host) try(address string) (net.Conn, <-chan struct{}, error) {
 	if len(listeners) == 0 {
 		return nil, nil, fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	}
-	n.port++
+	if n.port++; n.port > math.MaxUint16 { // hours of virtual time use all ports
+		n.port = firstPort
+	}
 	l := listeners[n.port%len(listeners)]
 	near, far := newPipe(n, &net.TCPAddr{IP: from, Port: n.port}, l.address)
 	near.way, near.delay = back, n.delays[back]
