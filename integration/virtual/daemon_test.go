@@ -44,8 +44,8 @@ type mailDaemon struct {
 	ended chan struct{}
 	// refusedUntil is when the gate opens by itself.
 	refusedUntil time.Time
-	// sessions has the time at which each session ends. queue has the accepted messages.
-	sessions []time.Time
+	// sessions has the oldest first. queue has the accepted messages.
+	sessions []session
 	queue    []queued
 	// taken is its log: when it has last got a message from another node, by number. It outlasts the disk.
 	taken map[int]time.Time
@@ -258,7 +258,8 @@ func (d *mailDaemon) end(how judge.Kind) {
 		close(d.ended)
 	}
 	d.number++
-	d.running, d.up, d.closed, d.crashed, d.sessions = false, false, false, how == judge.Fails, nil
+	d.running, d.up, d.closed, d.crashed = false, false, false, how == judge.Fails
+	d.dropSessions(len(d.sessions))
 	d.refresh(how)
 	d.failed, d.idle, d.watchdog.stray = false, false, false
 	d.interruptDeliveries(how)

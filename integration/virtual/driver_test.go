@@ -172,9 +172,10 @@ func (d *mailDaemon) cutSessions(most int) {
 	}
 	if count > 0 && d.greetsPeers() && !d.lacksStore() {
 		d.h.w.log.happens("cut", d.h.ID, d.service)
-		d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service, Closed: d.closed, WrongCheck: d.checkFails(), Sessions: count})
+		short := count - countLong(d.sessions[:count])
+		d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service, Closed: d.closed, WrongCheck: d.checkFails(), Sessions: short})
 	}
-	d.sessions = d.sessions[count:]
+	d.dropSessions(count)
 }
 
 // Refuse implements gate.Refuser.

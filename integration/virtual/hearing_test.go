@@ -109,7 +109,8 @@ func (s subscriber) Replace(ctx context.Context) error {
 		for _, d := range s.all {
 			if d.running {
 				oldEnded = d.ended
-				d.pid, d.ended, d.sessions = s.pid+100, ended, nil
+				d.pid, d.ended = s.pid+100, ended
+				d.dropSessions(len(d.sessions))
 			}
 		}
 		close(oldEnded)

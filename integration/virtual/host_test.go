@@ -42,6 +42,8 @@ type host struct {
 	claim    string
 	observes bool
 	ordered  ledger
+	// wrongSessions is its figure during the fault miscounts.
+	wrongSessions float64
 	// agentStarted is when its agent last started, and lostLink when it last lost the link to a member.
 	agentStarted, lostLink time.Time
 	// moveBegan is when the last move of its queue was ordered.
@@ -291,6 +293,9 @@ func (h *host) figures(service string) []*v1.Figure {
 		figure.Value = 500 * story.Target
 	case "figure-with-store":
 		figure.Value, figure.Store = 500*story.Target, h.Store
+	}
+	if h.has(miscounts) {
+		return []*v1.Figure{figure, {Metric: "sessions", Value: h.wrongSessions}}
 	}
 	return []*v1.Figure{figure}
 }

@@ -99,6 +99,9 @@ func demands(t *v1.Topology, hosts []story.Host) judge.Topology {
 			continue
 		}
 		d.Floors[whole], d.DrainTimeouts[s.GetName()] = int(s.GetFloor()), s.GetDrainTimeout().AsDuration()
+		if s.GetName() == "imap" {
+			d.EvensOut, d.Idle = s.GetRebalanceSessions(), s.GetDrainIdle().AsDuration()
+		}
 		for _, floor := range s.GetFloors() {
 			for _, h := range hosts {
 				d.Floors[partOf(s.GetName(), floor, h)] = int(floor.GetMin())

@@ -72,13 +72,13 @@ func (d *mailDaemon) connect() {
 	if story.Queues(d.service) {
 		longest = 3
 	}
-	d.sessions = append(d.sessions, time.Now().Add(time.Duration(1+d.h.w.rng.IntN(longest))*time.Second))
+	d.add(session{ends: time.Now().Add(time.Duration(1+d.h.w.rng.IntN(longest)) * time.Second)})
 }
 
 // idle opens a session of imap that lasts as long as the step.
 func (w *world) idle(s story.Step, h *host) {
 	d := h.daemon("imap")
-	w.locked(func() { d.sessions = append(d.sessions, time.Now().Add(s.For())) })
+	w.locked(func() { d.add(session{ends: time.Now().Add(s.For())}) })
 	w.lasts(s)
 }
 
@@ -92,7 +92,7 @@ func (d *mailDaemon) work() {
 		d.deliver()
 	}
 	open := len(d.sessions)
-	d.sessions = slices.DeleteFunc(d.sessions, func(end time.Time) bool { return !time.Now().Before(end) })
+	d.sessions = slices.DeleteFunc(d.sessions, session.isOver)
 	for range open - len(d.sessions) {
 		if story.Queues(d.service) {
 			d.accept()

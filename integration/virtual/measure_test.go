@@ -38,8 +38,8 @@ func losses(m judge.Measure) string {
 	fmt.Fprintln(table)
 	must(table.Flush())
 	f := figuresOf(m)
-	fmt.Fprintf(&text, "%.1f of %.1f failed client-seconds were avoidable, and %.1f (%.2f %%) were late; %d cut sessions, %d moves\n",
-		f.Avoidable, f.Failed, f.Late, f.LatePercent, m.CutSessions, m.Moves)
+	fmt.Fprintf(&text, "%.1f of %.1f failed client-seconds were avoidable, and %.1f (%.2f %%) were late; %d cut sessions, %d given up, %d moves\n",
+		f.Avoidable, f.Failed, f.Late, f.LatePercent, m.CutSessions, m.GivenUp, m.Moves)
 	return text.String()
 }
 

@@ -96,6 +96,10 @@ func (w *world) uncordon(h *host) {
 	}
 }
 
+func (w *world) retry(h *host) {
+	give(w, patience, w.nodes().RetryNode, &v1.RetryNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+}
+
 // remove removes or replaces a node. After the step, a new host has its id.
 func (w *world) remove(s story.Step, h *host) {
 	defer w.log.inEffect(s.Verb)()

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -41,6 +42,8 @@ func (w *world) observe() {
 	if look.Leader {
 		look.Leads = w.learnt.leader.name
 	}
+	w.moveLongClients()
+	w.observeSessions(look)
 	for _, h := range w.hosts {
 		for _, d := range h.daemons {
 			d.work()
@@ -63,12 +66,20 @@ func (w *world) pools() (all []judge.Pool) {
 		}
 		for _, size := range w.state().PoolSizes() {
 			if size.GetPool() == pool.Name {
-				pool.Size, pool.Needed = int(size.GetSize()), (w.load+story.Target-1)/story.Target
+				pool.Size, pool.Needed = int(size.GetSize()), w.needed(p.GetScale())
 			}
 		}
 		all = append(all, pool)
 	}
 	return all
+}
+
+// needed returns the number of nodes for the real load of a pool.
+func (w *world) needed(s *v1.Scale) int {
+	if s.GetMetric() == "sessions" {
+		return int(math.Ceil(float64(w.long.wanted) / s.GetTarget()))
+	}
+	return (w.load + story.Target - 1) / story.Target
 }
 
 func maintenanceOf(m *v1.Maintenance) judge.Maintenance {
@@ -122,7 +133,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Unconfirmed: n == nil || n.GetUnconfirmed(),
 		Move:        w.moveOf(n.GetQueueMove()),
-		FailsUnseen: h.failsUnseen(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer),
+		FailsUnseen: h.failsUnseen(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer), Miscounts: h.has(miscounts),
 	}
 	seen.LosesChecks, seen.Reserved = h.has(noResult("check")), slices.ContainsFunc(n.GetAssignments(), w.reserves)
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
@@ -147,7 +158,7 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		Unguarded: d.greets() && d.unfit(),
 	}
-	i.Fit = d.fit()
+	i.Fit, i.Sessions, i.Long = d.fit(), len(d.sessions), countLong(d.sessions)
 	i.StartTakes, i.StartsMute = d.startTakes(), d.mute || d.suffers(mute) && !d.running
 	i.CheckPassesNowhere = i.WrongCheck && !d.checkPassedOnItsStore()
 	if d.wants != judge.Serving || d.answers {

@@ -133,13 +133,24 @@ func (w *world) lastStatus() (s *v1.Status) {
 
 func (w *world) approvePlans(s *v1.Status) (any bool) {
 	for _, p := range s.GetPlans() {
-		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING &&
-			approveAll(w, v1.NewPlanServiceClient(w.api).ApprovePlan, &v1.ApprovePlanRequest{RequestId: w.api.RequestID(), Id: p.GetId()}) {
+		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING && w.approvePlan(p) {
 			any = true
-			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.Other, Starts: startsOf(p.GetPlan())})
 		}
 	}
 	return any
+}
+
+func (w *world) approvePlan(p *v1.ProposedPlan) bool {
+	approve, request := v1.NewPlanServiceClient(w.api).ApprovePlan, &v1.ApprovePlanRequest{RequestId: w.api.RequestID(), Id: p.GetId()}
+	if p.GetSessions() != nil {
+		w.log.note(judge.Fact{Kind: judge.Allowed, Store: p.GetSessions().GetStore()})
+		return give(w, patience, approve, request)
+	}
+	if !approveAll(w, approve, request) {
+		return false
+	}
+	w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.Other, Starts: startsOf(p.GetPlan())})
+	return true
 }
 
 func (w *world) freeze(s story.Step) {

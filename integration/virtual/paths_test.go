@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,6 +44,8 @@ type answer struct {
 type file struct {
 	// servers has the servers by the port of the balancer.
 	servers map[uint16][]listed
+	// version counts the reloads.
+	version int
 }
 
 // listed is a server in a file.
@@ -151,10 +155,19 @@ func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
 	r.Watch(w.ctx, api, func(rendered render.File, err error) {
 		w.locked(func() {
 			if err == nil {
-				f.servers = parseServers(string(rendered.Text))
+				f.load(path, parseServers(string(rendered.Text)))
 			}
 		})
 	})
+}
+
+// load takes the servers of a new file. An HAProxy that asks the agents needs no reload for a new weight.
+func (f *file) load(path judge.Path, servers map[uint16][]listed) {
+	isSame := func(a, b listed) bool { return a.node == b.node && (a.weight == b.weight || path == judge.HAProxy) }
+	if !maps.EqualFunc(servers, f.servers, func(a, b []listed) bool { return slices.EqualFunc(a, b, isSame) }) {
+		f.version++
+	}
+	f.servers = servers
 }
 
 // parseServers reads the servers of each port from a config of HAProxy or nginx.

@@ -34,6 +34,8 @@ type result struct {
 	Digest string
 	// Simulated is the virtual time. Processor is the processor time that it took.
 	Simulated, Processor time.Duration
+	// Lasted is the virtual time since the steps began.
+	Lasted time.Duration
 }
 
 // violation and moment count their times as steps do.
@@ -94,7 +96,7 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 			writes.end()
 		}
 		r = w.log.result(zero)
-		r.Simulated, r.Digest = time.Since(began), w.digest()
+		r.Simulated, r.Lasted, r.Digest = time.Since(began), time.Since(zero), w.digest()
 		r.Broken = append(r.Broken, unmet(s, r)...)
 		w.stop()
 	})

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"roster/integration/virtual/internal/story"
+	"roster/proto/pause"
 )
 
 // exactReplay is true if this program has the runtime of scripts/overlay.
@@ -23,7 +24,7 @@ const (
 	// replaySeed names the variable that seeds the runtime's choices.
 	replaySeed = "ROSTER_REPLAY_SEED"
 	noReplay   = "goroutines run in random order; scripts/simulate.sh replays exactly"
-	// collectsEvery is the virtual time between two garbage collections of an exact replay.
+	// collectsEvery is the least virtual time between two garbage collections of an exact replay.
 	collectsEvery = 30 * time.Second
 )
 
@@ -43,9 +44,12 @@ func (w *world) collectGarbage() {
 	if os.Getenv(replaySeed) == "" {
 		return
 	}
-	w.every(collectsEvery, func() {
-		synctest.Wait()
-		runtime.GC()
+	w.running.Go(func() {
+		// The history grows, so each collection of a long run takes longer.
+		for began := time.Now(); pause.For(w.ctx, max(collectsEvery, time.Since(began)/40)); {
+			synctest.Wait()
+			runtime.GC()
+		}
 	})
 }
 

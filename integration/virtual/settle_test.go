@@ -16,6 +16,8 @@ const (
 	settlesAloneWithin = time.Hour
 	// usersReturnWithin is how long the manual lets a node take to get half of the groups back.
 	usersReturnWithin = 128 / 8 * 12 * time.Second
+	// fairWithin is longer than the judge lets the sessions stay uneven.
+	fairWithin = 10 * time.Minute
 	// givesUpAfter is how long the operator watches a maintenance that says what it waits for.
 	givesUpAfter = 20 * time.Second
 	// retriesEvery is how long the operator waits before the next retry of a node. Quick retries would
@@ -47,12 +49,28 @@ func (w *world) settle(zero time.Time) {
 			countsFrom = now
 		}
 	}
+	w.awaitFairShares()
 	w.readIncidents(zero)
 	w.locked(func() {
 		w.strandHeld()
 		w.log.note(judge.Fact{Kind: judge.Ended})
 		w.agree()
 	})
+}
+
+// awaitFairShares goes on while the long sessions should still move, so that the judge sees whether they do.
+func (w *world) awaitFairShares() {
+	for began := time.Now(); time.Since(began) < fairWithin && w.sessionsShouldMove(); pause.For(w.ctx, statusEvery) {
+		w.approvePlans(w.lastStatus())
+	}
+}
+
+func (w *world) sessionsShouldMove() (should bool) {
+	w.locked(func() {
+		look := w.learnt.look
+		should = look.CanEvenOut(w.learnt.demands) && slices.ContainsFunc(w.story.Stores(), func(store string) bool { return !look.SharesOf(store).Fair() })
+	})
+	return should
 }
 
 func (w *world) settled(since time.Time) (is bool) {
@@ -109,6 +127,6 @@ func (w *world) followNode(h *host, row *v1.NodeStatus, mayUndrain bool) {
 	}
 	if len(n.GetBackoffs()) > 0 && !w.story.Cluster.Patient && time.Since(h.retried) >= retriesEvery {
 		h.retried = time.Now()
-		give(w, patience, w.nodes().RetryNode, &v1.RetryNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+		w.retry(h)
 	}
 }

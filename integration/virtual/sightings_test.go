@@ -89,6 +89,7 @@ func (w *world) sightsOf(look *judge.Observation) sights {
 		s.add("leader", look.Leads)
 	}
 	s.addClients(look)
+	s.addSessions(look, w.story.Stores())
 	return s
 }
 

@@ -34,6 +34,11 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Load:        (*world).raiseLoad,
 	story.Claim:       (*world).claim,
 
+	story.Sessions:   (*world).changeSessions,
+	story.SlowLogins: func(w *world, s story.Step) { w.hiddenFault(s, slowLogins) },
+	story.Miscount:   (*world).miscount,
+	story.Wait:       (*world).lasts,
+
 	story.HoldSecondary: (*world).holdSecondary,
 	story.Expire:        (*world).expire,
 	story.FailSender:    (*world).failSender,
@@ -54,6 +59,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Join:         eachHost((*world).join),
 	story.Remove:       eachHost((*world).remove),
 	story.MoveQueue:    eachHost((*world).moveQueue),
+	story.Retry:        eachHost(func(w *world, _ story.Step, h *host) { w.retry(h) }),
 	story.RestartAgent: (*world).restartAgents,
 	story.Freeze:       (*world).freeze,
 	story.Apply:        (*world).applyStep,

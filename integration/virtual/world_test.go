@@ -56,12 +56,15 @@ type world struct {
 	load     int
 	messages int
 	// queueIDs counts the messages that any queue has had.
-	queueIDs  int
-	said      *v1.Status
-	confirmed confirmedStatus
-	paths     paths
-	learnt    learnt
-	crew      crew
+	queueIDs int
+	// sessionIDs counts the sessions that any daemon has had.
+	sessionIDs int
+	long       longClients
+	said       *v1.Status
+	confirmed  confirmedStatus
+	paths      paths
+	learnt     learnt
+	crew       crew
 	// memberStarted is when any member last started.
 	memberStarted time.Time
 	// markers has what the part hearing keeps in each store.
@@ -251,6 +254,9 @@ func (w *world) begin() {
 		w.watchFromOutside()
 	}
 	pause.For(w.ctx, 3*time.Second) // the checks pass, and the clients find the nodes
+	if w.story.Cluster.Sessions > 0 {
+		w.locked(w.placeSessions)
+	}
 }
 
 // stop ends everything. Then it lets virtual time pass, so that the remaining

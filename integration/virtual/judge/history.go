@@ -38,6 +38,8 @@ const (
 	Restored
 	// Ordered means that the operator gave an Order, for a Node or for all.
 	Ordered
+	// Allowed means that the operator approves a plan to even out the sessions of a Store.
+	Allowed
 	// Wiped means that a new host has taken the id of a node.
 	Wiped
 	// Answers means that a service begins to work on a node, for the users of Store.
@@ -56,6 +58,8 @@ const (
 	Stops
 	// Cut means that an agent ended sessions of a service that works.
 	Cut
+	// GivenUp means that an agent ended one session to even them out.
+	GivenUp
 	// Deafened means that an outage takes the subscription of a Node.
 	Deafened
 	// Replaces means that an agent begins to replace the running process of a Service with a Store.
@@ -113,8 +117,10 @@ type Fact struct {
 	StandIns []string
 	// Closed and WrongCheck describe a service whose sessions are cut.
 	Closed, WrongCheck bool
-	// Sessions is their number.
+	// Sessions is their number, without the long ones.
 	Sessions int
+	// Silent is how long a session that was given up had carried no data.
+	Silent time.Duration
 }
 
 // Order is a kind of order, by the moves that it approves.

@@ -29,12 +29,13 @@ const (
 // The promises of single features.
 const (
 	RuleLoad      Rule = "load"
+	RuleSessions  Rule = "sessions"
 	RuleSets      Rule = "sets"
 	RuleIncidents Rule = "incidents"
 )
 
 // Rules has all rules.
-var Rules = []Rule{RuleClients, RuleFloor, RuleMail, RuleUsers, RuleStatus, RuleWork, RuleConsent, RuleSafeMode, RuleRepair, RuleProgress, RuleLoad, RuleSets, RuleIncidents}
+var Rules = []Rule{RuleClients, RuleFloor, RuleMail, RuleUsers, RuleStatus, RuleWork, RuleConsent, RuleSafeMode, RuleRepair, RuleProgress, RuleLoad, RuleSessions, RuleSets, RuleIncidents}
 
 // Violation is one violation of a rule.
 type Violation struct {
@@ -139,6 +140,7 @@ type checker struct {
 	consentState
 	progressState
 	loadState
+	sessionState
 	userState
 	incidentState
 }
@@ -160,6 +162,7 @@ func newChecker(h History) *checker {
 		bakeState:    bakeState{servesFrom: map[Start]time.Time{}, workedOn: times()},
 		consentState: consentState{ordered: map[string]bool{}},
 		loadState:    loadState{lastClaims: map[claimed]time.Time{}, restoredPools: map[string]*restoredPool{}},
+		sessionState: sessionState{byStore: map[string]*spread{}},
 		userState:    userState{owners: map[account]string{}},
 	}
 }
@@ -176,6 +179,7 @@ func (c *checker) applyFact(f Fact) {
 	switch f.Kind {
 	case Applied:
 		c.applied(f)
+		c.appliedAt = f.At
 		c.turnedOff = c.turnedOff || f.Topology.UsersOff
 	case Disturbed:
 		c.disturbed(f)
@@ -196,6 +200,10 @@ func (c *checker) applyFact(f Fact) {
 		c.replacement(f)
 	case Cut:
 		c.cut(f)
+	case Allowed:
+		c.spreadOf(f.Store).allowedAt = f.At
+	case GivenUp:
+		c.givesUp(f)
 	case Accepted, Delivered, Excused, Stranded:
 		c.mail(f)
 	case Wiped:
@@ -220,6 +228,7 @@ func (c *checker) looked(look *Observation) {
 	c.incidents()
 	c.noteEmptiedStores()
 	c.noteWholeStores()
+	c.sessions()
 	c.floors()
 	c.repair()
 	c.clients()

@@ -35,6 +35,8 @@ type Measure struct {
 	Losses []Loss `json:"losses"`
 	// CutSessions counts the sessions that an agent has ended, although their users could work.
 	CutSessions int `json:"cut_sessions"`
+	// GivenUp counts the sessions that were ended to even them out.
+	GivenUp int `json:"given_up"`
 	// Moves counts the starts and the drains that the leader has ordered.
 	Moves int `json:"moves"`
 }
@@ -51,6 +53,7 @@ type Loss struct {
 // Add adds the figures of another history.
 func (m *Measure) Add(other Measure) {
 	m.CutSessions += other.CutSessions
+	m.GivenUp += other.GivenUp
 	m.Moves += other.Moves
 	for _, l := range other.Losses {
 		m.loss(l.Class, l.Cause).add(l)

@@ -23,6 +23,7 @@ type Observation struct {
 	Verified bool
 	// Load is that of imap on each store. If it is 0, one node can carry all clients.
 	Load int
+	Long LongClients
 
 	// The fields below are decisions of Roster. The rules judge them.
 
@@ -67,6 +68,8 @@ type Host struct {
 	FailsUnseen, BrokenByWork, BansBalancer bool
 	// Claim names its odd claim, if it has one.
 	Claim string
+	// Miscounts is true while its figure `sessions` is wrong.
+	Miscounts bool
 	// Work is true while an operator's command runs on it. TakenOver is true if another user has
 	// resumed the maintenance meanwhile.
 	Work, TakenOver bool
@@ -131,6 +134,8 @@ type Instance struct {
 	State State
 	// Store is empty for a service that needs none.
 	Store string
+	// Sessions counts all its sessions, and Long those of LongClients.
+	Sessions, Long int
 	// Fit is true if it works, or would once it is started and its gate is open.
 	Fit bool
 	// StartTakes is how long its daemon needs to start. StartsMute is true if a new one never answers.

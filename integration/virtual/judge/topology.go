@@ -22,6 +22,9 @@ type Topology struct {
 	Repair, Rebalance Automation
 	// UsersOff is true if a pool has `users: off`.
 	UsersOff bool
+	// EvensOut is true if imap has rebalance_sessions. Idle is its drain_idle.
+	EvensOut bool
+	Idle     time.Duration
 }
 
 // Automation says whether Roster may make a kind of move by itself.

@@ -47,15 +47,15 @@ func (c *checker) weightOfSick(a Attempt, node string) {
 	}
 }
 
-// sharesByCapacity judges a path whose nodes have all been ready for a while. Planned work and a pool that
-// follows its load may send new clients elsewhere.
+// sharesByCapacity judges a path whose nodes have all been ready for a while. Planned work, a pool that
+// follows its load, and uneven sessions may send new clients elsewhere.
 func (c *checker) sharesByCapacity(a Attempt) {
 	type calm clientOn
 	var steadyFrom time.Time
 	total := 0
 	for _, node := range a.Targets {
 		h := c.look.Hosts[node]
-		if !c.look.ready(a.Client, node) || h.Faulty || h.Claim != "" || h.Capacity == 0 || c.shiftsClients(a.Service) {
+		if !c.look.ready(a.Client, node) || h.Faulty || h.Claim != "" || h.Capacity == 0 || c.shiftsClients(a.Service) || c.steersSessions(a.Client) {
 			return
 		}
 		steadyFrom = later(steadyFrom, later(c.since(calm{a.Client, node}), later(h.AgentStarted, c.faultAt[node])))

@@ -28,6 +28,9 @@ func Server(d mailserver.Daemon, checks map[string]func(context.Context) error) 
 	if driver, has := d.Driver.(hearingDriver); has {
 		all = append(all, newWithHearing(driver, d.Spec.Node))
 	}
+	if driver, has := d.Driver.(sessionDriver); has {
+		all = append(all, withSessions{driver})
+	}
 	return all
 }
 

@@ -46,6 +46,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Load != 0 && (s.Cluster.Users != "" || !slices.Contains(s.Cluster.Services, "imap")) {
 		return errors.New("only imap without `users` has a load; fix: remove `load`")
 	}
+	if err := s.checkSessions(); err != nil {
+		return err
+	}
 	if s.Cluster.Users != "" && s.Cluster.Combined {
 		return errors.New("the simulated Dovecot has only imap; fix: remove `users` or `combined`")
 	}
@@ -153,7 +156,7 @@ func (s *Story) check(o Options, keys ...string) error {
 func (s *Story) expected(key, value string) string {
 	choices := map[string][]string{
 		"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"},
-		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"},
+		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "empty": {"yes"}, "via": vias,
 		"idle-check": {"yes"}, "watchdog": watchdogs, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
 	}
 	switch key {
@@ -161,7 +164,7 @@ func (s *Story) expected(key, value string) string {
 		if _, err := time.ParseDuration(value); err != nil {
 			return "a duration such as 20s"
 		}
-	case "seed", "schema", "round-trip", "max", "total", "load", "capacity":
+	case "seed", "schema", "round-trip", "max", "total", "load", "capacity", "sessions", "busy":
 		if _, err := strconv.ParseUint(value, 10, 64); err != nil {
 			return "a whole number"
 		}

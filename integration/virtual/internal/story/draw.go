@@ -52,6 +52,7 @@ func Draw(seed uint64) Story {
 	if d.task {
 		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}
+	d.drawSessions()
 	slices.SortStableFunc(d.Steps, byTime)
 	return d.Story
 }

@@ -115,6 +115,11 @@ func (s *Story) subjects() map[string][][]string {
 		"refused":  {nil, nil},
 		"size":     {nil, nil},
 
+		"sessions": {{"even", "uneven"}},
+		"given-up": {nil, nodes},
+		"overfull": {nodes},
+		"avoided":  {nodes, paths},
+
 		"incidents": {nil},
 		"cause":     {nil},
 		"recovery":  {nil},

@@ -29,12 +29,12 @@ func (s Story) Format() []byte {
 	fmt.Fprintln(&text, join("cluster", c.Services, Options{
 		"seed": number(c.Seed), "schema": number(c.Schema), "round-trip": number(c.RoundTrip), "writes": yes(c.Writes), "patient": yes(c.Patient),
 		"local": yes(c.Local), "users": c.Users, "latency": duration(c.Latency), "combined": yes(c.Combined), "idle-check": yes(c.IdleCheck),
-		"outside": yes(c.Outside), "watchdog": c.Watchdog, "load": number(c.Load),
+		"outside": yes(c.Outside), "watchdog": c.Watchdog, "load": number(c.Load), "sessions": number(c.Sessions), "via": c.Via, "busy": number(c.Busy),
 	}))
 	for _, h := range s.Hosts {
 		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{
 			"region": h.Region, "zone": h.Zone, "store": h.Store, "member": h.Member, "late": yes(h.Late),
-			"capacity": number(h.Capacity), "start": duration(h.Start),
+			"capacity": number(h.Capacity), "start": duration(h.Start), "empty": yes(h.Empty),
 		}))
 	}
 	for _, step := range s.Steps {
@@ -130,17 +130,21 @@ func (s *Story) parseLine(line string) error {
 			Writes: o["writes"] != "", Patient: o["patient"] != "", Local: o["local"] != "", Users: o["users"],
 			Latency: o.Duration("latency"), Combined: o["combined"] != "", IdleCheck: o["idle-check"] != "", Outside: o["outside"] != "",
 			Watchdog: o["watchdog"], Load: uint32(o.Number("load")),
+			Sessions: uint32(o.Number("sessions")), Via: o["via"], Busy: uint32(o.Number("busy")),
 		}
-		keys := []string{"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog", "load"}
+		keys := []string{
+			"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog", "load",
+			"sessions", "via", "busy",
+		}
 		return errors.Join(checkServices(words[1:]), s.check(o, keys...))
 	case words[0] == "host" && slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.ID == words[1] }):
 		return fmt.Errorf("there is a host %s already; fix: give each host its own id", words[1])
 	case words[0] == "host":
 		s.Hosts = append(s.Hosts, Host{
 			ID: words[1], Region: o["region"], Zone: o["zone"], Store: cmp.Or(o["store"], "a"), Member: o["member"], Late: o["late"] != "",
-			Capacity: uint32(o.Number("capacity")), Start: o.Duration("start"),
+			Capacity: uint32(o.Number("capacity")), Start: o.Duration("start"), Empty: o["empty"] != "",
 		})
-		return s.check(o, "region", "zone", "store", "member", "late", "capacity", "start")
+		return s.check(o, "region", "zone", "store", "member", "late", "capacity", "start", "empty")
 	}
 	return s.parseStep(words, o)
 }

@@ -35,6 +35,7 @@ func DrawLong(seed uint64) Story {
 			at += lasts + d.seconds(5, 40)
 		}
 	}
+	d.drawSessions()
 	slices.SortStableFunc(d.Steps, byTime)
 	return d.Story
 }

@@ -39,6 +39,10 @@ type Cluster struct {
 	Latency time.Duration
 	// Load is that of imap on each store, in the unit of a host's capacity. 0 means that one host can carry it.
 	Load uint32
+	// Sessions is the number of long sessions of imap on each store. Their clients come through Via, and Busy
+	// percent of them always work. An empty Via means HAProxy, and a Busy of 0 means a few.
+	Sessions, Busy uint32
+	Via            string
 	// Combined means that one process has all services with a store and a port.
 	Combined bool
 	// Writes adds a client that writes each second, and checks that no write is lost or doubled.
@@ -64,6 +68,8 @@ type Host struct {
 	Member string
 	// Late means that the host has no agent until a step lets it join.
 	Late bool
+	// Empty means that it has none of the first long sessions.
+	Empty bool
 	// Capacity is the load that it can carry. 0 means Target.
 	Capacity uint32
 	// Start is how long its daemons take to start. 0 means that the seed decides.

@@ -57,9 +57,20 @@ const (
 	Idle       Verb = "idle"
 	BreakFence Verb = "break-fence"
 	SlowFence  Verb = "slow-fence"
+	Retry      Verb = "retry"
+	Wait       Verb = "wait"
 )
 
-var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence}
+var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence, Retry, Wait}
+
+// Steps for a cluster with long sessions. They are in no pair.
+const (
+	Sessions   Verb = "sessions"
+	SlowLogins Verb = "slow-logins"
+	Miscount   Verb = "miscount"
+)
+
+var sessionVerbs = []Verb{Sessions, SlowLogins, Miscount}
 
 // Orders of the operator.
 const (
@@ -156,6 +167,12 @@ var (
 		SlowFence:  {targets: hosts},
 		Deafen:     {targets: hosts, ways: []string{"running", "also-new"}},
 		Idle:       {targets: hosts},
+		Retry:      {targets: hosts},
+		Wait:       {},
+
+		Sessions:   {needs: []string{"total"}},
+		SlowLogins: {targets: hosts},
+		Miscount:   {targets: hosts, needs: []string{"total"}},
 
 		FailUnseen:   {targets: hosts, most: 3, ways: []string{"now", "by-work"}},
 		BanBalancer:  {targets: hosts, most: 3},
@@ -188,7 +205,7 @@ var (
 func Verbs() []Verb { return slices.Sorted(maps.Keys(kinds)) }
 
 func pairedVerbs() []Verb {
-	unpaired := slices.Concat(storyVerbs, outsideVerbs, []Verb{EditConfig})
+	unpaired := slices.Concat(storyVerbs, outsideVerbs, sessionVerbs, []Verb{EditConfig})
 	return slices.DeleteFunc(Verbs(), func(v Verb) bool { return slices.Contains(unpaired, v) })
 }
 
