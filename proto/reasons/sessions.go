@@ -5,6 +5,7 @@ const (
 	SessionsUneven       = "SESSIONS_UNEVEN"
 	SessionsStay         = "SESSIONS_STAY"
 	SessionsRebalancing  = "SESSIONS_REBALANCING"
+	SessionsAwaitClients = "SESSIONS_AWAIT_CLIENTS"
 	SessionsWait         = "SESSIONS_WAIT"
 	SessionsNeedPlan     = "SESSIONS_NEED_PLAN"
 	SessionsRejected     = "SESSIONS_REJECTED"
@@ -30,6 +31,7 @@ var sessionTexts = map[string]string{
 	SessionsStay: "open sessions stay where they are; fix: give {{.service}} {{if not .idle}}`drain_idle: 30s` and {{end}}`rebalance_sessions: true` in the topology",
 	SessionsRebalancing: `Roster ends quiet sessions, so that their clients move: {{amount .ended}} so far, and about {{amount .surplus}} more must move` +
 		`{{if .slow}}; it ends fewer, since logins are slow{{end}}`,
+	SessionsAwaitClients: `Roster ends no more sessions for now`,
 	SessionsWait: `Roster {{if .plan}}ends no session{{else}}evens out the sessions later{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		"{{with .plan}}; fix: read `roster plan show {{.}}`, and set the policy to `approve` or `auto`{{end}}",
 	SessionsNeedPlan:     "a plan to end quiet sessions needs your approval; fix: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
@@ -39,7 +41,7 @@ var sessionTexts = map[string]string{
 	SessionsEnded:        `by {{.until}}, Roster had ended {{amount .ended}} of the sessions of {{.service}}, and {{with .details}}stopped: {{join . "; "}}{{else}}the sessions were even{{end}}`,
 	SessionOrdersUnknown: `no session of {{.service}} ends on {{list .nodes}}, whose agents do not know rebalance_sessions; fix: upgrade Roster there, and restart the agent`,
 	SessionsStopped: `Roster ends no more sessions until the nodes or the topology change{{with .details}} ({{join . "; "}}){{end}}; ` +
-		`fix: {{if .steering}}let the balancer or DNS send clients to any node, and {{end}}run roster node retry {{.node}} to try again`,
+		`fix: {{if .steering}}check that logins work on the emptier nodes, and that clients may go to any node, then {{end}}run roster node retry {{.node}} to try again`,
 	NodesChanged:   `the nodes or the topology have just changed`,
 	WorkIsUnderWay: `a {{.during}} is under way`,
 	PeerNotReady:   `{{.service}} on {{.node}} is not ready`,
@@ -47,7 +49,7 @@ var sessionTexts = map[string]string{
 	AgentEndsNoSessions: `the agent of {{.node}} ends no quiet sessions: {{if eq .why "old"}}it is too old` +
 		`{{else if eq .why "protocol"}}they may wait for the confirmation of a message` +
 		`{{else if eq .why "shared_port"}}another service has the same port{{else}}its log has the error{{end}}`,
-	ClientsDoNotMove: `after {{plural .ended "ended session"}}, too few clients came to the emptier nodes`,
+	ClientsDoNotMove: `after {{plural .ended "ended session"}}, too few clients came to the emptier nodes and stayed`,
 	FewQuietSessions: `too few sessions were quiet for {{.idle}}`,
 	EvenedOutOnce:    `it has evened them out once`,
 }

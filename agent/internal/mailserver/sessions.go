@@ -39,8 +39,12 @@ type Surplus interface {
 	End(ctx context.Context, due, limit int) (ended int, err error)
 }
 
-// Logins counts the sessions that have begun, and those of them that had to wait for the daemon.
-type Logins struct{ Arrived, Slow int }
+// Logins counts the sessions that have begun. Slow ones had to wait for the daemon. One has stayed if it
+// was still open after StaysFor, and had all its answers.
+type Logins struct{ Arrived, Slow, Stayed int }
+
+// StaysFor is longer than a client usually keeps a session whose login has failed.
+const StaysFor = 5 * time.Second
 
 // SurplusView gives the Surplus of a service. Without one, the agent asks the kernel.
 type SurplusView interface {

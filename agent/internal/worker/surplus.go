@@ -87,7 +87,8 @@ func (w *Worker) followOrder(ctx context.Context, s *service, e *evening, order 
 		e.refusal = refusalFor(err)
 	}
 	w.meter.PutProgress(s.name, &v1.SessionProgress{
-		Attempt: e.id, Ended: uint32(e.ended), Arrived: uint32(logins.Arrived), Slow: uint32(logins.Slow), Refusal: e.refusal,
+		Attempt: e.id, Ended: uint32(e.ended), Refusal: e.refusal,
+		Arrived: uint32(logins.Arrived), Slow: uint32(logins.Slow), Stayed: uint32(logins.Stayed),
 	})
 }
 

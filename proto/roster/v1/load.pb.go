@@ -177,7 +177,10 @@ type SessionProgress struct {
 	Arrived uint32 `protobuf:"varint,3,opt,name=arrived,proto3" json:"arrived,omitempty"`
 	Slow    uint32 `protobuf:"varint,4,opt,name=slow,proto3" json:"slow,omitempty"`
 	// Why the last sessions that were due did not end, although some may be quiet.
-	Refusal       SessionRefusal `protobuf:"varint,5,opt,name=refusal,proto3,enum=roster.v1.SessionRefusal" json:"refusal,omitempty"`
+	Refusal SessionRefusal `protobuf:"varint,5,opt,name=refusal,proto3,enum=roster.v1.SessionRefusal" json:"refusal,omitempty"`
+	// The sessions that have begun, and were served some seconds later. A failed
+	// login is not among them.
+	Stayed        uint32 `protobuf:"varint,6,opt,name=stayed,proto3" json:"stayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +248,13 @@ func (x *SessionProgress) GetRefusal() SessionRefusal {
 		return x.Refusal
 	}
 	return SessionRefusal_SESSION_REFUSAL_UNSPECIFIED
+}
+
+func (x *SessionProgress) GetStayed() uint32 {
+	if x != nil {
+		return x.Stayed
+	}
+	return 0
 }
 
 // Figures has all figures of a node at one moment.
@@ -1341,13 +1351,14 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x06metric\x18\x02 \x01(\tR\x06metric\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\x01R\x05value\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x126\n" +
-	"\bprogress\x18\x05 \x01(\v2\x1a.roster.v1.SessionProgressR\bprogress\"\xa4\x01\n" +
+	"\bprogress\x18\x05 \x01(\v2\x1a.roster.v1.SessionProgressR\bprogress\"\xbc\x01\n" +
 	"\x0fSessionProgress\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\x04R\aattempt\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\rR\x05ended\x12\x18\n" +
 	"\aarrived\x18\x03 \x01(\rR\aarrived\x12\x12\n" +
 	"\x04slow\x18\x04 \x01(\rR\x04slow\x123\n" +
-	"\arefusal\x18\x05 \x01(\x0e2\x19.roster.v1.SessionRefusalR\arefusal\"6\n" +
+	"\arefusal\x18\x05 \x01(\x0e2\x19.roster.v1.SessionRefusalR\arefusal\x12\x16\n" +
+	"\x06stayed\x18\x06 \x01(\rR\x06stayed\"6\n" +
 	"\aFigures\x12+\n" +
 	"\afigures\x18\x01 \x03(\v2\x11.roster.v1.FigureR\afigures\"\xfd\x01\n" +
 	"\x0fListLoadRequest\x12D\n" +

@@ -29,7 +29,7 @@ type sessionDriver interface {
 type withSessions struct{ driver sessionDriver }
 
 func (s withSessions) Surplus(service string, idle time.Duration) mailserver.Surplus {
-	return &surplus{driver: s.driver, service: service, idle: idle}
+	return &surplus{driver: s.driver, service: service, idle: idle, young: make(map[int]time.Time)}
 }
 
 // surplus ends only sessions that were open at its first Count, as the real one does.
@@ -42,6 +42,8 @@ type surplus struct {
 	// lastOld is the highest id of the first Count, and lastSeen the highest one so far.
 	lastOld, lastSeen int
 	logins            mailserver.Logins
+	// young has when each later session was first seen, until it has stayed.
+	young map[int]time.Time
 }
 
 func (s *surplus) Count(context.Context, []*v1.Endpoint) (int, mailserver.Logins, error) {
@@ -52,9 +54,14 @@ func (s *surplus) Count(context.Context, []*v1.Endpoint) (int, mailserver.Logins
 	known := s.lastSeen
 	for _, one := range all {
 		s.lastSeen = max(s.lastSeen, one.ID)
+		if seen, isYoung := s.young[one.ID]; isYoung && time.Since(seen) >= mailserver.StaysFor {
+			delete(s.young, one.ID)
+			s.logins.Stayed++
+		}
 		if !s.counted || one.ID <= known {
 			continue
 		}
+		s.young[one.ID] = time.Now()
 		s.logins.Arrived++
 		if one.Slow {
 			s.logins.Slow++

@@ -20,9 +20,15 @@ type Surplus struct {
 
 	// old has the inodes of the first look. It is nil before that.
 	old map[string]bool
-	// newer has those of the later sessions that are still open, and whether each has been slow.
-	newer  map[string]bool
+	// newer has the later sessions that are still open.
+	newer  map[string]login
 	logins mailserver.Logins
+}
+
+// login says when a session was first seen, and how it has been counted.
+type login struct {
+	seen         time.Time
+	slow, stayed bool
 }
 
 // Count implements mailserver.Surplus.
@@ -43,22 +49,27 @@ func (s *Surplus) noteSessions() {
 		}
 	}
 	before := s.newer
-	s.newer = make(map[string]bool)
+	s.newer = make(map[string]login)
 	for inode, one := range s.sessions {
 		if s.old[inode] {
 			continue
 		}
-		wasSlow, known := before[inode]
-		// A prompt answer has the same time as its command, so only a later command shows a wait.
-		waits := !one.Answered && !one.Tied || one.Sent == 0
-		isSlow := waits && one.Silent >= slowAnswer
+		l, known := before[inode]
 		if !known {
+			l.seen = s.now
 			s.logins.Arrived++
 		}
-		if isSlow && !wasSlow {
+		// A prompt answer has the same time as its command, so only a later command shows a wait.
+		waits := !one.Answered && !one.Tied || one.Sent == 0
+		if !l.slow && waits && one.Silent >= slowAnswer {
+			l.slow = true
 			s.logins.Slow++
 		}
-		s.newer[inode] = wasSlow || isSlow
+		if !l.stayed && !waits && s.now.Sub(l.seen) >= mailserver.StaysFor {
+			l.stayed = true
+			s.logins.Stayed++
+		}
+		s.newer[inode] = l
 	}
 }
 

@@ -45,7 +45,7 @@ func TestASurplusHasOnlyWholeUsersWhoAreQuietAndWereThereBefore(t *testing.T) {
 	if ended != 2 || !pair[0].goodbye.Load() || !pair[1].goodbye.Load() {
 		t.Errorf("it counts %d ended sessions, and both must have had a goodbye", ended)
 	}
-	if _, logins, err := s.Count(t.Context(), endpointsAt(ports...)); err != nil || logins != (mailserver.Logins{Arrived: 6}) {
+	if _, logins, err := s.Count(t.Context(), endpointsAt(ports...)); err != nil || logins.Arrived != 6 || logins.Slow != 0 {
 		t.Errorf("clients in IDLE are not slow: %+v, %v", logins, err)
 	}
 	for i, c := range stay {
@@ -55,7 +55,7 @@ func TestASurplusHasOnlyWholeUsersWhoAreQuietAndWereThereBefore(t *testing.T) {
 	}
 }
 
-func TestNewSessionsThatWaitForTheServerAreSlow(t *testing.T) {
+func TestNewSessionsThatWaitForTheServerAreSlowAndHaveNotStayed(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -84,8 +84,8 @@ func TestNewSessionsThatWaitForTheServerAreSlow(t *testing.T) {
 	pass(t, server, waits)
 	time.Sleep(30 * time.Millisecond) // for another tick of the kernel's clock
 	pass(t, waits, server)
-	await.True(t, bound, "two logins are slow", func() bool { return count().Slow >= 2 })
-	if got := count(); got != (mailserver.Logins{Arrived: 3, Slow: 2}) {
+	await.True(t, bound, "the served client has stayed", func() bool { return count().Stayed > 0 })
+	if got := count(); got != (mailserver.Logins{Arrived: 3, Slow: 2, Stayed: 1}) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -42,7 +42,7 @@ const (
 )
 
 // counts are those of SessionProgress.
-type counts struct{ ended, arrived, slow uint32 }
+type counts struct{ ended, arrived, slow, stayed uint32 }
 
 // attempt evens out one group.
 //
@@ -50,7 +50,7 @@ type counts struct{ ended, arrived, slow uint32 }
 // Each client that reaches an emptier node adds to the credit.
 type attempt struct {
 	id uint64
-	// receivers keep their weight. They last changed at steered.
+	// receivers keep their weight. They last changed at steered. Without any, no weight is lowered.
 	receivers map[string]bool
 	steered   time.Time
 
@@ -93,13 +93,21 @@ func trial(s spread) float64 { return math.Ceil(max(trialMoves/s.partWithRoom(),
 // largestRound returns the most sessions that one round may end.
 func largestRound(s spread) float64 { return max(1, roundPart*s.total) }
 
+// countsOf returns what the agent of a node has counted for this attempt.
+func (a *attempt) countsOf(n Node) counts {
+	if n.Progress.GetAttempt() != a.id {
+		return counts{}
+	}
+	return counts{n.Progress.GetEnded(), n.Progress.GetArrived(), n.Progress.GetSlow(), n.Progress.GetStayed()}
+}
+
 // count adds what the agents have done since the last call.
 func (a *attempt) count(nodes []Node) {
 	for _, n := range nodes {
 		if n.Progress.GetAttempt() != a.id {
 			continue
 		}
-		was, is := a.reported[n.ID], counts{n.Progress.GetEnded(), n.Progress.GetArrived(), n.Progress.GetSlow()}
+		was, is := a.reported[n.ID], a.countsOf(n)
 		a.reported[n.ID] = is
 		if is.ended < was.ended || is.arrived < was.arrived || is.slow < was.slow {
 			was = counts{} // the agent has begun to count again
@@ -114,14 +122,19 @@ func (a *attempt) count(nodes []Node) {
 
 // step begins the next round when it is due. It reports whether the attempt is over, and why it has failed.
 func (a *attempt) step(g Group, s spread, now time.Time) (over bool, failure *v1.Reason) {
-	a.steer(s, now)
 	if now.Sub(a.began) < roundEvery {
+		a.steer(s, now)
 		return false, nil
 	}
 	if s.even() {
 		return true, nil
 	}
 	a.noteSuccess(s, now)
+	if a.credit >= 1 {
+		a.steer(s, now)
+	} else {
+		a.receivers = nil // the emptier nodes may be broken, so they get no more than their part
+	}
 	if now.Sub(a.helped) > patience+g.Idle {
 		if s.uneven() {
 			failure = a.failure(g, s)
@@ -155,7 +168,7 @@ func (a *attempt) steer(s spread, now time.Time) {
 // noteSuccess adds to the credit if clients have moved to the emptier nodes.
 func (a *attempt) noteSuccess(s spread, now time.Time) {
 	// Short sessions come and go on the emptier nodes too, and look like clients that have moved.
-	clients := min(moved(a.best, s), float64(a.total.ended-a.endedThen))
+	clients := min(a.moved(a.best, s), float64(a.total.ended-a.endedThen))
 	if clients < 0.5 {
 		return
 	}
@@ -166,19 +179,32 @@ func (a *attempt) noteSuccess(s spread, now time.Time) {
 
 // moved returns how many clients have moved to emptier nodes between two spreads. A load that rises on all
 // nodes moves none, and neither do clients that stay away.
-func moved(before, after spread) float64 {
-	hadRoom, arrived := make(map[string]bool), 0.0
+func (a *attempt) moved(before, after spread) float64 {
+	hadRoom, arrived := make(map[string]Node), 0.0
 	for _, n := range before.withRoom() {
-		hadRoom[n.ID] = true
-		arrived -= n.Sessions
+		hadRoom[n.ID] = n.Node
 	}
 	for _, n := range after.nodes {
-		if hadRoom[n.ID] {
-			arrived += n.Sessions
+		if was, had := hadRoom[n.ID]; had {
+			arrived += a.gained(was, n.Node)
 		}
 	}
 	misplacedWithoutHelp := before.misplaced() * after.total / before.total
 	return min(arrived, misplacedWithoutHelp-after.misplaced())
+}
+
+// gained returns how many more clients a node has. Those whose logins fail try again and again, and
+// raise its figure too. So only sessions count that have stayed, if its agent says that.
+func (a *attempt) gained(before, after Node) float64 {
+	more := after.Sessions - before.Sessions
+	if !after.Asked {
+		return more
+	}
+	was, is := a.countsOf(before).stayed, a.countsOf(after).stayed
+	if is < was {
+		was = 0 // the agent has begun to count again
+	}
+	return min(more, float64(is-was))
 }
 
 func (a *attempt) beginRound(s spread, now time.Time) {
@@ -226,10 +252,7 @@ func (a *attempt) failure(g Group, s spread) *v1.Reason {
 // steering returns the weights and the orders. Receivers get an order too, since they count the slow logins.
 func (a *attempt) steering(g Group, now time.Time) (all []*peerv1.NodeSteering) {
 	for _, n := range g.Nodes {
-		one := &peerv1.NodeSteering{Node: n.ID, Service: g.Service, Percent: fullPercent}
-		if a.receivers[n.ID] {
-			one.Percent = 100
-		}
+		one := &peerv1.NodeSteering{Node: n.ID, Service: g.Service, Percent: a.percentOf(n.ID)}
 		if n.Asked {
 			one.Order = &v1.SessionOrder{Service: g.Service, Attempt: a.id, Round: a.round, IdleDuration: durationpb.New(g.Idle)}
 		}
@@ -239,12 +262,22 @@ func (a *attempt) steering(g Group, now time.Time) (all []*peerv1.NodeSteering) 
 		all = append(all, one)
 	}
 	for _, id := range g.Uncounted {
-		all = append(all, &peerv1.NodeSteering{Node: id, Service: g.Service, Percent: fullPercent})
+		all = append(all, &peerv1.NodeSteering{Node: id, Service: g.Service, Percent: a.percentOf(id)})
 	}
 	return all
 }
 
+func (a *attempt) percentOf(node string) uint32 {
+	if len(a.receivers) == 0 || a.receivers[node] {
+		return 100
+	}
+	return fullPercent
+}
+
 func (a *attempt) progress(s spread) *v1.Reason {
+	if a.credit < 1 && len(a.receivers) == 0 {
+		return reasons.With(reasons.New(reasons.SessionsAwaitClients), reasons.New(reasons.ClientsDoNotMove, "ended", reasons.Number(a.total.ended)))
+	}
 	return reasons.New(reasons.SessionsRebalancing,
 		"ended", reasons.Number(a.total.ended), "surplus", reasons.Number(uint32(math.Round(s.misplaced()))), "slow", reasons.Flag(a.pace < 1))
 }

@@ -147,6 +147,27 @@ func TestItStopsIfClientsDoNotMoveAndTriesAgainOnlyAfterAChange(t *testing.T) {
 	}
 }
 
+func TestANodeThatRefusesLoginsGetsOnlyTheTrial(t *testing.T) {
+	w := newWorld(leastSessions, 500, 500, 0)
+	w.hosts[2].refuses = true
+	w.run(90*time.Second).wantRemedy(t, reasons.SessionsAwaitClients, reasons.ClientsDoNotMove)
+	if w.hosts[0].percent != 100 {
+		t.Error("the weights still send all new clients there")
+	}
+	w.run(time.Hour).wantEnded(t, 20, 20)
+}
+
+func TestClientsMayComeBackLate(t *testing.T) {
+	w := newWorld(nowhere, 500, 500, 0).run(2 * time.Minute)
+	for range w.ends {
+		w.hosts[2].arrive()
+	}
+	w.land = leastSessions
+	if w.run(5 * time.Minute); !w.within() || !slices.Equal(w.kinds(), succeeded) {
+		t.Errorf("sessions %v; events %v", w.sessions(), w.events)
+	}
+}
+
 func TestEarlySuccessDoesNotPayForManyUselessEnds(t *testing.T) {
 	regional := func(w *world, from *host) *host { // only the first clients belong to the empty node's region
 		if len(w.ends) <= 120 {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/internal/health"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -20,8 +22,10 @@ type host struct {
 	claims *float64
 	// busy means that none of its sessions is quiet, and slow that its logins are.
 	busy, slow bool
-	percent    uint32
-	round      uint32
+	// refuses means that its logins fail. Those clients try again and again, so they count as sessions.
+	refuses bool
+	percent uint32
+	round   uint32
 }
 
 // world has one group. Its agents follow an order at once, and its clients connect again at once.
@@ -90,7 +94,9 @@ func (w *world) step() {
 		if h.Sessions, h.percent = float64(h.open), 100; h.claims != nil {
 			h.Sessions = *h.claims
 		}
-		w.group.Nodes = append(w.group.Nodes, h.Node)
+		reported := h.Node
+		reported.Progress = proto.CloneOf(h.Progress)
+		w.group.Nodes = append(w.group.Nodes, reported)
 	}
 	w.last = w.evener.Decide([]Group{w.group}, func(plan string) v1.PlanState { return w.verdict[plan] }, w.now)
 	w.events = append(w.events, w.last.Events...)
@@ -125,6 +131,9 @@ func (h *host) arrive() {
 		return
 	}
 	h.Progress.Arrived++
+	if !h.refuses {
+		h.Progress.Stayed++
+	}
 	if h.slow {
 		h.Progress.Slow++
 	}
