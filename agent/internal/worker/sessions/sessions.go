@@ -24,6 +24,8 @@ const (
 	longestSpread = 30 * time.Second
 	// stuckAfter is how long a process that works needs at most to read a client's data.
 	stuckAfter = 2 * time.Second
+	// timesDiffer is how much later than it was the kernel's last data may seem, since reading the list takes time.
+	timesDiffer = 500 * time.Millisecond
 	// lookWithin limits the look before each round of EndAll, since the daemon may hang.
 	lookWithin = time.Second
 )
@@ -172,19 +174,30 @@ func (e *Ender) dismiss(most int) error {
 // quietProcess reports whether the session of one of the server's processes is quiet. The process
 // tells more than the kernel does: one that waits for its client works on no command.
 //
-// If its session is one of several connections, the process must have moved no data itself. Data
-// may then still wait in the login process, so none of these connections may be stuck.
+// If its session is one of several connections, the process must have moved no data itself, and none of
+// those that wait may be its own.
 func (e *Ender) quietProcess(p *process) bool {
 	listens, known := p.listens()
-	all, stuck := true, false
+	own := p.current()
+	all, mayWait := true, false
 	for _, inode := range p.connections {
 		if s, open := e.sessions[inode]; open {
 			s.Answered = s.Answered || s.Tied && listens
 			all = all && e.quiet(s)
-			stuck = stuck || s.waits() && s.Silent >= min(e.Idle, stuckAfter)
+			mayWait = mayWait || e.mayWaitFor(s, own)
 		}
 	}
-	return (listens || !known) && (all || len(p.connections) > 1 && !stuck && e.silent(p.current()))
+	return (listens || !known) && (all || len(p.connections) > 1 && !mayWait && e.silent(own))
+}
+
+// mayWaitFor reports whether a connection of a shared login process waits, and may belong to a process with
+// some activity. It belongs to another one if the login process has passed on its data, and this one has
+// done nothing since. Among many connections, some always wait.
+func (e *Ender) mayWaitFor(s session, process activity) bool {
+	if !s.waits() || s.Silent < min(e.Idle, stuckAfter) {
+		return false
+	}
+	return s.Pending || process.last.After(e.now.Add(-s.Silent-timesDiffer))
 }
 
 // activity says when a connection or a process last moved data.

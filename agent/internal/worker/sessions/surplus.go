@@ -5,13 +5,19 @@ import (
 	"slices"
 	"time"
 
+	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/mailserver"
 	v1 "roster/proto/roster/v1"
 )
 
-// slowAnswer is the wait for the server from which a new session counts as slow.
-const slowAnswer = time.Second
+const (
+	// slowAnswer is the wait for the server from which a new session counts as slow.
+	slowAnswer = time.Second
+	// followEvery is the time between two looks at the server's processes. Only such looks show for how
+	// long one has been quiet.
+	followEvery = 5 * time.Second
+)
 
 // Surplus is the mailserver.Surplus of this host. It ends only sessions that were open at its first look.
 // So a client that comes back to this node is not disturbed again.
@@ -20,6 +26,10 @@ type Surplus struct {
 
 	// old has the inodes of the first look. It is nil before that.
 	old map[string]bool
+	// oldProcesses are the first that were seen. A shared login process has old and new connections together.
+	oldProcesses map[procfs.ID]bool
+	// followed is when Count last looked at the processes.
+	followed time.Time
 	// newer has the later sessions that are still open.
 	newer  map[string]login
 	logins mailserver.Logins
@@ -32,13 +42,28 @@ type login struct {
 }
 
 // Count implements mailserver.Surplus.
-func (s *Surplus) Count(_ context.Context, endpoints []*v1.Endpoint) (int, mailserver.Logins, error) {
+func (s *Surplus) Count(ctx context.Context, endpoints []*v1.Endpoint) (int, mailserver.Logins, error) {
 	s.endpoints = endpoints
 	if err := s.read(); err != nil {
 		return 0, s.logins, err
 	}
 	s.noteSessions()
+	if len(s.sessions) > 0 && time.Since(s.followed) >= followEvery {
+		s.followProcesses(ctx)
+	}
 	return len(s.sessions), s.logins, nil
+}
+
+func (s *Surplus) followProcesses(ctx context.Context) {
+	s.followed = time.Now()
+	s.family.look(ctx, s.Server, s.sessions)
+	if len(s.oldProcesses) > 0 {
+		return
+	}
+	s.oldProcesses = make(map[procfs.ID]bool)
+	for _, p := range s.family.processes {
+		s.oldProcesses[p.id] = true
+	}
 }
 
 func (s *Surplus) noteSessions() {
@@ -79,7 +104,9 @@ func (s *Surplus) End(ctx context.Context, due, limit int) (ended int, err error
 		return 0, err
 	}
 	isOld := func(inode string) bool { return s.old[inode] }
-	ended = s.family.kick(due, limit, func(p *process) bool { return slices.ContainsFunc(p.connections, isOld) && s.quietProcess(p) })
+	ended = s.family.kick(due, limit, func(p *process) bool {
+		return s.oldProcesses[p.id] && slices.ContainsFunc(p.connections, isOld) && s.quietProcess(p)
+	})
 	reset := s.unowned(due-ended, func(one session) bool { return isOld(one.Inode) && s.quiet(one) })
 	if err := sockets.Reset(reset); err != nil {
 		return ended, err

@@ -3,7 +3,9 @@ package sessions
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,7 +20,15 @@ func TestASurplusHasOnlyWholeUsersWhoAreQuietAndWereThereBefore(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
 	t.Parallel()
-	ports := startDovecot(t, loopback.Dir(t), false)
+	for name, shared := range map[string]bool{"a login process each": false, "one login process": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			endsOnlyAQuietPair(t, startDovecot(t, loopback.Dir(t), shared))
+		})
+	}
+}
+
+func endsOnlyAQuietPair(t *testing.T, ports []int) {
 	idle := func(user string) *client { return connect(t, ports[1], true, user, "c IDLE") }
 	pair := []*client{idle("dora"), idle("dora")}
 	stay := []*client{
@@ -26,13 +36,26 @@ func TestASurplusHasOnlyWholeUsersWhoAreQuietAndWereThereBefore(t *testing.T) {
 		idle("finn"), connect(t, ports[1], true, "finn", "c APPEND INBOX {1000000}"),
 	}
 	s := &Surplus{Ender: Ender{Server: dovecot.Sessions, Idle: time.Second}}
+	awaitQuiet := func(sessions int) {
+		await.True(t, bound, "all sessions are listed and quiet", func() bool {
+			must(t, s.Look(t.Context(), endpointsAt(ports...)))
+			all := slices.Collect(maps.Values(s.family.processes))
+			return len(all) == sessions && !slices.ContainsFunc(all, func(p *process) bool { return !s.silent(p.activity) })
+		})
+	}
+	awaitQuiet(len(pair) + len(stay))
 	_, _, err := s.Count(t.Context(), endpointsAt(ports...))
 	must(t, err)
 	for i := range 6 {
 		stay = append(stay, idle(fmt.Sprint("newer", i)))
 	}
 
+	awaitQuiet(len(pair) + len(stay))
 	fmt.Fprint(stay[4], "a line\r\n") // the upload then stands still
+	await.True(t, bound, "the upload has waited", func() bool {
+		must(t, s.Look(t.Context(), endpointsAt(ports...)))
+		return slices.ContainsFunc(slices.Collect(maps.Values(s.sessions)), func(one session) bool { return one.waits() && !one.Tied && one.Silent > s.Idle })
+	})
 	began, ended := time.Now(), 0
 	await.Within(t, bound, 300*time.Millisecond, "the pair has ended, and all others have been quiet", func() error {
 		now, err := s.End(t.Context(), 1, 2)

@@ -10,7 +10,7 @@ expect reason WORK_IS_UNDER_WAY
 expect never event sessions.rebalancing until=4m
 expect never event sessions.stopped
 expect always sessions even from=8m50s
-expect never given-up 151
+expect never given-up 170
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]
