@@ -56,6 +56,9 @@ func (c *checker) bakeOfMaintenance() {
 		if is.ID != was.ID || !slices.Contains(slices.Concat(was.Away, was.Back), node) {
 			continue
 		}
+		if c.look.Hosts[node].Removed {
+			continue // the operator has taken it out of the cluster, so it is never to serve again
+		}
 		served := c.firstToServe(c.workedOn[node], func(s Start) bool { return s.Node == node })
 		if served.IsZero() && c.servedBefore[node] && !c.excused(c.given(FaultyHost, !c.calmWork)) {
 			c.breaks(RuleWork, "never-served-again", "%s served before the maintenance, and is done without having served again", node)
