@@ -67,7 +67,7 @@ var scaleTexts = map[string]string{
 	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
 	NodesOverloaded: `{{nodes . "is" "are"}} overloaded in pool {{.pool}}{{with .room}}, while {{list .}} {{if several .}}have{{else}}has{{end}} room{{end}}: ` +
 		`{{.fullest}} has {{load .load .metric}}, {{.percent}} % of its target`,
-	LoadStays: `{{if .rebalances}}Roster evens out the sessions once they have been far from their shares for 30s{{else}}Roster does not move this load{{end}}; ` +
+	LoadStays: `{{if .rebalances}}the sessions are evened out once they have been far from their shares for 30s{{else}}Roster does not move this load{{end}}; ` +
 		"fix: if it lasts, check the capacity of {{.node}}, and {{if eq .metric \"queue\"}}why mail waits there{{else}}whether the balancer follows Roster's weights{{end}}",
 	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
 		"fix: if the figure is wrong, run `roster agent check` there",

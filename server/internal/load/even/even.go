@@ -159,9 +159,9 @@ func (m *memory) obstacle(g Group, s spread, verdicts Verdicts, now time.Time) (
 		steering := reasons.Flag(m.outcome.GetCode() == reasons.ClientsDoNotMove)
 		return reasons.With(reasons.New(reasons.SessionsStopped, "node", fullest.ID, "steering", steering), m.outcome), ""
 	case len(s.givers()) == 0:
-		return reasons.With(waits, cmp.Or(fullest.Keeps, reasons.New(reasons.NodesChanged))), ""
+		return reasons.With(waits, fullest.Keeps), ""
 	case now.Sub(m.calmSince) < settlesWithin:
-		return reasons.With(waits, reasons.New(reasons.NodesChanged)), ""
+		return reasons.With(waits, reasons.New(reasons.ChangeIsRecent, "duration", reasons.Duration(settlesWithin))), ""
 	}
 	plan = planID(g, m.calmSince, m.unevenSince)
 	switch {
