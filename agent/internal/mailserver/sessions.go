@@ -43,8 +43,9 @@ type Surplus interface {
 // was still open after StaysFor, and had all its answers.
 type Logins struct{ Arrived, Slow, Stayed int }
 
-// StaysFor is longer than a client usually keeps a session whose login has failed.
-const StaysFor = 5 * time.Second
+// StaysFor is longer than a failed login takes. Dovecot delays its refusal by up to 17 s, and the kernel cannot
+// always tell that wait from a quiet session.
+const StaysFor = 20 * time.Second
 
 // SurplusView gives the Surplus of a service. Without one, the agent asks the kernel.
 type SurplusView interface {

@@ -107,7 +107,14 @@ func TestNewSessionsThatWaitForTheServerAreSlowAndHaveNotStayed(t *testing.T) {
 	pass(t, server, waits)
 	time.Sleep(30 * time.Millisecond) // for another tick of the kernel's clock
 	pass(t, waits, server)
-	await.True(t, bound, "the served client has stayed", func() bool { return count().Stayed > 0 })
+	await.True(t, bound, "two logins are slow", func() bool { return count().Slow >= 2 })
+	if got := count(); got.Stayed > 0 {
+		t.Errorf("too early: %+v", got)
+	}
+	for inode, l := range s.newer {
+		l.seen = l.seen.Add(-mailserver.StaysFor)
+		s.newer[inode] = l
+	}
 	if got := count(); got != (mailserver.Logins{Arrived: 3, Slow: 2, Stayed: 1}) {
 		t.Errorf("%+v", got)
 	}
