@@ -29,7 +29,8 @@ roster-render. To create the token, run "roster token create viewer". If TOKEN i
 command reads it from standard input.
 
 FLAGS are those of "roster endpoint render". They are saved in ` + renderUnit.envFile() + `. Your own
-config is kept beside the new one, as NAME.before-roster.`,
+config is kept beside the new one, as NAME.before-roster. HAProxy with --https-cert also gets
+--node-tls, unless you give --node-tls=false.`,
 		Example: "  roster endpoint enable haproxy roster-viewer-… -- --https-cert /etc/haproxy/site.pem",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -75,6 +76,9 @@ func enableFlags(sh *shell, program string, own []string) (*renderer, []string, 
 	}
 	if rest := cmd.Flags().Args(); len(rest) > 0 {
 		return nil, nil, fmt.Errorf("%q is not a flag\n  fix: `roster endpoint render --help` lists the flags", rest[0])
+	}
+	if r.name == "haproxy" && r.options.HTTPSCert != "" && !cmd.Flags().Changed("node-tls") {
+		flags, r.useNodeTLS = append(flags, "--node-tls"), true
 	}
 	if err := renderUnit.checkFlags(flags); err != nil {
 		return nil, nil, fmt.Errorf("%w\n  fix: put the command into a script, and name that", err)

@@ -27,6 +27,8 @@ type renderer struct {
 	name, templateFile string
 	ports              []string
 	stale, watch       bool
+	useNodeTLS         bool
+	nodeTLS            render.NodeTLS
 	options            render.Options
 	keeper             render.Keeper
 	reporter           render.Reporter
@@ -82,6 +84,8 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`; 0 leaves it out")
 	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
+	f.BoolVar(&r.useNodeTLS, "node-tls", false, "with --https-cert, let HAProxy use TLS to the nodes, once it can verify them")
+	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "open HAProxy's port 80 for the HTTP-01 challenges of the nodes")
 	f.BoolVar(&r.options.Fragment, "fragment", false, "write a file that HAProxy reads after your own one")
 	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, to confirm reloads and end sessions on silent hosts")
 	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
@@ -154,6 +158,8 @@ func (r *renderer) validate() error {
 func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)) {
 	fault(r.options.Socket != "" && !isPlainPath(r.options.Socket), "--socket %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.Socket)
 	fault(r.options.Fragment && r.name != "haproxy", "--fragment is for --format haproxy; fix: remove it")
+	fault(r.options.ACMEHTTP && r.name != "haproxy", "--acme-http is for --format haproxy; fix: remove it")
+	fault(r.useNodeTLS && (r.name != "haproxy" || r.options.HTTPSCert == ""), "--node-tls is for --format haproxy with --https-cert; fix: remove it")
 	fault(r.reporter.Name != "" && identity.ValidateName(r.reporter.Name) != nil, "--name %q is not a name; fix: use letters, digits and -", r.reporter.Name)
 }
 
@@ -187,8 +193,12 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 
 // chosen returns the renderer that the flags ask for.
 func (r *renderer) chosen() render.Renderer {
-	return render.Renderer{
+	chosen := render.Renderer{
 		Format: r.format, Options: r.options, Path: r.keeper.Target.Path,
 		Stale: r.stale, Limit: r.sh.connect.Call, Compute: r.computeTraffic,
 	}
+	if r.useNodeTLS {
+		chosen.NodeTLS = &r.nodeTLS
+	}
+	return chosen
 }

@@ -29,6 +29,8 @@ type Config struct {
 
 	// unknown has the names of hosts that would keep the balancer from starting.
 	unknown []string
+	// challenges is for the built-in template of HAProxy.
+	challenges challenges
 }
 
 // Listener is one port of the balancer.
@@ -52,7 +54,12 @@ type Backend struct {
 	Greeting string
 	// HasSocket is true if the balancer has a stats socket, through which Roster ends sessions.
 	HasSocket bool
+	// TLSName is the name that the certificates of its servers must have, by the authorities in CAFile. If it
+	// is empty, they need the name in each request.
+	TLSName, CAFile string
 
+	// from has all nodes that can serve it.
+	from *v1.Backend
 	// watched is true if a renderer keeps asking the balancer through that socket.
 	watched bool
 	// usualPort is 0 if the service is not for clients.
@@ -68,9 +75,9 @@ type Backend struct {
 
 func (b *Backend) names() []string { return append([]string{b.Name}, b.aliases...) }
 
-// AsksHTTP reports whether a check can send a plain HTTP request to each server.
+// AsksHTTP reports whether a check can send an HTTP request to each server.
 func (b *Backend) AsksHTTP() bool {
-	return b.HTTP && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.TLS })
+	return b.HTTP && (b.TLSName != "" || !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.TLS }))
 }
 
 // abilities says what a balancer can do.
@@ -81,6 +88,10 @@ type abilities struct {
 	anyHeader bool
 	// hasSocket is true if it has HAProxy's stats socket.
 	hasSocket bool
+	// passesChallenges is true if it can send the challenges of ACME to the nodes.
+	passesChallenges bool
+	// verifiesNodes is true if its check verifies the certificates of the nodes.
+	verifiesNodes bool
 	// needsAddresses is true if it refuses a file with a name that has no address.
 	needsAddresses bool
 	// own is true for an operator's template, which may be for another program.
@@ -122,6 +133,12 @@ func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 		return nil, fmt.Errorf("%w\n  fix: %s", ErrNoBackends, fix)
 	}
 	c.noteServers(o, can)
+	c.notePlainToNodes(o, can)
+	if can.passesChallenges {
+		if err := c.addChallenges(in, o, can); err != nil {
+			return nil, err
+		}
+	}
 	return c, nil
 }
 
@@ -138,11 +155,13 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	for _, kind := range []endpointKind{plain, implicitTLS} {
 		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, HasSocket: o.Socket != "", usualPort: traits.Port}
 		names := append([]string{from.GetName()}, from.GetAliases()...)
+		b.from = from
 		b.watched = b.HasSocket && !o.Once
 		b.main = slices.Contains(names, b.Service)
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {
 		case endsTLS && kind == plain:
 			kind, b.usualPort = either, traits.TLSPort
+			b.TLSName, b.CAFile = o.trust.name, c.CAFile
 		case endsTLS:
 			continue
 		case kind == implicitTLS:

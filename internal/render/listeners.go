@@ -94,14 +94,17 @@ func (c *Config) addListeners(o Options) error {
 	}
 	c.Listeners = slices.SortedFunc(maps.Values(byPort), func(a, b *Listener) int { return cmp.Compare(a.Port, b.Port) })
 	for _, l := range c.Listeners {
-		for _, host := range o.Bind {
-			l.Addresses = append(l.Addresses, net.JoinHostPort(host, strconv.Itoa(int(l.Port))))
-		}
-		if len(o.Bind) == 0 {
-			l.Addresses = []string{fmt.Sprintf("0.0.0.0:%d", l.Port)}
-		}
+		l.Addresses = o.addresses(l.Port)
 	}
 	return nil
+}
+
+// addresses returns where the balancer listens at a port.
+func (o Options) addresses(port uint16) []string {
+	if len(o.Bind) == 0 {
+		return []string{fmt.Sprintf("0.0.0.0:%d", port)}
+	}
+	return slice.Map(o.Bind, func(host string) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) })
 }
 
 // dropEmptyBackends removes the backends whose hosts have no address now. Their ports stay unused.

@@ -30,6 +30,8 @@ type Options struct {
 	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for JMAP
 	// and WebDAV.
 	HTTPSCert string
+	// ACMEHTTP opens port 80 for the HTTP-01 challenges of the nodes.
+	ACMEHTTP bool
 	// Domain is the mail domain that gets DNS records.
 	Domain string
 	// Fragment leaves out what belongs into the operator's own file for HAProxy.
@@ -42,6 +44,8 @@ type Options struct {
 	// Last is the file that the new one replaces. It may be empty.
 	Last []byte
 
+	// trust is the result of Renderer.NodeTLS.
+	trust nodeTrust
 	// lastPorts has the ports in Last, by the name of a backend.
 	lastPorts map[string]uint16
 	// noGuess leaves out a backend whose usual port is taken. A guessed port could later lead to
@@ -98,6 +102,8 @@ const (
 	MixesUsers
 	// DifferentPorts means that the nodes of a service disagree about the port that the balancer takes from them.
 	DifferentPorts
+	// PlainToNodes means that the balancer ends the TLS of web clients, and uses none to the nodes.
+	PlainToNodes
 )
 
 // Format makes a file from the backends of a cluster.
@@ -106,9 +112,11 @@ type Format func(*v1.Traffic, Options) (File, error)
 //go:embed *.tmpl
 var templates embed.FS
 
+var haproxyAbilities = abilities{asksAgents: true, anyHeader: true, hasSocket: true, passesChallenges: true, verifiesNodes: true}
+
 // formats has the formats that are built in.
 var formats = map[string]Format{
-	"haproxy": builtIn("haproxy.tmpl", abilities{asksAgents: true, anyHeader: true, hasSocket: true}),
+	"haproxy": builtIn("haproxy.tmpl", haproxyAbilities),
 	"nginx":   builtIn("nginx.tmpl", abilities{needsAddresses: true}),
 	Zone:      zoneFile,
 	Records:   recordsFile,
@@ -122,7 +130,7 @@ func Named(name string) Format { return formats[name] }
 
 func builtIn(file string, can abilities) Format {
 	return func(in *v1.Traffic, o Options) (File, error) {
-		t, err := newTemplate(file).Funcs(template.FuncMap{"rareCheck": rareCheck}).ParseFS(templates, file)
+		t, err := newTemplate(file).Funcs(template.FuncMap{"rareCheck": rareCheck, "challenges": challengesOf}).ParseFS(templates, file)
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}

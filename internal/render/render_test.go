@@ -163,11 +163,15 @@ func layoutCases(cert string) map[string]layoutCase {
 		},
 		"one daemon for the web, without paths": {
 			nodes: nodes(shared(nodeOf(1, "", "jmap:8080", "webdav:8081"))), options: Options{HTTPSCert: cert},
-			want: "443>jmap 1:8080, 443>webdav/dav 1:8081",
+			want: "443>jmap 1:8080, 443>webdav/dav 1:8081", notes: []NoteKind{PlainToNodes},
 		},
 		"TLS ends at the balancer": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:8443+tls+/")),
-			options: Options{HTTPSCert: cert}, want: "443>webdav 1:8443, 443>jmap/.well-known/jmap 1:8080",
+			options: Options{HTTPSCert: cert}, want: "443>webdav 1:8443, 443>jmap/.well-known/jmap 1:8080", notes: []NoteKind{PlainToNodes},
+		},
+		"TLS to verified nodes": {
+			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080")),
+			options: Options{HTTPSCert: cert, trust: nodeTrust{name: "mail.test"}, Bind: []string{"0.0.0.0", "::"}}, want: "443>jmap 1:443",
 		},
 		"TLS ends at the nodes": {
 			nodes: nodes(nodeOf(1, "", "jmap:443+tls", "webdav:443+tls")),

@@ -28,6 +28,8 @@ type Renderer struct {
 	Options Options
 	// Path is the file that each result replaces. It may be empty.
 	Path string
+	// NodeTLS is nil unless HAProxy should use TLS to the nodes where that works.
+	NodeTLS *NodeTLS
 	// Stale lets any member answer from its own state.
 	Stale bool
 	// Limit returns the context for one call.
@@ -49,6 +51,9 @@ func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (Fi
 		return File{}, err
 	}
 	r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
+	if r.NodeTLS != nil {
+		r.Options.trust = r.NodeTLS.choose(ctx, traffic, r.Options)
+	}
 	return r.Format(traffic, r.Options)
 }
 

@@ -220,8 +220,9 @@ func (c *Config) endpointOf(s *v1.BackendServer, b *Backend, kind endpointKind, 
 		}
 		return nil
 	}
+	wantsTLS := b.TLSName != ""
 	rank := func(e *v1.Endpoint) (worse int) {
-		for _, bad := range []bool{hostport.Machine(e.GetHost()) == "", e.GetProxyProtocol() == 0, e.GetTls() == v1.Tls_TLS_IMPLICIT} {
+		for _, bad := range []bool{hostport.Machine(e.GetHost()) == "", e.GetProxyProtocol() == 0, (e.GetTls() == v1.Tls_TLS_IMPLICIT) != wantsTLS} {
 			if worse *= 2; bad {
 				worse++
 			}
