@@ -8,6 +8,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/mailserver/stalwart/acme"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/agent/internal/mailserver/stalwart/setup"
@@ -45,6 +46,14 @@ func (s Running) Process() procfs.ID { return s.process.ID }
 // WhyNoPush returns why Roster must leave push as it is, or "".
 func (s Running) WhyNoPush(ctx context.Context) (string, error) {
 	return v016.WhyNoPush(ctx, s.process, s.client)
+}
+
+// Renewals returns certificates that Stalwart renews itself. For 0.15, it finds none.
+func (s Running) Renewals(ctx context.Context) ([]acme.Renewal, error) {
+	if !s.is016 {
+		return nil, nil
+	}
+	return v016.Renewals(ctx, s.client)
 }
 
 // PlanTrust returns the steps that trust the balancers as proxies, and exempt them and the node.

@@ -2,11 +2,15 @@ package takeover
 
 import (
 	"bytes"
+	"context"
+	"fmt"
 	"os"
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/mailserver/discover"
 	"roster/agent/internal/mailserver/stalwart"
+	"roster/agent/internal/mailserver/stalwart/acme"
+	v1 "roster/proto/roster/v1"
 )
 
 const postgreSQLAdvice = "Check four settings of PostgreSQL, or one dead node can stop all others: " +
@@ -21,4 +25,28 @@ func storeAdvice(process procfs.ID) []string {
 		return []string{postgreSQLAdvice}
 	}
 	return nil
+}
+
+// renewalAdvice returns what a balancer needs, so that Stalwart goes on renewing its certificates. It dials
+// nothing, since the names do not lead to the balancer yet.
+func renewalAdvice(ctx context.Context, server stalwart.Running, services []*v1.ServiceClaim) (advice []string) {
+	renewals, err := server.Renewals(ctx)
+	if err != nil {
+		return []string{fmt.Sprintf("Stalwart's settings for ACME are unknown: %v. If it uses ACME, read docs/operate/web-tls.md.", err)}
+	}
+	for _, r := range renewals {
+		switch lacks := r.LacksPort(acme.HasTLSPort(services)); {
+		case lacks != nil:
+			advice = append(advice, lacks.Error()+".")
+		case r.Challenge == acme.TLSChallenge:
+			advice = append(advice, "Stalwart renews the certificate of "+r.Name+" through port 443. Use HAProxy: nginx with --https-cert blocks that.")
+		case r.Challenge == acme.HTTPChallenge:
+			advice = append(advice, "Stalwart renews the certificate of "+r.Name+" through port 80. Use HAProxy, and give `roster endpoint enable` the flag --acme-http.")
+		}
+	}
+	if len(renewals) > 0 {
+		advice = append(advice, "Stalwart's renewals do not reach the balancer's file of --https-cert. Renew that file yourself, "+
+			"or let the nodes end TLS, as docs/operate/web-tls.md says.")
+	}
+	return advice
 }

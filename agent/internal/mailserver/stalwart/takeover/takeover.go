@@ -75,7 +75,7 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 			return h.save(ctx, f, server, next)
 		})
 	}
-	plan.Advice = storeAdvice(server.Process())
+	plan.Advice = append(storeAdvice(server.Process()), renewalAdvice(ctx, server, f.claims(next))...)
 	return plan, nil
 }
 

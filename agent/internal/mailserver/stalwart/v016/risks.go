@@ -24,6 +24,7 @@ var errRecoveryAdmin = diagnosis.Errorf("Roster's login is Stalwart's recovery a
 func (v *Series) AddRisks(ctx context.Context, p local.Process, c admin.Client, o *daemon.Observation) {
 	a := processAPI{api{c}, v.processes.Of(p)}
 	o.Push = v.observeShards(ctx, p, a.api)
+	o.AddAdvice(warnRenewal, v.renewals.finding(ctx, c, v.Spec.Services))
 	warnings := v.warnings(ctx, p, a)
 	for _, code := range slices.Sorted(maps.Keys(warnings)) {
 		if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {

@@ -32,6 +32,7 @@ type Series struct {
 	configFault func() error
 	processes   local.PerProcess[processState]
 	marker      markerState
+	renewals    renewalWatch
 	entry       ownEntry
 	push        pushSenders
 	reload      reloadTest
@@ -65,6 +66,7 @@ func FactsOf(config []byte) (facts local.Facts, is bool) {
 // Close releases the resources of the series. The senders of push keep running.
 func (v *Series) Close() error {
 	v.InterruptReloadTest()
+	v.renewals.close()
 	return v.push.close()
 }
 
