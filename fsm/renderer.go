@@ -35,7 +35,8 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 		return refused(codeAlreadyExists, reasons.RendererExists, "name", c.GetName(), "identity", before.GetActor())
 	}
 	d.renderers.put(&v1.Renderer{
-		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
+		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(),
+		Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
 	})
 	return &storev1.Result{Changed: true}
 }

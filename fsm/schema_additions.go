@@ -147,6 +147,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.QueueStay.allowable":                    {schema: schema5},
 	"roster.v1.MaintenanceNode.pools":                  {schema: schema5},
 	"roster.store.v1.ReportVerifier.mailboxes":         {schema: schema5},
+	"roster.store.v1.ReportRenderer.plain_to_nodes":    {schema: schema5},
+	"roster.v1.Renderer.plain_to_nodes":                {schema: schema5},
 	"roster.v1.Verifier.mailboxes":                     {schema: schema5},
 	"roster.v1.VerifyPath.owner_node":                  {schema: schema5},
 	"roster.v1.VerifyPath.own_pass_time":               {schema: schema5},

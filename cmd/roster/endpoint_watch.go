@@ -57,7 +57,7 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 		if _, fromMember := status.FromError(err); err == nil || !fromMember && !isUnanswered(err) {
 			call, cancel := r.sh.connect.Call(ctx)
 			defer cancel()
-			log.report(r.reporter.Report(call, link, err, r.unusable.Servers(file)))
+			log.report(r.reporter.Report(call, link, file, err, r.unusable.Servers(file)))
 		}
 	})
 }

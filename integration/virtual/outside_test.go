@@ -61,7 +61,7 @@ func (w *world) reportBalancer(api *client.Client) {
 		w.locked(func() { latest = file })
 		ctx, cancel := limitCall(w.ctx)
 		defer cancel()
-		_ = reporter.Report(ctx, api, nil, unusable.Servers(file)) // the next rendering repeats it
+		_ = reporter.Report(ctx, api, file, nil, unusable.Servers(file)) // the next rendering repeats it
 	})
 }
 

@@ -173,6 +173,10 @@ func layoutCases(cert string) map[string]layoutCase {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080")),
 			options: Options{HTTPSCert: cert, trust: nodeTrust{name: "mail.test"}, Bind: []string{"0.0.0.0", "::"}}, want: "443>jmap 1:443",
 		},
+		"only the nodes have a certificate": {
+			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:443+tls", "webdav:8080")),
+			options: Options{Ports: map[string]uint16{"jmap": 0, "webdav": 0, "webdav-tls": 0}, ACMEHTTP: true}, want: "443>jmap-tls 1:443",
+		},
 		"TLS ends at the nodes": {
 			nodes: nodes(nodeOf(1, "", "jmap:443+tls", "webdav:443+tls")),
 			want:  "443>jmap-tls 1:443, 10443>webdav-tls 1:443", notes: []NoteKind{GuessedPort},

@@ -29,25 +29,27 @@ type Reporter struct {
 
 	sent   time.Time
 	failed bool
+	plain  bool
 	// unusable has the services and nodes of the last report. Another error alone is not news.
 	unusable []string
 }
 
 // Report sends the result of one rendering, if it is news or a report is due.
-func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, failure error, unusable []*v1.UnusableServers) error {
+func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, file File, failure error, unusable []*v1.UnusableServers) error {
 	failed, names := failure != nil, namesOf(unusable)
-	isNews := failed != r.failed || !slices.Equal(names, r.unusable)
+	plain := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == PlainToNodes })
+	isNews := failed != r.failed || plain != r.plain || !slices.Equal(names, r.unusable)
 	isDue := isNews || time.Since(r.sent) >= ReportEvery
 	if r.Name == "" || !isDue {
 		return nil
 	}
-	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable}
+	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable, PlainToNodes: plain}
 	if failed {
 		request.Failure = oneLine(failure.Error())
 	}
 	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
 	if err == nil {
-		r.sent, r.failed, r.unusable = time.Now(), failed, names
+		r.sent, r.failed, r.plain, r.unusable = time.Now(), failed, plain, names
 	}
 	return err
 }

@@ -1,9 +1,13 @@
 package render
 
 import (
+	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"google.golang.org/grpc"
 
 	"roster/internal/diagnosis/redact"
 	v1 "roster/proto/roster/v1"
@@ -18,5 +22,29 @@ func TestOthersGetNoOutputOfACheckOrReload(t *testing.T) {
 		if got := redact.ForOthers(report, "ask").GetFailure(); strings.Contains(got, "hunter2") || !strings.Contains(report.GetFailure(), "hunter2") {
 			t.Errorf("others get %s of %s", got, report)
 		}
+	}
+}
+
+// reportSink stands for a member, and keeps the reports.
+type reportSink struct {
+	grpc.ClientConnInterface
+	plain []bool
+}
+
+func (s *reportSink) Invoke(_ context.Context, _ string, request, _ any, _ ...grpc.CallOption) error {
+	s.plain = append(s.plain, request.(*v1.ReportRendererRequest).GetPlainToNodes())
+	return nil
+}
+
+func TestMembersLearnAtOnceWhetherPasswordsGoWithoutTLS(t *testing.T) {
+	r, member := Reporter{Name: "lb"}, new(reportSink)
+	plain := File{Notes: []Note{{Kind: PlainToNodes}}}
+	for _, file := range []File{plain, {}} {
+		if err := r.Report(t.Context(), member, file, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !slices.Equal(member.plain, []bool{true, false}) {
+		t.Errorf("the reports say %v", member.plain)
 	}
 }

@@ -554,10 +554,12 @@ type Renderer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Why the balancer does not run the current file. Empty if it does.
-	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
-	Actor         string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
-	ReportTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
-	Unusable      []*UnusableServers     `protobuf:"bytes,5,rep,name=unusable,proto3" json:"unusable,omitempty"`
+	Failure    string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	Actor      string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	ReportTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
+	Unusable   []*UnusableServers     `protobuf:"bytes,5,rep,name=unusable,proto3" json:"unusable,omitempty"`
+	// The balancer ends the TLS of web clients, and uses none to some nodes.
+	PlainToNodes  bool `protobuf:"varint,6,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -625,6 +627,13 @@ func (x *Renderer) GetUnusable() []*UnusableServers {
 		return x.Unusable
 	}
 	return nil
+}
+
+func (x *Renderer) GetPlainToNodes() bool {
+	if x != nil {
+		return x.PlainToNodes
+	}
+	return false
 }
 
 // UnusableServers names ready nodes that a balancer cannot use for a service.
@@ -696,7 +705,9 @@ type ReportRendererRequest struct {
 	// Empty, or one line of at most 512 bytes.
 	Failure string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	// At most 64 entries, with 4,096 nodes together.
-	Unusable      []*UnusableServers `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
+	Unusable []*UnusableServers `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
+	// As in Renderer. Members ignore it before schema 5.
+	PlainToNodes  bool `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -750,6 +761,13 @@ func (x *ReportRendererRequest) GetUnusable() []*UnusableServers {
 		return x.Unusable
 	}
 	return nil
+}
+
+func (x *ReportRendererRequest) GetPlainToNodes() bool {
+	if x != nil {
+		return x.PlainToNodes
+	}
+	return false
 }
 
 // The index of the report.
@@ -941,22 +959,24 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xc3\x01\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xe9\x01\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
 	"\x05actor\x18\x03 \x01(\tR\x05actor\x12;\n" +
 	"\vreport_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"reportTime\x126\n" +
-	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\"W\n" +
+	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
+	"\x0eplain_to_nodes\x18\x06 \x01(\bR\fplainToNodes\"W\n" +
 	"\x0fUnusableServers\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"}\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xa3\x01\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
-	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\".\n" +
+	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
+	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\".\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +

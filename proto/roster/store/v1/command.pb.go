@@ -1243,6 +1243,7 @@ type ReportRenderer struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	Unusable      []*v1.UnusableServers  `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
+	PlainToNodes  bool                   `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1296,6 +1297,13 @@ func (x *ReportRenderer) GetUnusable() []*v1.UnusableServers {
 		return x.Unusable
 	}
 	return nil
+}
+
+func (x *ReportRenderer) GetPlainToNodes() bool {
+	if x != nil {
+		return x.PlainToNodes
+	}
+	return false
 }
 
 // ForgetRenderer deletes the report of a renderer.
@@ -5838,11 +5846,12 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
-	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"v\n" +
+	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\x9c\x01\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
-	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\"$\n" +
+	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
+	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\"$\n" +
 	"\x0eForgetRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xee\x01\n" +
 	"\x0eReportVerifier\x12\x12\n" +
