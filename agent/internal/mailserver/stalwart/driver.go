@@ -59,8 +59,6 @@ type Driver struct {
 	parts  []checkpart.Part
 
 	processes local.PerProcess[processState]
-	// attempt has the circumstances in which a part of the check was last tried, or is nil.
-	attempt atomic.Pointer[checkpart.Attempt]
 	// longestStop replaces deliverWithin in tests.
 	longestStop time.Duration
 	// cut is the notice about the last stop that cut work, or nil.
@@ -81,8 +79,7 @@ var (
 
 // newDriver returns a driver that has no process of its own.
 func newDriver(st *local.Stalwart) *Driver {
-	d := &Driver{local: st, v015: v015.New(st)}
-	d.v016 = v016.New(st, d.configFault)
+	d := &Driver{local: st, v015: v015.New(st), v016: v016.New(st)}
 	d.parts = d.checkParts()
 	return d
 }
@@ -169,7 +166,6 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	if want[daemon.Idle] == daemon.Open {
 		return d.local.Processes.Set(ctx, want)
 	}
-	d.v016.InterruptReloadTest()
 	d.local.SetWanted(want)
 
 	all := maps.Clone(want)
@@ -200,7 +196,6 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 // Replace starts a new process that replaces the running one. Use it to load a new
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
-	d.v016.InterruptReloadTest()
 	d.local.Started.Store(false)
 	if err := d.takeOver(ctx); err != nil {
 		return err

@@ -37,9 +37,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))
-	if last := d.attempt.Load(); last != nil && !last.Observes {
-		d.v016.ObserveReload(within, p, &o)
-	}
+	d.v016.ObserveReload(within, p, &o)
 	d.v016.ObserveSenders(ctx, &o)
 	return o, nil
 }

@@ -30,7 +30,6 @@ func (d *Driver) checkParts() []checkpart.Part {
 // writing returns Part.Try for a write.
 func (d *Driver) writing(write func(context.Context, admin.Client) error) func(context.Context, checkpart.Attempt) error {
 	return func(ctx context.Context, attempt checkpart.Attempt) error {
-		d.attempt.Store(&attempt)
 		if attempt.Observes {
 			return checkpart.NotTried("the agent only observes, so it writes nothing")
 		}
@@ -43,7 +42,6 @@ func (d *Driver) writing(write func(context.Context, admin.Client) error) func(c
 }
 
 func (d *Driver) tryHearing(ctx context.Context, attempt checkpart.Attempt) error {
-	d.attempt.Store(&attempt)
 	p := d.local.Current(ctx)
 	if _, err := d.need016(ctx, p); err != nil {
 		return err

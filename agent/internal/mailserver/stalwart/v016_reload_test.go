@@ -3,28 +3,32 @@ package stalwart_test
 import (
 	"errors"
 	"net/http"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
-	"roster/internal/health/checkpart"
 )
 
 func TestASettingThatFailsAReloadIsFoundWithoutPublishingOthers(t *testing.T) {
 	require.Real(t)
+	if _, inside := netns.Enter(t); !inside { // there, no lookup reaches a name server
+		return
+	}
 	n, web := imapNode(t, func(s settings) {
 		s.users("boss")
 		s.update("x:Coordinator", program.Object{"@type": "Redis", "url": s.redis})
 	})
-	n.config.Program = filepath.Join(t.TempDir(), "stalwart")
-	n.must(os.Symlink(server.Path, n.config.Program))
 	d := n.driver()
 	n.set(d, imapOpen)
-	n.gives(d, checkpart.StoreWrite, nil)
-	n.must(os.Remove(n.config.Program)) // the test must not run a program that was installed later
+	n.works(d)
+	leases := func() int {
+		all, err := n.manage().List("x:ClusterNode")
+		n.must(err)
+		return len(all)
+	}
+	leasesBefore := leases()
 	awaitWarning := func(want bool) {
 		n.eventually("the warning follows the setting", func() error {
 			got := notice(n.observe(d), "STALWART_RELOAD_FAILS")
@@ -43,6 +47,10 @@ func TestASettingThatFailsAReloadIsFoundWithoutPublishingOthers(t *testing.T) {
 	awaitWarning(true)
 	n.must(n.manage().Destroy("x:MtaMilter", milter))
 	awaitWarning(false)
+
+	if leases() != leasesBefore {
+		t.Error("another process has started, which locks the search tables")
+	}
 
 	hasMetrics := func() bool {
 		got, err := http.Get("http://" + loopback.Address(web) + "/metrics/prometheus")

@@ -24,7 +24,7 @@ func (v *Series) withAPI(ctx context.Context, p local.Process, do func(api) erro
 	if err != nil {
 		return err
 	}
-	return v.inRecovery(ctx, v.Config.GetProgram(), host, do)
+	return v.inRecovery(ctx, host, do)
 }
 
 func (v *Series) liftLimits(ctx context.Context, a api) error {

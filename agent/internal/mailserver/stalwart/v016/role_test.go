@@ -56,7 +56,7 @@ func TestNodesThatBeginTogetherShareTheirObjects(t *testing.T) {
 	for i, name := range []string{"imap", "smtp-inbound", "submission"} {
 		services = append(services, &v1.ServiceClaim{Name: name, Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: uint32(1000 + i)}}})
 	}
-	v := New(&local.Stalwart{Spec: daemon.Spec{Services: services}}, nil)
+	v := New(&local.Stalwart{Spec: daemon.Spec{Services: services}})
 	role, err := v.prepareRole(t.Context(), api{admin.New("admin", file).At(server.URL, false)}, "mail-1.example.test",
 		process.Instance{Name: "a", Services: []string{"imap", "smtp-inbound", "submission"}})
 	if err != nil || role != "roster-mail-1.example.test" {

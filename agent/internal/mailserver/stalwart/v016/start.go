@@ -77,7 +77,7 @@ func (v *Series) Arguments(ctx context.Context, i process.Instance) (argv, env [
 // errAgain, and a process with this host name would get a node id of its own.
 func (v *Series) prepare(ctx context.Context, host string, do func(api) error) (err error) {
 	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
-		err = v.inRecovery(ctx, v.Config.GetProgram(), host, func(a api) error {
+		err = v.inRecovery(ctx, host, func(a api) error {
 			if err := do(a); err != nil {
 				return err
 			}
@@ -148,7 +148,7 @@ func (v *Series) writeDefaults(ctx context.Context, a api, host string, i proces
 		return err
 	}
 	// The helper in recovery mode still runs, so this one needs another name for its node id.
-	err = v.withHelper(ctx, v.Config.GetProgram(), v.Port(i.Name), []string{hostVariable + "=first-start." + host, roleVariable + "=" + firstStartRole}, func(a api) error {
+	err = v.withHelper(ctx, v.Port(i.Name), []string{hostVariable + "=first-start." + host, roleVariable + "=" + firstStartRole}, func(a api) error {
 		_, err := v.ensureLogin(ctx, a, true)
 		return err
 	})
@@ -160,7 +160,7 @@ func (v *Series) writeDefaults(ctx context.Context, a api, host string, i proces
 
 // inRecovery runs Stalwart in its recovery mode until do returns. That mode opens one port
 // at all addresses, so the firewall refuses other hosts there.
-func (v *Series) inRecovery(ctx context.Context, program, host string, do func(api) error) error {
+func (v *Series) inRecovery(ctx context.Context, host string, do func(api) error) error {
 	port, err := freeport.Check("127.0.0.1:0")
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (v *Series) inRecovery(ctx context.Context, program, host string, do func(a
 			defer lift()
 		}
 	}
-	return v.withHelper(ctx, program, port, []string{hostVariable + "=" + host, noWebPages, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
+	return v.withHelper(ctx, port, []string{hostVariable + "=" + host, noWebPages, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
 }
 
 // helperScript runs a program, and ends it when file descriptor 3 is closed, also by the death
@@ -180,7 +180,7 @@ const helperScript = `(read -r word <&3; kill 0) >/dev/null 2>&1 &
 exec "$@" 3<&-`
 
 // withHelper runs Stalwart with a random administrator, and calls do when it answers at port.
-func (v *Series) withHelper(ctx context.Context, program string, port int, env []string, do func(api) error) error {
+func (v *Series) withHelper(ctx context.Context, port int, env []string, do func(api) error) error {
 	ctx, cancel := context.WithTimeout(ctx, helperWithin)
 	defer cancel()
 	user, secret := "roster-"+strings.ToLower(rand.Text()), rand.Text()
@@ -190,7 +190,7 @@ func (v *Series) withHelper(ctx context.Context, program string, port int, env [
 		return err
 	}
 	defer func() { _ = watched.Close(); _ = alive.Close() }()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", program, "--config", v.Config.GetConfig())
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.Config.GetProgram(), "--config", v.Config.GetConfig())
 	cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = v.Spec.Dir, []*os.File{watched}, &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = slices.Concat(v.Environment(), env, []string{"PATH=" + os.Getenv("PATH"), recoveryAdmin(user, secret)})
 	if !v.Facts.SharedStore { // SIGTERM takes a second, which only a store in files needs

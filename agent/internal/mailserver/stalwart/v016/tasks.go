@@ -175,7 +175,6 @@ func (v *Series) SwitchTasks(ctx context.Context, want daemon.Set) error {
 	p := v.Current(ctx)
 	a := v.processAPI(p)
 	err := a.setTasks(ctx, p, tasksOff(want, v.Spec.IsPlaced))
-	v.reload.learn(err)
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
 	for name := range a.tasks.lost {

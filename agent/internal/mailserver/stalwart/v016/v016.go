@@ -28,14 +28,12 @@ type Series struct {
 	// Hearing finds and replaces a deaf process.
 	Hearing hearing.Part
 
-	// configFault returns an error if the config cannot be read, or is now for another series.
-	configFault func() error
-	processes   local.PerProcess[processState]
-	marker      markerState
-	renewals    renewalWatch
-	entry       ownEntry
-	push        pushSenders
-	reload      reloadTest
+	processes local.PerProcess[processState]
+	marker    markerState
+	renewals  renewalWatch
+	entry     ownEntry
+	push      pushSenders
+	lookups   hostLookups
 
 	mu sync.Mutex
 	// tested is the process that was last tested for whether it still accepts mail. takesNoMail is the result.
@@ -44,13 +42,12 @@ type Series struct {
 	takesNoMail bool
 }
 
-// New returns the series for a Stalwart. No helper starts beside a running process while configFault
-// returns an error.
-func New(st *local.Stalwart, configFault func() error) *Series {
+// New returns the series for a Stalwart.
+func New(st *local.Stalwart) *Series {
 	return &Series{
-		Stalwart: st, configFault: configFault,
-		Hearing: hearing.Part{Node: st.NodeName(), Times: hearing.UsualTimes},
-		entry:   ownEntry{node: st.NodeName(), listsPush: st.Serves(push)},
+		Stalwart: st,
+		Hearing:  hearing.Part{Node: st.NodeName(), Times: hearing.UsualTimes},
+		entry:    ownEntry{node: st.NodeName(), listsPush: st.Serves(push)},
 	}
 }
 
@@ -65,7 +62,7 @@ func FactsOf(config []byte) (facts local.Facts, is bool) {
 
 // Close releases the resources of the series. The senders of push keep running.
 func (v *Series) Close() error {
-	v.InterruptReloadTest()
+	v.lookups.close()
 	v.renewals.close()
 	return v.push.close()
 }
