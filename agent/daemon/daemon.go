@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"time"
 
@@ -177,6 +178,8 @@ type Software struct {
 	// Own is true if the driver itself runs Program, with Env, and writes its config.
 	Own bool
 	Env map[string]string
+	// RunAs may give a command of Program the daemon's user. SysProcAttr is not nil. RunAs may be nil.
+	RunAs func(*exec.Cmd) `json:"-"`
 	// NeedsPermit is true if only one series of versions may use its store, and other nodes may
 	// share that. ConfigSeries is the series that can read its config, if that is known.
 	NeedsPermit  bool

@@ -60,6 +60,9 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 		s.nets[name].Run("ip", "address", "add", address(name)+"/24", "dev", "eth0")
 	}
 	shared := t.TempDir()
+	if err := os.Chmod(shared, 0o777); err != nil { // it is the fake's store, and Stalwart has its own user
+		t.Fatal(err)
+	}
 	for _, name := range g.hosts {
 		root, units := "debian", []string{"ssh.service"}
 		if name == g.debian13 {

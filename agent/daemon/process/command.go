@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -40,6 +41,8 @@ type Command struct {
 	// Arguments, if set, is called before each start, after `prepare`. Its
 	// results are added to `argv` and to the environment.
 	Arguments func(context.Context, Instance) (argv, env []string, err error)
+	// RunAs, if set, may give the daemon's command another user before it starts. SysProcAttr is not nil.
+	RunAs func(*exec.Cmd)
 	// Settle, if set, is called before a process is asked to end. It waits, for
 	// a limited time, until deliveries, incoming messages and uploads are
 	// finished. If it returns an error, the process is not ended, and the next

@@ -86,6 +86,9 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 		// agent's process group.
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
+	if r.command.RunAs != nil {
+		r.command.RunAs(cmd)
+	}
 	if err := cmd.Start(); err != nil {
 		return err
 	}

@@ -33,10 +33,10 @@ func (p *Process) writeBlob(id string, content []byte) error {
 	if p.Store.exists("known", id) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(p.blobFile(id)), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(p.blobFile(id)), 0o777); err != nil {
 		return err
 	}
-	if err := os.WriteFile(p.blobFile(id), content, 0o644); err != nil {
+	if err := os.WriteFile(p.blobFile(id), content, 0o666); err != nil {
 		return err
 	}
 	_, err := p.Store.add("known/"+id, nil)

@@ -147,7 +147,7 @@ func (s *Store) deliver(account string, message []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(s.path("mail", account), 0o755); err != nil {
+	if err := os.MkdirAll(s.path("mail", account), 0o777); err != nil {
 		return err
 	}
 	for uid := len(uids) + 1; ; uid++ {

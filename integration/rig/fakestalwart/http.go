@@ -178,7 +178,7 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	folder := s.p.Store.path("dav", user.ID, parts[1])
-	if err := os.MkdirAll(folder+"/default", 0o755); err != nil || s.p.away() {
+	if err := os.MkdirAll(folder+"/default", 0o777); err != nil || s.p.away() {
 		problem(w, http.StatusInternalServerError)
 		return
 	}

@@ -41,7 +41,7 @@ type Store struct {
 // OpenStore opens the store in a folder, which it makes.
 func OpenStore(dir string) (*Store, error) {
 	for _, folder := range []string{"rate", "mail", "known", "dav", "queue", "node"} {
-		if err := os.MkdirAll(filepath.Join(dir, folder), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(dir, folder), 0o777); err != nil {
 			return nil, fmt.Errorf("make store: %w", err)
 		}
 	}
@@ -65,7 +65,7 @@ func (s *Store) exists(name ...string) bool {
 
 // edit changes a record that several processes may change at the same time.
 func edit[T any](s *Store, name string, change func(*T)) error {
-	f, err := os.OpenFile(s.path(name), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(s.path(name), os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (s *Store) add(name string, content []byte) (bool, error) {
 // hold locks a file until release is called or the process dies. It reports false
 // if another process has it, or took the file away.
 func (s *Store) hold(name string, flags int) (f *os.File, ok bool) {
-	f, err := os.OpenFile(s.path(name), os.O_RDWR|flags, 0o644)
+	f, err := os.OpenFile(s.path(name), os.O_RDWR|flags, 0o666)
 	if err != nil {
 		return nil, false
 	}
@@ -131,7 +131,7 @@ func (s *Store) hold(name string, flags int) (f *os.File, ok bool) {
 
 // publish sends a notice to all processes, the sender included.
 func (s *Store) publish(notice string) {
-	f, err := os.OpenFile(s.path("bus"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	f, err := os.OpenFile(s.path("bus"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {
 		return // the folder was deleted with the cluster
 	}

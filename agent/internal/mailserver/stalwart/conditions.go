@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,7 +15,7 @@ import (
 // startFault returns why a new process would not start, or nil. p is the current process. Without
 // one, the conditions in the database of 0.16 are not tested.
 func (d *Driver) startFault(ctx context.Context, p local.Process) error {
-	if err := d.configFault(); err != nil {
+	if err := cmp.Or(d.configFault(), d.local.RecentRights().Fault); err != nil {
 		return err
 	}
 	variables := d.local.Variables()

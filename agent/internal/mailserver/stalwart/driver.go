@@ -21,7 +21,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/user"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -100,7 +99,8 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	if facts.Is016 {
 		d.series = d.v016
 	}
-	err = errors.Join(err, d.findUser())
+	d.local.StartFiles = d.series.FilesOfStart
+	err = errors.Join(err, d.local.FindUser())
 	if err == nil {
 		err = checkConfig(spec, c, facts)
 	}
@@ -117,6 +117,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return local.IsTask(s.GetName()) })
 	d.local.Processes, err = process.New(all, process.Command{
 		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.local.Overlap, Arguments: d.arguments,
+		RunAs:  d.local.RunAsUser,
 		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, local.Process{ID: i.ID}) },
 	})
 	return d, err
@@ -136,29 +137,6 @@ func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts local.Facts) 
 		_, err = local.MissingListeners(nil, spec.Services, false)
 	}
 	return err
-}
-
-// findUser finds the user and the group of the Stalwart process.
-func (d *Driver) findUser() error {
-	if d.local.Config.GetUser() == "" {
-		return nil
-	}
-	u, err := user.Lookup(d.local.Config.GetUser())
-	if err != nil {
-		return fmt.Errorf("%w: correct `stalwart.user` in this agent's config", err)
-	}
-	group := u.Gid
-	if d.local.Config.GetGroup() != "" {
-		g, err := user.LookupGroup(d.local.Config.GetGroup())
-		if err != nil {
-			return fmt.Errorf("%w: correct `stalwart.group` in this agent's config", err)
-		}
-		group = g.Gid
-	}
-	uid, err := strconv.Atoi(u.Uid)
-	gid, err2 := strconv.Atoi(group)
-	d.local.UID, d.local.GID = uid, gid
-	return errors.Join(err, err2)
 }
 
 // Set changes the services of Stalwart.
@@ -213,6 +191,9 @@ func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env [
 	port := strconv.Itoa(d.local.Port(i.Name))
 	if _, err := freeport.Check("127.0.0.1:" + port); err != nil {
 		return nil, nil, fmt.Errorf("port %s is for Stalwart's management: %w; set `stalwart.management_port` in this agent's config to a free port whose next one is free too", port, err)
+	}
+	if err := d.local.PrepareUser(d.local.Current(ctx)); err != nil {
+		return nil, nil, err
 	}
 	argv, env, err = d.series.Arguments(ctx, i)
 	d.local.Started.Store(err == nil)

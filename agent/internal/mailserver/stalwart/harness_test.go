@@ -56,6 +56,7 @@ func run(m *testing.M) int {
 	dir, err := os.MkdirTemp("", "roster-stalwart")
 	if err == nil {
 		defer func() { _ = os.RemoveAll(dir) }()
+		_ = os.Chmod(dir, 0o755) // some tests run it as another user, and fail without this
 		server, err = program.Find(dir)
 	}
 	if err != nil {

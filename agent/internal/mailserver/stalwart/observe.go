@@ -37,6 +37,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))
+	o.AddAdvice(local.WarnStartsAsRoot, d.local.RecentRights().AsRoot)
 	d.v016.ObserveReload(within, p, &o)
 	d.v016.ObserveSenders(ctx, &o)
 	return o, nil

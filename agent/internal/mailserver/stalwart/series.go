@@ -24,6 +24,8 @@ type series interface {
 	Arguments(context.Context, process.Instance) (argv, env []string, err error)
 	// StartFault returns the error that Arguments would return with these variables. It changes nothing.
 	StartFault(ctx context.Context, current local.Process, variables map[string]string) error
+	// FilesOfStart implements local.Stalwart.StartFiles.
+	FilesOfStart() []string
 	// SwitchPaths opens or closes JMAP and WebDAV on their shared port, according to the
 	// wanted set. Refused returns the services that the process now refuses on that port.
 	SwitchPaths(context.Context, admin.Client) error
@@ -104,6 +106,7 @@ func (f *Foreign) Software() daemon.Software {
 func (d *Driver) Software() daemon.Software {
 	s := (&Foreign{d: d}).Software()
 	s.Own, s.Env, s.KeepsBans = true, d.local.Config.GetEnv(), true
+	s.RunAs = d.local.RunAsUser
 	s.NeedsPermit, s.ConfigSeries = d.local.Facts.SharedStore, d.local.Facts.Series()
 	return s
 }

@@ -77,5 +77,8 @@ func (w *Watch) run(ctx context.Context, program string, link bool) (string, err
 		if os.Geteuid() == 0 && is.Uid != 0 {
 			cmd.SysProcAttr.Credential = &syscall.Credential{Uid: is.Uid, Gid: is.Gid}
 		}
+		if w.c.RunAs != nil {
+			w.c.RunAs(cmd)
+		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,6 +31,8 @@ type Config struct {
 	Runner command.Runner
 	// Command prints the version; see Placeholder. It may be empty.
 	Command []string
+	// RunAs may give Command the daemon's user. It may be nil.
+	RunAs func(*exec.Cmd)
 	// Program is what a start runs. Empty: the executable of the last process.
 	Program string
 	// FirstProgram is used instead of the last executable until a process was seen. It may be empty.

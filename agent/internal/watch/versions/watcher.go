@@ -72,7 +72,7 @@ func configOf(d watch.Daemon) Config {
 	c.Scripts = append(c.Scripts, d.Home.Scripts...)
 	software := d.Software
 	if len(c.Command) == 0 && software.VersionFlag != "" {
-		c.Command = []string{Placeholder, software.VersionFlag}
+		c.Command, c.RunAs = []string{Placeholder, software.VersionFlag}, software.RunAs
 	}
 	if len(c.Files) == 0 && software.ConfigFile != "" {
 		c.Files = []string{software.ConfigFile}

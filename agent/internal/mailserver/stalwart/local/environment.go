@@ -15,7 +15,7 @@ import (
 
 // notInherited matches the variables of an adopted process that the next process does not get:
 // those of systemd, of a login, and of this driver. It also matches those that make the shell or
-// the C library run code, because the next process starts with the agent's rights.
+// the C library run code, because the next process may start with the agent's rights.
 var notInherited = regexp.MustCompile(`^(_|PATH|HOME|USER|LOGNAME|SHELL|SHLVL|(OLD)?PWD|TERM|TMPDIR|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|` +
 	`CONFIG_PATH|STALWART_ROLE|ENV|IFS|PS4|SHELLOPTS|(GCONV_|LOC|NLS)PATH|OPENSSL_(CONF|ENGINES|MODULES)|` +
 	`(SYSTEMD_|LISTEN_|WATCHDOG_|MEMORY_PRESSURE_|ROSTER_|RUN_AS_|STALWART_RECOVERY_|LD_|BASH|GLIBC_|MALLOC_).*)$`)

@@ -13,6 +13,8 @@ type Facts struct {
 	Is016 bool
 	// OwnPaths is true if the operator's config already has rules for HTTP paths.
 	OwnPaths bool
+	// RocksDB is the folder of the store of 0.16, if that is a RocksDB.
+	RocksDB string
 }
 
 // HasTasks reports whether a process can leave sending and background tasks to others, by its role.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"roster/agent/daemon"
@@ -33,11 +34,16 @@ type Stalwart struct {
 	// and closes them with rules for their URL paths.
 	OnePort  bool
 	UID, GID int
+	// StartFiles returns the files that Stalwart reads before it could change its user itself.
+	StartFiles func() []string
 	// Processes starts and ends its processes. It is nil if another driver does that.
 	Processes *process.Driver
 	// Started is true if the last Set started a new process. That process already has the wanted settings.
 	Started atomic.Bool
 
+	// account is nil unless the agent is root, and Stalwart has another user.
+	account *syscall.Credential
+	rights  atomic.Pointer[Rights]
 	// foreign is the process of another driver that was found last.
 	foreign atomic.Pointer[Process]
 	// holdsMail is true if the process should deliver no mail to other servers.

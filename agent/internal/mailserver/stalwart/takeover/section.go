@@ -47,7 +47,7 @@ func sectionFor(process procfs.ID, d *filev1.DaemonConfig) (section *filev1.Stal
 		notes = append(notes, "They get a role of their own instead of your STALWART_ROLE, and open all listeners.")
 	}
 	if hasFurtherGroups(process) {
-		notes = append(notes, "They have only the group "+cmp.Or(section.GetGroup(), "root")+". Check that they can still read the certificate's key.")
+		notes = append(notes, "They get no group from the unit's SupplementaryGroups. Check that they can still read the certificate's key.")
 	}
 	return section, notes, nil
 }

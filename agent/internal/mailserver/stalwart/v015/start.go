@@ -43,6 +43,9 @@ func (v *Series) Arguments(ctx context.Context, i process.Instance) (argv, env [
 	return []string{"--config", v.file()}, []string{nodeVariable + "=" + strconv.Itoa(node)}, nil
 }
 
+// FilesOfStart returns the config that Arguments writes.
+func (v *Series) FilesOfStart() []string { return []string{v.file()} }
+
 // StartFault returns the error that Arguments would return with these variables. It changes nothing.
 func (v *Series) StartFault(_ context.Context, _ local.Process, variables map[string]string) error {
 	source, _, err := v.startSettings(variables)

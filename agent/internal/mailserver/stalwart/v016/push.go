@@ -71,6 +71,7 @@ func (v *Series) OpenSenders() error {
 		}
 		sender, err := process.New(spec, process.Command{
 			ProcessConfig: &filev1.ProcessConfig{Argv: []string{v.Config.GetProgram()}, Env: v.Config.GetEnv()},
+			RunAs:         v.RunAsUser,
 			Arguments: func(ctx context.Context, _ process.Instance) (argv, env []string, err error) {
 				return v.senderArguments(ctx, shard)
 			},

@@ -193,6 +193,7 @@ func (v *Series) withHelper(ctx context.Context, port int, env []string, do func
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.Config.GetProgram(), "--config", v.Config.GetConfig())
 	cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = v.Spec.Dir, []*os.File{watched}, &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = slices.Concat(v.Environment(), env, []string{"PATH=" + os.Getenv("PATH"), recoveryAdmin(user, secret)})
+	v.RunAsUser(cmd)
 	if !v.Facts.SharedStore { // SIGTERM takes a second, which only a store in files needs
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	}

@@ -11,6 +11,10 @@ package v016
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,7 +61,31 @@ func FactsOf(config []byte) (facts local.Facts, is bool) {
 		return facts, false
 	}
 	inFiles := bytes.Contains(config, []byte(`"RocksDb"`)) || bytes.Contains(config, []byte(`"Sqlite"`))
-	return local.Facts{AlwaysSends: true, SharedStore: !inFiles, Is016: true}, true
+	facts = local.Facts{AlwaysSends: true, SharedStore: !inFiles, Is016: true}
+	var store object
+	if json.Unmarshal(config, &store) == nil && store.text("@type") == "RocksDb" {
+		facts.RocksDB = store.text("path")
+	}
+	return facts, true
+}
+
+// FilesOfStart returns the config, and the files with secrets that it names.
+func (v *Series) FilesOfStart() []string {
+	var store object
+	text, _ := os.ReadFile(v.Config.GetConfig())
+	_ = json.Unmarshal(text, &store) // StartFault reports both errors
+	return append([]string{v.Config.GetConfig()}, store.namedFiles()...)
+}
+
+// namedFiles returns each filePath in an object, at any depth.
+func (o object) namedFiles() (files []string) {
+	if file := o.text("filePath"); file != "" {
+		files = append(files, file)
+	}
+	for _, key := range slices.Sorted(maps.Keys(o)) {
+		files = append(files, o.inner(key).namedFiles()...)
+	}
+	return files
 }
 
 // Close releases the resources of the series. The senders of push keep running.

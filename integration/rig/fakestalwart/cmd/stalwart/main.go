@@ -21,6 +21,8 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"os/user"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -57,6 +59,7 @@ func run(config string) error {
 	if os.Getenv("FAKE_STORE") == "" {
 		return errors.New("FAKE_STORE is not set; fix: name a folder that all processes of the cluster share")
 	}
+	syscall.Umask(0) // like a database, the store is open to processes of any user
 	store, err := fakestalwart.OpenStore(os.Getenv("FAKE_STORE"))
 	if err != nil {
 		return err
@@ -73,9 +76,27 @@ func run(config string) error {
 	if err != nil {
 		return err
 	}
+	if err := changeUser(); err != nil {
+		return fmt.Errorf("change the user: %w", err)
+	}
 	<-end
 	process.Stop()
 	return nil
+}
+
+// changeUser follows RUN_AS_USER, which needs root. The config was read before, and the listeners are open.
+func changeUser() error {
+	name := os.Getenv("RUN_AS_USER")
+	if name == "" {
+		return nil
+	}
+	u, err := user.Lookup(name)
+	if err != nil {
+		return err
+	}
+	uid, _ := strconv.Atoi(u.Uid) // both are numbers on Linux
+	gid, _ := strconv.Atoi(u.Gid)
+	return errors.Join(syscall.Setgroups([]int{gid}), syscall.Setgid(gid), syscall.Setuid(uid))
 }
 
 func listen(address string, share bool) (net.Listener, error) {
