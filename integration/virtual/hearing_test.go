@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"roster/agent/daemon"
@@ -15,6 +16,14 @@ import (
 
 // noSubscription makes each process of a host deaf.
 const noSubscription fault = "cannot subscribe"
+
+// natsAway makes a host's process deaf while it lasts. A process that starts meanwhile stays deaf.
+const natsAway fault = "cannot reach NATS"
+
+// ConnectsLater is false in a story with NATS.
+func (s subscriber) ConnectsLater(context.Context) bool {
+	return !slices.ContainsFunc(s.d.h.w.story.Steps, func(step story.Step) bool { return step.How() == "nats" })
+}
 
 func deaf(pid int64) fault { return fault(fmt.Sprint("process ", pid, " is deaf")) }
 
@@ -39,6 +48,10 @@ func (w *world) deafen(s story.Step) {
 	w.during(func() { w.lasts(s) }, func(n int) {
 		for _, id := range s.Targets {
 			h := w.host(id)
+			if s.How() == "nats" { // no new process helps, so the judge allows none
+				h.faults[natsAway] += n
+				continue
+			}
 			if n > 0 {
 				h.combined().note(judge.Deafened)
 				faults[id] = deaf(h.combined().pid())
@@ -113,6 +126,9 @@ func (s subscriber) Replace(ctx context.Context) error {
 				d.dropSessions(len(d.sessions))
 			}
 		}
+		if h.has(natsAway) {
+			h.faults[deaf(s.pid+100)]++
+		}
 		close(oldEnded)
 		return nil
 	})
@@ -150,7 +166,7 @@ func (s subscriber) Marker(_ context.Context, first string) (stored, cached stri
 	err = s.do(func(store *markerStore) error {
 		store.marker = cmp.Or(store.marker, first)
 		own := &s.d.h.subscription
-		if own.cachedBy != s.pid || !s.d.h.has(deaf(s.pid), noSubscription) {
+		if own.cachedBy != s.pid || !s.d.h.has(deaf(s.pid), noSubscription, natsAway) {
 			own.cached, own.cachedBy = store.marker, s.pid
 		}
 		stored, cached = store.marker, own.cached

@@ -31,6 +31,7 @@ type subscriber interface {
 	LostStore(error) bool
 	Change(ctx context.Context, text string) error
 	EmptyCaches(context.Context) error
+	ConnectsLater(context.Context) bool
 	Replace(context.Context) error
 }
 

@@ -94,7 +94,13 @@ func testDeafProcess(t *testing.T, adopted bool) {
 	if err := n.try(n.open(), checkpart.Hearing, checkpart.Attempt{}); !errors.Is(err, hearing.ErrDeaf) {
 		t.Errorf("a new agent gets %v", err)
 	}
+	peer.update("x:Coordinator", program.Object{"@type": "Nats", "addresses": program.Object{"127.0.0.1:1": true}})
 	n.must(peer.Destroy("x:ClusterRole", turn))
+	for range 5 {
+		await(hearing.ErrDeaf)
+	}
+	stays("with NATS, while no peer hears")
+	peer.update("x:Coordinator", program.Object{"@type": "Redis", "url": "redis://" + loopback.Address(n.stores.Redis)})
 	awaitTurn := func() {
 		n.eventually("the driver asks for a Set", func() error {
 			if await(hearing.ErrDeaf); !n.observe(d).Unfinished {

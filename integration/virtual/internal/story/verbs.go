@@ -165,7 +165,7 @@ var (
 
 		BreakFence: {targets: hosts},
 		SlowFence:  {targets: hosts},
-		Deafen:     {targets: hosts, ways: []string{"running", "also-new"}},
+		Deafen:     {targets: hosts, ways: []string{"running", "also-new", "nats"}},
 		Idle:       {targets: hosts},
 		Retry:      {targets: hosts},
 		Wait:       {},

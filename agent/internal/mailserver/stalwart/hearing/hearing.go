@@ -45,6 +45,9 @@ type Process interface {
 	Change(ctx context.Context, text string) error
 	// EmptyCaches makes it forget all that it has read from the database.
 	EmptyCaches(ctx context.Context) error
+	// ConnectsLater reports whether a process that starts while the coordinator is away hears once that is back.
+	// It is false if that is unknown.
+	ConnectsLater(ctx context.Context) bool
 	// Kept returns why its driver must not replace it now, or "". Fix says how an operator does that.
 	Kept() string
 	Fix() string
@@ -113,10 +116,10 @@ func (h *Part) look(ctx context.Context, p Process, attempt checkpart.Attempt) e
 	if attempt.Observes {
 		return h.read(ctx, p, "")
 	}
-	text := markerPrefix(h.Node) + rand.Text()
-	if err := h.read(ctx, p, text); err != nil || !h.state.mustWrite(h.Node, h.Times, time.Now()) {
+	if err := h.read(ctx, p, markerPrefix(h.Node)+rand.Text()); err != nil || !h.state.mustWrite(h.Node, h.Times, time.Now()) {
 		return err
 	}
+	text := h.state.marker(h.Node, rand.Text(), time.Now())
 	err := p.Change(ctx, text) // another node may be quicker, and store-write reports the rest
 	h.state = h.state.afterWrite(err != nil && ctx.Err() != nil)
 	return h.read(ctx, p, "")

@@ -62,6 +62,9 @@ func (h *Part) remedy(p Process, attempt checkpart.Attempt) diagnosis.Text {
 	if !h.state.Heard {
 		return diagnosis.Text{Cause: "this process has never heard them", Fix: p.Fix()}
 	}
+	if h.state.lacksProof(h.Times, time.Now()) {
+		return diagnosis.Text{Cause: "it is not replaced until other nodes hear, since a process that starts without its coordinator never does", Fix: p.Fix()}
+	}
 	return diagnosis.Plain("unless it recovers, the agents replace such processes one at a time")
 }
 
@@ -69,7 +72,8 @@ func (h *Part) remedy(p Process, attempt checkpart.Attempt) diagnosis.Text {
 func (h *Part) planRepair(ctx context.Context, p Process, attempt checkpart.Attempt) {
 	var due *dueRepair
 	awaitsProof := !h.state.Heard && !h.state.isAlone(time.Now())
-	if h.state.needsNewProcess(h.Times) && h.hold(p, attempt) == "" {
+	h.state.needsProof = h.state.isDeaf() && !p.ConnectsLater(ctx)
+	if h.state.needsNewProcess(h.Times) && !h.state.lacksProof(h.Times, time.Now()) && h.hold(p, attempt) == "" {
 		if h.turn.take(ctx, p, h.Node) {
 			due = &dueRepair{p.ID(), attempt}
 		}

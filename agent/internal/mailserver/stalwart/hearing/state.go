@@ -15,6 +15,12 @@ const aloneAfter = time.Minute
 // publish causes fewer, since the others take their turns.
 const deafAfter = 3
 
+// peerHears ends the marker of a node that hears. It shows a deaf node that the coordinator works.
+const peerHears = ", which hears"
+
+// proofLasts is how long a change that was heard, or a marker with peerHears, shows that the coordinator works.
+const proofLasts = 30 * time.Second
+
 // Times are shorter in tests.
 type Times struct {
 	// MarkerStays is how long a marker stays before another node changes it.
@@ -53,6 +59,10 @@ type state struct {
 	storedSince         time.Time
 	counted             string
 	firstMiss, lastMiss time.Time
+	// heardAt is when it last heard. Since it became deaf, peers have heard from firstProof to lastProof.
+	heardAt, firstProof, lastProof time.Time
+	// needsProof is true if a process that starts while the coordinator is away would never hear.
+	needsProof bool
 	// hung counts the changes of the marker hungAt that did not end in time.
 	hung   int
 	hungAt string
@@ -68,6 +78,7 @@ func (h state) after(view View, node string, now time.Time) state {
 	case view.Cached != h.last.Cached:
 		if !strings.HasPrefix(view.Cached, markerPrefix(node)) {
 			h = h.afterHearing()
+			h.heardAt = now
 		}
 	case wasBehind && view.Stored != view.Cached && h.last.Stored != h.counted:
 		h.Missed, h.counted, h.lastMiss = min(h.Missed+1, deafAfter), h.last.Stored, now
@@ -78,9 +89,35 @@ func (h state) after(view View, node string, now time.Time) state {
 	}
 	if view.Stored != h.last.Stored {
 		h.storedSince = now
+		if h.isDeaf() && h.last.Stored != "" && strings.HasSuffix(view.Stored, peerHears) {
+			h = h.afterProof(now)
+		}
 	}
 	h.last, h.lookFailed = view, false
 	return h
+}
+
+func (h state) afterProof(now time.Time) state {
+	if now.Sub(h.lastProof) > proofLasts {
+		h.firstProof = now
+	}
+	h.lastProof = now
+	return h
+}
+
+// marker returns the text of this node's next change. unique makes it differ from all earlier ones.
+func (h state) marker(node, unique string, now time.Time) string {
+	if h.Missed == 0 && now.Sub(h.heardAt) <= proofLasts {
+		return markerPrefix(node) + unique + peerHears
+	}
+	return markerPrefix(node) + unique
+}
+
+// lacksProof reports whether a new process might never hear, while this one may still recover. Its time for
+// that begins when the coordinator is back.
+func (h state) lacksProof(times Times, now time.Time) bool {
+	proven := now.Sub(h.lastProof) <= proofLasts && h.lastProof.Sub(h.firstProof) > times.Resubscribes
+	return h.needsProof && !proven
 }
 
 func (h state) afterHearing() state {

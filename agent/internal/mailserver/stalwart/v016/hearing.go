@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver/stalwart/admin"
@@ -79,6 +80,14 @@ func (s subscriber) View(ctx context.Context, first string) (view hearing.View, 
 		m.id = ""
 	}
 	return view, err
+}
+
+// ConnectsLater is true for each kind of Redis, also for that of the in-memory store. Stalwart connects to
+// NATS only at its start, and no reload tries again.
+func (s subscriber) ConnectsLater(ctx context.Context) bool {
+	coordinator, _ := s.api().singleton(ctx, "x:Coordinator") // after an error, it has no kind
+	kind := coordinator.text("@type")
+	return kind == "Default" || strings.HasPrefix(kind, "Redis")
 }
 
 func (s subscriber) Change(ctx context.Context, text string) error {
