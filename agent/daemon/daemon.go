@@ -184,6 +184,8 @@ type Software struct {
 	// share that. ConfigSeries is the series that can read its config, if that is known.
 	NeedsPermit  bool
 	ConfigSeries string
+	// KnownSeries has the series that the driver was made for. Empty: any.
+	KnownSeries []string
 	// KeepsBans is true if a new process still refuses the addresses that an old one has banned.
 	KeepsBans bool
 	// GoodbyeAtStop names a service whose sessions get a goodbye only when the process ends.

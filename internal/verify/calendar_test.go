@@ -27,6 +27,8 @@ func (c *calendars) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method == "PROPFIND":
 		c.list(w, at)
+	case strings.HasPrefix(at, "/boss/"):
+		w.WriteHeader(http.StatusForbidden)
 	case r.Method == http.MethodGet:
 		fmt.Fprint(w, c.items[at])
 	case r.Method == http.MethodDelete:
@@ -41,8 +43,9 @@ func (c *calendars) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (c *calendars) list(w io.Writer, folder string) {
 	const entry = `<response><href>%s</href><propstat><prop>%s</prop></propstat></response>`
 	const home = "<href>/probe%40example.test/</href>"
+	const shared = "<href>/boss/</href>"
 	fmt.Fprint(w, `<multistatus xmlns="DAV:">`)
-	fmt.Fprintf(w, entry, folder, "<current-user-principal>"+home+"</current-user-principal><calendar-home-set>"+home+"</calendar-home-set>")
+	fmt.Fprintf(w, entry, folder, "<current-user-principal>"+home+"</current-user-principal><calendar-home-set>"+home+shared+"</calendar-home-set>")
 	for name := range c.items {
 		kind := ""
 		if strings.HasSuffix(name, "/") {

@@ -13,7 +13,6 @@ import (
 	"net/mail"
 	"net/textproto"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/emersion/go-imap/v2"
@@ -130,7 +129,8 @@ func (n *node) pop3Session(c *textproto.Conn) {
 			return
 		}
 		command, line, _ = strings.Cut(line, " ")
-		number, _ := strconv.Atoi(strings.TrimSuffix(line, " 0"))
+		var number, lines int
+		_, _ = fmt.Sscan(line, &number, &lines) // most commands have fewer numbers
 		switch answer = "+OK"; command {
 		case "CAPA":
 			answer = "-ERR"
@@ -150,7 +150,9 @@ func (n *node) pop3Session(c *textproto.Conn) {
 			}
 		case "STAT":
 			answer = fmt.Sprintf("+OK %d 1", len(messages))
-		case "TOP", "RETR":
+		case "TOP":
+			answer = "+OK\r\n" + n.top(string(messages[number-1].text), lines) + "."
+		case "RETR":
 			answer = fmt.Sprintf("+OK\r\n%s\r\n.", messages[number-1].text)
 		case "DELE":
 			deleted = append(deleted, messages[number-1].id())
@@ -160,6 +162,19 @@ func (n *node) pop3Session(c *textproto.Conn) {
 			}
 		}
 	}
+}
+
+// top returns the lines for TOP.
+func (n *node) top(message string, lines int) string {
+	all := slices.Collect(strings.Lines(message + "\r\n"))
+	if !n.topCountsHeader {
+		lines += slices.Index(all, "\r\n") + 1
+	}
+	text := strings.Join(all[:min(cmp.Or(lines, len(all)), len(all))], "")
+	if strings.Contains(text, privateText) {
+		n.sentPrivateText.Store(true)
+	}
+	return text
 }
 
 func (n *node) serveHTTP(l net.Listener) {

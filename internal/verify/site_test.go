@@ -68,6 +68,9 @@ type node struct {
 	deaf, readOnly bool
 	// onlySASL makes POP3 offer AUTH PLAIN, and refuse PASS.
 	onlySASL bool
+	// topCountsHeader makes POP3 answer TOP as Stalwart does. sentPrivateText says whether an answer had privateText.
+	topCountsHeader bool
+	sentPrivateText atomic.Bool
 	// closesAtOnce makes its ports close each connection without a greeting.
 	closesAtOnce bool
 	// dav replaces the server for plain files.

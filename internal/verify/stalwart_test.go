@@ -1,7 +1,9 @@
 package verify
 
 import (
+	"fmt"
 	"net"
+	"strings"
 	"testing"
 
 	"github.com/emersion/go-imap/v2"
@@ -32,6 +34,23 @@ func TestAMessageIsFoundThatAppearsAfterAHigherUID(t *testing.T) {
 		t.Error("only a further session has found it")
 	}
 	s.expectEmpty(s.store)
+}
+
+const privateText = "the tenth line of a real message"
+
+// Stalwart counts the lines of TOP from the beginning of the header, and sends the whole message for 0.
+func TestPOP3DownloadsNoRealMail(t *testing.T) {
+	for _, countsHeader := range []bool{false, true} {
+		t.Run(fmt.Sprint(countsHeader), func(t *testing.T) {
+			s := newSite(t)
+			server := s.add("a", &node{topCountsHeader: countsHeader}, plan.MX, plan.POP3)
+			s.store.put(inbox, []byte("Subject: real\r\n\r\n"+strings.Repeat("text\r\n", 9)+privateText))
+			s.expect()
+			if server.sentPrivateText.Load() {
+				t.Error("the body of a real message was fetched")
+			}
+		})
+	}
 }
 
 func closeEach(l net.Listener) {

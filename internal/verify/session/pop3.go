@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,27 @@ type pop3 struct {
 	*conn
 	again  func() (*conn, error)
 	listed bool
+	// topIsRight is true if the server is known to send a whole header for each TOP.
+	topIsRight bool
+}
+
+// If a server counts the lines of the header, each TOP asks for headerStep more, up to longestHeader.
+const headerStep, longestHeader = 8, 400
+
+// header returns the header of a message, and less than headerStep lines of its body. RETR would mark it as read.
+// Stalwart counts the lines of TOP from the beginning of the header, and sends the whole message for 0.
+func (s *pop3) header(number int) ([]byte, error) {
+	if s.topIsRight {
+		return s.pop3Text(fmt.Sprintf("TOP %d 0", number))
+	}
+	for asked := 1; ; asked += headerStep {
+		text, err := s.pop3Text(fmt.Sprintf("TOP %d %d", number, asked))
+		got := bytes.Count(text, []byte("\n"))
+		s.topIsRight = got > asked
+		if err != nil || got != asked || bytes.Contains(text, []byte("\n\n")) || asked > longestHeader {
+			return text, err
+		}
+	}
 }
 
 func (c *Client) openPOP3(ctx context.Context) (Mailbox, error) {
@@ -72,7 +94,7 @@ func (s *pop3) List(depth Depth) (items []Item, _ error) {
 	})
 	for number := count; err == nil && number > max(0, count-int(depth)); number-- {
 		err = s.step(stepRead, func() error {
-			header, err := s.pop3Text(fmt.Sprintf("TOP %d 0", number)) // RETR would mark it as read
+			header, err := s.header(number)
 			if isPOP3Refusal(err) {
 				return nil // another session has deleted it
 			}

@@ -25,7 +25,7 @@ const (
 type resource struct {
 	Href       string      `xml:"href"`
 	Principal  string      `xml:"propstat>prop>current-user-principal>href"`
-	Home       string      `xml:"propstat>prop>calendar-home-set>href"`
+	Homes      []string    `xml:"propstat>prop>calendar-home-set>href"`
 	Collection *struct{}   `xml:"propstat>prop>resourcetype>collection"`
 	Calendar   *struct{}   `xml:"propstat>prop>resourcetype>calendar"`
 	Components []component `xml:"propstat>prop>supported-calendar-component-set>comp"`
@@ -109,10 +109,11 @@ func (s *Files) follow(href, depth, properties string) (*url.URL, []resource, er
 
 func (s *Files) chooseCalendar(principal string) error {
 	_, owner, err := s.follow(principal, "0", davHome)
-	if err != nil || owner[0].Home == "" {
+	if err != nil || len(owner[0].Homes) == 0 || owner[0].Homes[0] == "" {
 		return err
 	}
-	home, calendars, err := s.follow(owner[0].Home, "1", davType+davComponents)
+	// Stalwart lists the homes of accounts that share a calendar after the account's own.
+	home, calendars, err := s.follow(owner[0].Homes[0], "1", davType+davComponents)
 	s.home, s.folder = home, nil
 	for _, calendar := range calendars {
 		if _, temporary := mark.Parse(calendar.name()); calendar.takesEvents() && !temporary {

@@ -98,7 +98,7 @@ func (d *Driver) reach(ctx context.Context, p local.Process) (series, admin.Clie
 func (f *Foreign) Software() daemon.Software {
 	return daemon.Software{
 		Name: "stalwart", Program: cmp.Or(f.d.local.Config.GetProgram(), "stalwart"), VersionFlag: "--version", ConfigFile: f.d.local.Config.GetConfig(),
-		NeedsPermit: true, GoodbyeAtStop: "imap", AwaitsDeliveries: true,
+		NeedsPermit: true, GoodbyeAtStop: "imap", AwaitsDeliveries: true, KnownSeries: []string{"0.15", "0.16"},
 	}
 }
 

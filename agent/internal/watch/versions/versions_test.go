@@ -208,3 +208,14 @@ func TestOnlyAKnownOtherSeriesOnDiskIsAFault(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASeriesThatTheDriverDoesNotKnowGetsANote(t *testing.T) {
+	for version, unknown := range map[string]bool{"": false, "0.15.5": false, "0.16.99": false, "0.17.0": true, "1.0.0": true} {
+		if err := unknownVersion(daemon.Software{KnownSeries: []string{"0.15", "0.16"}}, version); (err != nil) != unknown {
+			t.Errorf("%q gives %v", version, err)
+		}
+		if err := unknownVersion(daemon.Software{}, version); err != nil {
+			t.Errorf("without a list, %q gives %v", version, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/watch"
 	"roster/agent/internal/watch/versions/dpkg"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -120,7 +122,9 @@ func (w *watcher) MayStart(ctx context.Context, replaces bool) error {
 
 // Observe reports the versions, and keeps the permit up to date.
 func (w *watcher) Observe(ctx context.Context, seen *daemon.Observation, last decide.Attempt) (retry bool) {
-	if is := w.report(ctx, *seen); is != nil && w.updatePermit(is, seen.Unfinished) {
+	is := w.report(ctx, *seen)
+	seen.AddAdvice(warnUnknownVersion, unknownVersion(w.daemon.Software, cmp.Or(is.GetVersion(), is.GetDiskVersion())))
+	if is != nil && w.updatePermit(is, seen.Unfinished) {
 		retry = last.Why != "" // the start was refused for lack of a permit
 	}
 	if w.isJustInstalled(ctx) {
@@ -128,6 +132,19 @@ func (w *watcher) Observe(ctx context.Context, seen *daemon.Observation, last de
 	}
 	seen.AddStartFault(w.otherSeries)
 	return retry
+}
+
+// warnUnknownVersion is the code of the note about a series that the driver was not made for.
+const warnUnknownVersion = "UNKNOWN_VERSION"
+
+// unknownVersion returns an error if a version is of a series that the driver does not know.
+func unknownVersion(software daemon.Software, version string) error {
+	known, series := software.KnownSeries, Series(version)
+	if len(known) == 0 || series == "" || slices.Contains(known, series) {
+		return nil
+	}
+	return diagnosis.Errorf("this agent does not know %s %s, only %s, so its checks and changes may be wrong; fix: upgrade Roster, or use a version that it knows",
+		software.Name, version, strings.Join(known, " and "))
 }
 
 // report reports the versions of the daemon, and returns them. It returns nil if ctx has ended.
