@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
@@ -56,6 +57,7 @@ func TestEachProcessStartsAsItsUserOnceThatCanReadTheConfig(t *testing.T) {
 	}
 	n, starts := userNode(t, "push")
 	d := n.driver()
+	stalwart.ShortenStop(d)
 	n.set(d, imapOpen)
 	n.works(d)
 	old := n.modes(d, imapOpen)
