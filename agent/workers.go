@@ -39,6 +39,7 @@ func (a *Agent) openDaemon(d *filev1.DaemonConfig, table *gate.Table, host *work
 	// The driver asks the watchers before a start, and the watchers ask the driver. So the list is filled later.
 	list, counts := new(watch.List), new(worker.Counts)
 	spec.MayStart, spec.Placed = list.MayStart, a.held.IsPlaced
+	spec.StartAdvanced = a.monitor.Daemon(spec.Name).StartAdvanced
 	spec.KnownSessions, spec.KnownQueue = counts.Sessions, counts.Queue
 	driver, err := a.openDriver(d, spec, mode)
 	if err != nil {

@@ -154,6 +154,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.VerifyPath.own_pass_time":               {schema: schema5},
 	"roster.v1.SafeMode.caused_by_checks":              {schema: schema5},
 	"roster.v1.Service.rebalance_sessions":             {schema: schema5},
+	"roster.v1.ServiceReport.start_duration":           {schema: schema5},
 	"roster.store.v1.DecidePlan.service":               {schema: schema5},
 	"roster.store.v1.Command.note_sessions":            {schema: schema5},
 }

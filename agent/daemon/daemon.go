@@ -210,6 +210,8 @@ type Spec struct {
 	// MayStart returns an error if no new process may start. replaces is true while the old
 	// one still runs. A driver calls it before it changes anything. It may be nil.
 	MayStart func(ctx context.Context, replaces bool) error `json:"-"`
+	// StartAdvanced tells the agent that a start makes progress while Set waits for it. It may be nil.
+	StartAdvanced func() `json:"-"`
 	// Placed reports whether some node has a task assigned; see ServiceClaim.task. It may be nil.
 	Placed func(service string) bool `json:"-"`
 	// KnownSessions and KnownQueue return counts that the agent has already, so that an observation

@@ -17,7 +17,7 @@ const (
 
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
-// lost. It is lost if it has failed for down_after, did not start within node.StartDeadline,
+// lost. It is lost if it has failed for down_after, did not start within node.StartLimit,
 // or stopped being ready down_after ago. It is lost at once if it has ended together with its agent, or
 // if its check flaps.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {

@@ -64,8 +64,9 @@ func justStarted(n *v1.Node, a *v1.Assignment, delay time.Duration, now time.Tim
 	if node.Claim(n, a.GetService()).GetTask() {
 		return false // no balancer leads to it
 	}
-	ready := now.Sub(node.Report(n, a.GetService()).GetChangeTime().AsTime())
-	return health.Working(n, a.GetService()) && ready >= 0 && ready < delay && now.Sub(a.GetChangeTime().AsTime()) < node.StartDeadline+delay
+	r := node.Report(n, a.GetService())
+	ready := now.Sub(r.GetChangeTime().AsTime())
+	return health.Working(n, a.GetService()) && ready >= 0 && ready < delay && now.Sub(a.GetChangeTime().AsTime()) < node.StartLimit(r)+delay
 }
 
 // restoresService reports whether a move gives clients a node that they lack.

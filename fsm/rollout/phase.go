@@ -9,7 +9,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// StartDeadline is how long a rollout waits for a service to start or restart.
+// StartDeadline is how long a rollout waits for a service to start or restart, unless its node needs longer.
 // After that, the rest of the rollout continues without it.
 const StartDeadline = node.StartDeadline
 

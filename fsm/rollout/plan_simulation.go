@@ -130,7 +130,8 @@ func (s *simulation) settle() bool {
 			state := v1.ServiceState_SERVICE_STATE_SERVING
 			switch phaseOf(n, a, node.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
-				longest, start = max(longest, StartDeadline), ExpectedStart
+				longest = max(longest, node.StartLimit(node.Report(n, a.GetService())))
+				start = max(start, expectedStart(n, a.GetService()))
 			case draining:
 				longest = max(longest, effect.DrainEnds(n, a).Sub(a.GetChangeTime().AsTime())+StopGrace)
 				drain = max(drain, ExpectedDrain(n, a))

@@ -22,7 +22,6 @@ var (
 	stepNewSessions   = reasons.New(reasons.StepNewSessions)
 	stepRecordChanges = reasons.New(reasons.StepRecordChanges)
 
-	revertLateStart    = reasons.New(reasons.RevertLateStart, "timeout", reasons.Duration(StartDeadline))
 	revertDrain        = reasons.New(reasons.RevertDrain)
 	revertStop         = reasons.New(reasons.RevertStop)
 	revertUndrain      = reasons.New(reasons.RevertUndrain)
@@ -41,10 +40,11 @@ func (s *simulation) addSteps(m *v1.Move) {
 		sessions, _ := sessionsOf(n, siblings)
 		restarts = []*v1.Reason{reasons.New(reasons.StepReconnects, "services", reasons.List(siblings), "sessions", reasons.NumberOrEmpty(sessions))}
 	}
+	startLimit := node.StartLimit(node.Report(n, m.GetService()))
 	switch m.GetAction() {
 	case v1.Action_ACTION_START:
 		m.Steps = slices.Concat([]*v1.Reason{stepStart}, restarts, []*v1.Reason{stepReady})
-		m.Timeout, m.Revert = durationpb.New(StartDeadline), revertLateStart
+		m.Timeout, m.Revert = durationpb.New(startLimit), reasons.New(reasons.RevertLateStart, "timeout", reasons.Duration(startLimit))
 	case v1.Action_ACTION_DRAIN:
 		drain := effect.Assignment(n, node.Assignment(n, m.GetService()), m, s.view.when())
 		bound := drain.GetDrainDelay().AsDuration() + drain.GetDrainTimeout().AsDuration()
@@ -56,11 +56,11 @@ func (s *simulation) addSteps(m *v1.Move) {
 	case v1.Action_ACTION_STOP:
 		m.Steps, m.Revert = append([]*v1.Reason{stepStop}, restarts...), revertStop
 		if len(effect.Restarts(n, m.GetService(), m.GetAction())) > 0 {
-			m.Timeout = durationpb.New(StartDeadline)
+			m.Timeout = durationpb.New(startLimit)
 		}
 	case v1.Action_ACTION_UNDRAIN:
 		m.Steps = slices.Concat([]*v1.Reason{stepNewSessions}, restarts, []*v1.Reason{stepReady})
-		m.Timeout, m.Revert = durationpb.New(StartDeadline), revertUndrain
+		m.Timeout, m.Revert = durationpb.New(startLimit), revertUndrain
 	case v1.Action_ACTION_CHANGE_POOL:
 		m.Steps, m.Revert = []*v1.Reason{stepRecordChanges}, revertRecordChange
 	}

@@ -174,6 +174,6 @@ func (r *rules) set(b *strings.Builder, n *v1.Node) {
 		fmt.Fprint(b, "\x00", health.FlagsOf(report), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
 		fmt.Fprint(b, "\x00", a.GetUnreadyTime().AsTime().UnixNano(), a.GetRestartTime().AsTime().UnixNano(), n.GetReturnTime().AsTime().UnixNano())
 		fmt.Fprint(b, "\x00", a.GetDnsWait().AsDuration(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(), n.GetReportedGeneration() < n.GetGeneration())
-		fmt.Fprint(b, "\x00", report.GetQueuedMessages() > 0, report.GetQueueKept())
+		fmt.Fprint(b, "\x00", report.GetQueuedMessages() > 0, report.GetQueueKept(), node.StartLimit(report))
 	}
 }

@@ -55,6 +55,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,
 			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true, QueueKept: true, Gone: true, Unplaced: true, Standby: true,
 			Certificate: v1.Validity_VALIDITY_EXPIRED, Unchecked: true, CheckFailedLong: true, Signals: []*v1.Signal{{}}, Diagnosis: &v1.Diagnosis{},
+			StartDuration: durationpb.New(time.Minute),
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
 		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/proto/reasons"
@@ -64,5 +66,19 @@ func TestAPlanNamesTheAgentsThatDoNotKnowDrainIdle(t *testing.T) {
 		if plan, err := c.Plan(top); err != nil || !slices.Equal(reasons.Keys(plan.GetNotices()), want) {
 			t.Errorf("notices %v, want %v; error %v", plan.GetNotices(), want, err)
 		}
+	}
+}
+
+func TestPlansUseTheTimeThatAStartTakesOnItsNode(t *testing.T) {
+	c := fourServeIMAP(t)
+	spare := c.Nodes[slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) == 0 })]
+	spare.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, StartDuration: durationpb.New(80 * time.Second)}}
+	plan, err := c.Plan(topologyFrom(t, "pools: [{name: imap, services: [imap], count: 5}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expected, longest := plan.GetExpectedDuration().AsDuration(), plan.GetMaxDuration().AsDuration()
+	if move := plan.GetWaves()[0].GetMoves()[0]; expected != 80*time.Second || longest != 110*time.Second || move.GetTimeout().AsDuration() != longest {
+		t.Errorf("the plan expects %s and allows %s, with the move %v", expected, longest, move)
 	}
 }

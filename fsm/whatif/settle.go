@@ -89,7 +89,8 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 			}
 		}
 		for _, r := range old.GetReports() {
-			if service := r.GetService(); want[service] == "" && health.Of(old, service).Preference() != health.Good {
+			service := r.GetService()
+			if want[service] == "" && (health.Of(old, service).Preference() != health.Good || r.GetStartDuration() != nil) {
 				n.Reports = append(n.Reports, health.Forecast(r, service, v1.ServiceState_SERVICE_STATE_STOPPED, long))
 			}
 		}

@@ -43,6 +43,12 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 	})
 }
 
+// StartHasAdvanced is true while a process that will answer is on its way. A mute one has opened its port.
+func (r driver) StartHasAdvanced() (has bool) {
+	r.d.h.w.locked(func() { has = r.d.running && !r.d.up && !r.d.mute && !r.d.suffers(hung) })
+	return has
+}
+
 // result returns what the agent learns of a command that has done its work.
 func (h *host) result(command string, err error) error {
 	if h.has(noResult(command)) && h.w.rng.IntN(2) == 0 {

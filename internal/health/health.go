@@ -119,6 +119,7 @@ func (s subject) health() Health {
 // Forecast returns the report that a plan expects after a start or a drain. last may be nil.
 func Forecast(last *v1.ServiceReport, service string, state v1.ServiceState, since *timestamppb.Timestamp) *v1.ServiceReport {
 	r := &v1.ServiceReport{Service: service, State: state, ChangeTime: since, Certificate: last.GetCertificate(), Signals: last.GetSignals()}
+	r.StartDuration = last.GetStartDuration()
 	if notice := healthNotice(last); notice != nil {
 		r.Notices = []*v1.Notice{notice}
 	}

@@ -121,14 +121,14 @@ func (u UserServer) RecoversAfter(peer *v1.Node, now time.Time) bool {
 }
 
 // Overdue returns its services that have not been ready for downAfter. After a restart, a daemon that
-// greets and waits for its first check is not known to fail. It gets startDeadline, if that is longer.
-func (u UserServer) Overdue(now time.Time, downAfter, startDeadline time.Duration) (services []string) {
+// greets and waits for its first check is not known to fail. It gets the time of a start, if that is longer.
+func (u UserServer) Overdue(now time.Time, downAfter time.Duration) (services []string) {
 	for _, a := range u.Assignments {
 		if a.GetUnreadyTime() == nil {
 			continue
 		}
 		since := a.GetUnreadyTime().AsTime()
-		inTime := now.Sub(later(since, u.node.GetReturnTime())) < startDeadline
+		inTime := now.Sub(later(since, u.node.GetReturnTime())) < node.StartLimit(u.report(a))
 		if inTime && u.restarts(a) {
 			continue
 		}

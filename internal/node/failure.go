@@ -11,10 +11,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// StartDeadline is how long a service may take to become ready after a start or restart.
-// After that, it counts as lost on the node.
-const StartDeadline = 60 * time.Second
-
 // SlotGone reports whether another node should get this node's slot in a pool with these
 // services. This is so if an operator drains the node, or if the node was down or one of
 // the services failed there for replace_after.
@@ -52,7 +48,7 @@ func Failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 	case CheckFailed(r):
 		return CheckFailedAt(a), checkLimit(a, r, policy, now), true
 	}
-	since, limit = changedSince(a, r, now), StartDeadline
+	since, limit = changedSince(a, r, now), StartLimit(r)
 	failing := r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
 	if failing {
 		limit = policy.GetDownAfter().AsDuration()
@@ -78,7 +74,7 @@ func changedSince(a *v1.Assignment, r *v1.ServiceReport, now time.Time) time.Tim
 
 // relapsedUntil returns when a service that was ready, and no longer is, counts as lost.
 // That is after down_after, even if its agent restarts it again and again. If Roster
-// restarted it, or its node came back from being down, it gets at least StartDeadline. So does
+// restarted it, or its node came back from being down, it gets at least its StartLimit. So does
 // push, which starts its processes when it leaves its standby.
 func relapsedUntil(n *v1.Node, a *v1.Assignment, policy *v1.Policy) time.Time {
 	until := a.GetUnreadyTime().AsTime().Add(policy.GetDownAfter().AsDuration())
@@ -87,7 +83,7 @@ func relapsedUntil(n *v1.Node, a *v1.Assignment, policy *v1.Policy) time.Time {
 		takesOver = a.GetUnreadyTime()
 	}
 	for _, began := range []*timestamppb.Timestamp{a.GetRestartTime(), n.GetReturnTime(), takesOver} {
-		if by := began.AsTime().Add(StartDeadline); began != nil && by.After(until) {
+		if by := began.AsTime().Add(StartLimit(Report(n, a.GetService()))); began != nil && by.After(until) {
 			until = by
 		}
 	}
@@ -105,7 +101,7 @@ func MayStillStart(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1
 		}
 		since = changedSince(a, r, now) // the agent may have restarted the daemon later
 	}
-	return now.Before(since.Add(StartDeadline))
+	return now.Before(since.Add(StartLimit(r)))
 }
 
 // Failing returns the reason why a service that should serve on a node is not ready.
@@ -120,7 +116,7 @@ func Failing(n *v1.Node, a *v1.Assignment) *v1.Reason {
 	case since != nil:
 		reason = reasons.New(reasons.ServiceNotReady, append(about, "since", reasons.Time(since.AsTime()))...)
 	default:
-		reason = reasons.New(reasons.ServiceStartLate, append(about, "timeout", reasons.Duration(StartDeadline))...)
+		reason = reasons.New(reasons.ServiceStartLate, append(about, "timeout", reasons.Duration(StartLimit(report)))...)
 	}
 	return reasons.With(reason, diagnosis.QuoteDetail(report))
 }

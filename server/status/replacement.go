@@ -21,7 +21,7 @@ func poolsWithSpares(view placement.View, now *placement.Target) map[string]bool
 		return nil
 	}
 	// A start and a failed check have their own time, also if replace_after is shorter.
-	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration() + node.StartDeadline)
+	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration() + node.LongestLimit(view.Nodes))
 	later, err := placement.Place(view)
 	if err != nil {
 		return nil

@@ -78,6 +78,16 @@ func listConnections(endpoints []*v1.Endpoint) ([]Connection, error) {
 	return found, err
 }
 
+// Received returns the bytes that the established connections with some inodes have received. It is 0 if the
+// kernel does not say.
+func Received(inodes map[string]bool) (sum uint64) {
+	found, _ := connectionsIn(0, nil, func(s Socket) bool { return inodes[s.Inode] })
+	for _, c := range found {
+		sum += c.Received
+	}
+	return sum
+}
+
 // Offsets in inet_diag_msg of linux/inet_diag.h, and in tcp_info of linux/tcp.h.
 const (
 	unreadAt, unacknowledgedAt    = 56, 60

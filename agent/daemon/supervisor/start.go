@@ -9,13 +9,11 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
+	"roster/agent/internal/host/progress"
 	"roster/proto/pause"
 )
 
 const (
-	// listenWithin is how long a new instance may take to open its ports. After this time,
-	// the new instance is stopped and the old one keeps serving.
-	listenWithin = time.Minute
 	// applyAfter is how long apply waits for a new instance to listen before it
 	// runs the apply command anyway.
 	applyAfter = 10 * time.Second
@@ -120,7 +118,7 @@ func (d *Driver) finish(ctx context.Context, want daemon.Set) error {
 }
 
 // switchToNext waits until the next instance listens on all ports of its services,
-// and then ends the old one.
+// and then ends the old one. If the new one stops making progress, the old one keeps serving.
 func (d *Driver) switchToNext(ctx context.Context) error {
 	r := d.current()
 	_, served, err := d.look(ctx, r.Serving)
@@ -128,8 +126,8 @@ func (d *Driver) switchToNext(ctx context.Context) error {
 		return err
 	}
 	if served {
-		within, cancel := context.WithTimeout(ctx, listenWithin)
-		defer cancel()
+		within, stop := progress.While(ctx, r.Next.ID, d.control.Spec.StartAdvanced)
+		defer stop()
 		if err := d.awaitPorts(within, *r.Next, d.listensEverywhere); err != nil {
 			if ctx.Err() != nil {
 				return context.Cause(ctx) // both instances continue, and the next Set decides

@@ -6,6 +6,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/probe"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -158,7 +159,7 @@ func TestWhatAProbeMeans(t *testing.T) {
 		state v1.ServiceState
 		gone  bool
 	}
-	answered, young, old := Probes{Answered: true, Failures: 1}, Probes{Since: now}, Probes{Since: now.Add(-startTimeout)}
+	answered, young, old := Probes{Answered: true, Failures: 1}, Probes{Since: now}, Probes{Since: now.Add(-node.StartDeadline)}
 	for name, c := range map[string]struct {
 		before Probes
 		probe  Probe

@@ -10,13 +10,12 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
+	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
 const (
-	// startTimeout is how long a service may take to start before it counts as failing.
-	startTimeout = 60 * time.Second
 	// QuickProbe and slowProbe bound the pause between probes while a service starts.
 	QuickProbe = 50 * time.Millisecond
 	slowProbe  = time.Second
@@ -118,6 +117,8 @@ type Probe struct {
 	Was v1.ServiceState
 	// KeepsBans is true if the daemon remembers its bans after a restart.
 	KeepsBans bool
+	// StartLimit is how long a start may take, if that is longer than node.StartDeadline.
+	StartLimit time.Duration
 }
 
 // passed reports whether the service answers. A probe that cannot finish, because of a wrong
@@ -141,7 +142,7 @@ func (h Probes) After(p Probe) Probes {
 
 // MayStillStart reports whether a new daemon has only closed connections so far, and still has time to start.
 func (h Probes) MayStillStart(now time.Time) bool {
-	return !h.Greeted && now.Sub(h.Since) < startTimeout
+	return !h.Greeted && now.Sub(h.Since) < node.StartDeadline
 }
 
 // Probed returns the report of a service after a probe, or nil if the last one stays. h includes
@@ -180,12 +181,12 @@ func (h Probes) mayBeChance(s Service, p Probe) bool {
 func noAnswer(kept bool, why diagnosis.Text, p Probe, h Probes) (*v1.ServiceReport, time.Duration) {
 	r := newReport(failing, diagnosis.Join(why, diagnosis.Of(p.Err)))
 	r.Gone = !h.Answered || errors.Is(p.Err, probe.ErrRefused) || errors.Is(p.Err, ErrNotServed)
-	switch {
+	switch limit := max(p.StartLimit, node.StartDeadline); {
 	case p.Was == serving:
 		r.ChangeTime = timestamppb.New(h.FailedAt) // down_after counts from it
 	case p.Was == failing || kept || h.Answered:
-	case p.Ended.Sub(h.Since) >= startTimeout:
-		r.Detail, r.Diagnosis = diagnosis.Sprintf("started, but no answer within %s: %v", startTimeout, p.Err).Fields()
+	case p.Ended.Sub(h.Since) >= limit:
+		r.Detail, r.Diagnosis = diagnosis.Sprintf("started, but no answer within %s: %v", limit, p.Err).Fields()
 	default:
 		return newReport(starting, diagnosis.Of(p.Err)), pause.Doubled(QuickProbe, slowProbe, h.Failures-1)
 	}

@@ -50,6 +50,11 @@ func As[T any](s Server) (found T, has bool) {
 	return found, has
 }
 
+// Starter is a server whose process is not in the kernel's table, and that knows whether its start makes progress.
+type Starter interface {
+	StartHasAdvanced() bool
+}
+
 // Daemon is what a server is made from. While a config is read, it has only Config.
 type Daemon struct {
 	Config *filev1.DaemonConfig

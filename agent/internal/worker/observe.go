@@ -45,6 +45,7 @@ func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 				w.end, w.endTime = end, time.Time{}
 			}
 		}
+		w.trackStart()
 		w.trackIdle(seen)
 		w.trackDrains(ctx, seen)
 		if w.watchers.Observe(ctx, &seen, w.retry.Attempt) {

@@ -93,7 +93,7 @@ func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service,
 	if time.Now().Before(s.next) {
 		return nil, time.Until(s.next)
 	}
-	p := decide.Probe{Began: time.Now(), Was: s.health.LastProbe().GetState(), KeepsBans: keepsBans}
+	p := decide.Probe{Began: time.Now(), Was: s.health.LastProbe().GetState(), KeepsBans: keepsBans, StartLimit: s.health.StartLimit()}
 	switch runs := d.Seen.Running || d.Seen.Adoptable; {
 	case s.early != nil:
 		p.Began, p.Err = s.early.began, s.early.wait()

@@ -20,6 +20,7 @@ import (
 	"roster/agent/internal/decide"
 	"roster/agent/internal/health/monitor"
 	"roster/agent/internal/host/formerunit"
+	"roster/agent/internal/host/progress"
 	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
@@ -82,6 +83,8 @@ type Worker struct {
 	goal  decide.Goal
 	retry retry
 	signs hangSigns
+	// progress follows the process while it starts.
+	progress progress.Meter
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32

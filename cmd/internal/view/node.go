@@ -101,6 +101,9 @@ func nodeFacts(look Look, n *v1.Node, settings *v1.NodeSettings) *table.Table {
 	if s := node.Sender(n); s != nil {
 		t.Row("would send", sending(s))
 	}
+	if start := node.StartDuration(node.SlowestStart(n)); start > 0 {
+		t.Row("a start takes", reasons.Duration(start))
+	}
 	t.Row("registered", word.Time(n.GetRegisterTime()))
 	return t
 }

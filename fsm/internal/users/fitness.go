@@ -77,7 +77,7 @@ func (t *table) givesUp(h *host, to []*host, leaves bool) bool {
 	case leaves || !server.WasReady():
 		return true
 	}
-	overdue := server.Overdue(t.c.Now, t.c.Topology.GetPolicy().GetDownAfter().AsDuration(), node.StartDeadline)
+	overdue := server.Overdue(t.c.Now, t.c.Topology.GetPolicy().GetDownAfter().AsDuration())
 	return slices.ContainsFunc(overdue, func(service string) bool { return !t.clients().GetsClients(h.node, service) })
 }
 

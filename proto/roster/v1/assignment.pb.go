@@ -447,7 +447,11 @@ type ServiceReport struct {
 	// The set has keep_queue, and the agent leaves mail in the queue.
 	QueueKept bool `protobuf:"varint,62,opt,name=queue_kept,json=queueKept,proto3" json:"queue_kept,omitempty"`
 	// The parts of `detail`.
-	Diagnosis     *Diagnosis `protobuf:"bytes,63,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
+	Diagnosis *Diagnosis `protobuf:"bytes,63,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
+	// How long a start of its daemon takes on this node: the last one, or the
+	// present one if that has made progress for longer. Null if it is under 5 s.
+	// A start may take 30 s more than this, and at least 60 s.
+	StartDuration *durationpb.Duration `protobuf:"bytes,64,opt,name=start_duration,json=startDuration,proto3" json:"start_duration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -632,6 +636,13 @@ func (x *ServiceReport) GetQueueKept() bool {
 func (x *ServiceReport) GetDiagnosis() *Diagnosis {
 	if x != nil {
 		return x.Diagnosis
+	}
+	return nil
+}
+
+func (x *ServiceReport) GetStartDuration() *durationpb.Duration {
+	if x != nil {
+		return x.StartDuration
 	}
 	return nil
 }
@@ -1119,7 +1130,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf6\x06\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xb8\a\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1147,7 +1158,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\asignals\x18= \x03(\v2\x11.roster.v1.SignalR\asignals\x12\x1d\n" +
 	"\n" +
 	"queue_kept\x18> \x01(\bR\tqueueKept\x122\n" +
-	"\tdiagnosis\x18? \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosisB\v\n" +
+	"\tdiagnosis\x18? \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\x12@\n" +
+	"\x0estart_duration\x18@ \x01(\v2\x19.google.protobuf.DurationR\rstartDurationB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xe8\x01\n" +
 	"\x06Notice\x12-\n" +
@@ -1262,21 +1274,22 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	14, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
 	15, // 15: roster.v1.ServiceReport.signals:type_name -> roster.v1.Signal
 	16, // 16: roster.v1.ServiceReport.diagnosis:type_name -> roster.v1.Diagnosis
-	2,  // 17: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 18: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	16, // 19: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
-	3,  // 20: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 21: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 22: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 23: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 24: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 25: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 26: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	25, // [25:27] is the sub-list for method output_type
-	23, // [23:25] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	13, // 17: roster.v1.ServiceReport.start_duration:type_name -> google.protobuf.Duration
+	2,  // 18: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 19: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	16, // 20: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
+	3,  // 21: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 22: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 23: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 24: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 25: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 26: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 27: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	26, // [26:28] is the sub-list for method output_type
+	24, // [24:26] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }

@@ -16,6 +16,7 @@ func (x *ServiceReport) SameState(y *ServiceReport) bool {
 		return [...]bool{r.GetDaemonStopped(), r.GetQueueKept(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked()}
 	}
 	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y) &&
+		x.GetStartDuration().AsDuration() == y.GetStartDuration().AsDuration() &&
 		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult)
 }
 

@@ -231,14 +231,15 @@ func (v *maintenanceView) expected(n *v1.Node) time.Duration {
 	if limit := v.m.GetSettings().GetDrainTimeout(); limit != nil {
 		drain = min(drain, limit.AsDuration())
 	}
+	start := max(rollout.ExpectedStart, node.StartDuration(node.SlowestStart(n)))
 	// The next drain also waits until balancers use this node again.
-	return drain + rollout.ExpectedStart + max(v.m.GetSettings().GetBakeDuration().AsDuration(), v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration())
+	return drain + start + max(v.m.GetSettings().GetBakeDuration().AsDuration(), v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration())
 }
 
 // expectedGroupMove is the share of one group of users in the time of its batch.
 const expectedGroupMove = 500 * time.Millisecond
 
-// readyWithin is how long an undrained node may take to become ready.
+// readyWithin is how long an undrained node may take to become ready, beyond the time that its start is known to need.
 const readyWithin = 5 * time.Minute
 
 // usersOvertime returns how long a drain may pass the operator's deadline for Dovecot's users. The last
@@ -256,7 +257,7 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 	settings, users := v.m.GetSettings(), min(time.Duration(n.GetUserGroups()), 1)*usersMoveWithin
 	switch {
 	case phase == maintenance.Baking:
-		return readyWithin + settings.GetBakeDuration().AsDuration()
+		return readyWithin + node.StartDuration(node.SlowestStart(n)) + settings.GetBakeDuration().AsDuration()
 	case phase == maintenance.Returning, phase == maintenance.Working && settings.GetWork() == maintenance.Restart:
 		return settings.GetReturnTimeout().AsDuration()
 	case phase != maintenance.Draining:
@@ -273,6 +274,6 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 	if v.cluster.Topology.GetDns() != nil {
 		sessions += effect.MaxDNSWait
 	}
-	// The replacements start first.
-	return 2*node.StartDeadline + v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration() + sessions + rollout.StopGrace
+	// The replacements start first, on any node.
+	return 2*node.LongestLimit(v.cluster.Nodes) + v.cluster.Topology.GetPolicy().GetDrainDelay().AsDuration() + sessions + rollout.StopGrace
 }

@@ -26,6 +26,7 @@ type Daemon struct {
 	activity Activity
 	// started is when the agent last saw its process appear, or zero.
 	started time.Time
+	starts  startTimes
 	// down is true if it has failed, and certainly does not run.
 	down bool
 	// hasUsers is true while it owns groups of users.

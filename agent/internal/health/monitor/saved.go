@@ -28,6 +28,8 @@ type Saved struct {
 	Signals map[string]report.Entry `json:",omitempty"`
 	// Parts has the results of the default check, by the name of each part.
 	Parts map[string]report.Result `json:",omitempty"`
+	// LastStart is how long the last start of its daemon took.
+	LastStart time.Duration `json:",omitzero"`
 	// The other fields are about the operator's check of its daemon.
 	Check, IdleCheck report.Result `json:",omitzero"`
 	PassesAsSpare    bool          `json:",omitzero"`
@@ -50,7 +52,7 @@ func (m *Monitor) Recall(all map[string]Saved, held *v1.AssignmentSet) {
 			s.isFound = !has
 			s.recall(was)
 		}
-		d.down = ofDaemon.Down
+		d.down, d.starts.last = ofDaemon.Down, ofDaemon.LastStart
 		for _, c := range d.checks {
 			if service := c.cfg.Part.Service; service != "" {
 				c.recall(all[service])
@@ -146,7 +148,7 @@ func (m *Monitor) saved() map[string]Saved {
 		d := s.daemon
 		is := Saved{
 			State: s.report.GetState(), PID: s.report.GetPid(), Gone: s.report.GetGone(), Down: d.down,
-			Refuses: s.refuses, Refused: !s.lastRefused.IsZero(), Certificate: s.certificate,
+			Refuses: s.refuses, Refused: !s.lastRefused.IsZero(), Certificate: s.certificate, LastStart: d.starts.last,
 		}
 		for _, c := range d.checks {
 			if countsFor(c.cfg.Part, s.name()) {

@@ -56,7 +56,7 @@ func (s *Service) facts(now time.Time) report.Facts {
 		Checks: s.daemon.resultsFor(s.name()), AwaitsCheck: s.awaitsCheck(now), CheckFailedSince: s.checkFailedSince,
 		IdleCheck: s.daemon.idleResult(), Certificate: s.certificate, Blocks: s.daemon.blocks(),
 		DrainsSick: s.drainsSick(), RefusesClients: s.refuses,
-		Signals: s.signals, Earlier: s.earlier,
+		Signals: s.signals, Earlier: s.earlier, StartDuration: s.daemon.starts.reported(),
 	}
 }
 
@@ -145,7 +145,11 @@ func (s *Service) PutProbe(serial uint64, found *v1.ServiceReport) {
 	if found.GetState() == serving && serial <= s.stale {
 		found.State, found.Detail = starting, detailRestarts
 	}
+	learned := s.daemon.followStart(s, found)
 	s.probed = found
+	if learned {
+		m.update(s.daemon.services...)
+	}
 	if s.seen {
 		m.update(s)
 		return

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/check"
@@ -57,6 +58,8 @@ type Facts struct {
 	Signals map[string]*v1.Signal
 	// Earlier has the last entry of each signal, also from before a restart of the agent.
 	Earlier map[string]Entry
+	// StartDuration is that of its daemon, or 0.
+	StartDuration time.Duration
 }
 
 // Block says why a daemon must get no clients although it answers. The zero value blocks nothing.
@@ -82,6 +85,9 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 	}
 	if r.GetCheckFailed() && !f.CheckFailedSince.IsZero() {
 		r.CheckFailedLong = now.Sub(f.CheckFailedSince) >= longFailure
+	}
+	if f.StartDuration > 0 {
+		r.StartDuration = durationpb.New(f.StartDuration)
 	}
 	r.Certificate = f.Certificate
 	r.Unchecked = checked.Began.IsZero() && node.Serves(r) && !health.OfReport(r).MayLoseClients

@@ -31,8 +31,14 @@ func Server(d mailserver.Daemon, checks map[string]func(context.Context) error) 
 	if driver, has := d.Driver.(sessionDriver); has {
 		all = append(all, withSessions{driver})
 	}
+	if driver, has := d.Driver.(mailserver.Starter); has {
+		all = append(all, withStart{driver})
+	}
 	return all
 }
+
+// withStart hides the other methods of the driver.
+type withStart struct{ mailserver.Starter }
 
 // server has the checks, and sessions that only its driver knows.
 type server struct{ check, idle func(context.Context) error }

@@ -36,6 +36,8 @@ var (
 // Client calls the management API of one Stalwart process. Its copies share what it has learned.
 type Client struct {
 	base string // such as http://127.0.0.1:18080
+	// within replaces AnswerWithin, unless it is 0.
+	within time.Duration
 	*login
 }
 
@@ -47,12 +49,12 @@ func New(user, passwordFile string) Client {
 // At returns a copy of the client for a URL. local is true if its requests can come from loopback.
 func (c Client) At(base string, local bool) Client {
 	c.local.Store(local)
-	return Client{base, c.login}
+	return Client{base: base, login: c.login}
 }
 
 // WithSecret returns a client whose password is in no file.
 func WithSecret(base, user, secret string) Client {
-	return Client{base, &login{user: user, secret: secret}}
+	return Client{base: base, login: &login{user: user, secret: secret}}
 }
 
 // Base returns the URL of the API.

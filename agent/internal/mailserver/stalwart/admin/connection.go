@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -70,7 +71,7 @@ func (c Client) client(proxied bool) *http.Client {
 		return conn, err
 	}
 	return &http.Client{
-		Timeout: AnswerWithin,
+		Timeout: cmp.Or(c.within, AnswerWithin),
 		Transport: &http.Transport{
 			DialContext:       dial,
 			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},

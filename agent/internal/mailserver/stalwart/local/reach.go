@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/host/progress"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/proto/hostport"
 	"roster/proto/pause"
@@ -82,8 +83,8 @@ func (st *Stalwart) Port(instance string) int {
 // AwaitAPI waits until a new process answers at its management API. It returns
 // false if the process has ended.
 func (st *Stalwart) AwaitAPI(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
+	ctx, stop := progress.While(ctx, st.Current(ctx).ID, st.Spec.StartAdvanced)
+	defer stop()
 	for tries := 0; ; tries++ {
 		r := st.Current(ctx)
 		if r.PID == 0 {

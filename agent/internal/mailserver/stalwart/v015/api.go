@@ -50,10 +50,12 @@ func insertion(prefix string, values [][2]string) map[string]any {
 
 // reload applies the stored settings. If one of them has an error, Stalwart
 // applies none.
-func (a api) reload(ctx context.Context) error {
+func (a api) reload(ctx context.Context) error { return a.Long(ctx, askForReload, readStore) }
+
+func askForReload(ctx context.Context, c admin.Client) error {
 	data, err := call[struct {
 		Errors map[string]any `json:"errors"`
-	}](ctx, a, http.MethodGet, "reload", nil)
+	}](ctx, api{c}, http.MethodGet, "reload", nil)
 	if err != nil {
 		return err
 	}

@@ -59,9 +59,10 @@ func (v *Series) AddRisks(_ context.Context, _ local.Process, _ admin.Client, o 
 func (v *Series) Blocked(context.Context, admin.Client) (bool, string, error) { return false, "", nil }
 
 // Check reads a key that is stored only in the database.
-func (v *Series) Check(ctx context.Context, c admin.Client) error {
-	a := api{c}
-	_, err := a.settings(ctx, url.Values{"keys": {"version.spam-filter"}})
+func (v *Series) Check(ctx context.Context, c admin.Client) error { return readStore(ctx, c) }
+
+func readStore(ctx context.Context, c admin.Client) error {
+	_, err := api{c}.settings(ctx, url.Values{"keys": {"version.spam-filter"}})
 	return err
 }
 

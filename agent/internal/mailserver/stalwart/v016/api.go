@@ -153,7 +153,11 @@ func (a api) change(ctx context.Context, kind, id string, changes object) error 
 // applySettings makes new settings take effect on all nodes. If one setting has an
 // error, Stalwart applies none.
 func (a api) applySettings(ctx context.Context) error {
-	_, err := a.create(ctx, "x:Action", object{"@type": "ReloadSettings"})
+	reload := func(ctx context.Context, c admin.Client) error {
+		_, err := api{c}.create(ctx, "x:Action", object{"@type": "ReloadSettings"})
+		return err
+	}
+	err := a.Long(ctx, reload, readStore)
 	if err != nil && strings.Contains(err.Error(), "SpamPyzor") {
 		return fmt.Errorf("Stalwart applies no new settings, since DNS does not know the host of Pyzor: correct DNS, or turn Pyzor off as docs/mail-servers/stalwart.md says: %w", err)
 	}

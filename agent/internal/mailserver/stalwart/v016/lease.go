@@ -15,7 +15,8 @@ import (
 const (
 	staleAfter = time.Hour
 	renewEvery = 30 * time.Minute
-	// startWithin is the time from the test of the leases until a new process has read them.
+	// startWithin is the time from the test of the leases until a new process has read them,
+	// beyond the time that a helper has needed to start.
 	startWithin = 10 * time.Second
 )
 
@@ -33,10 +34,10 @@ func (a api) leases(ctx context.Context) ([]lease, error) {
 	return answer.List, err
 }
 
-// takesForeignLease reports whether a process that starts now could take the lease of
+// takesForeignLease reports whether a process that reads the leases at a time could take that of
 // another host name.
-func takesForeignLease(all []lease, host string, now time.Time) bool {
-	at := slices.IndexFunc(all, func(l lease) bool { return l.Host == host || now.Sub(l.Renewed) > staleAfter-startWithin })
+func takesForeignLease(all []lease, host string, when time.Time) bool {
+	at := slices.IndexFunc(all, func(l lease) bool { return l.Host == host || when.Sub(l.Renewed) > staleAfter })
 	return at >= 0 && all[at].Host != host
 }
 

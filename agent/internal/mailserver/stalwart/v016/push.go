@@ -34,8 +34,6 @@ const (
 	shardVariable = "STALWART_PUSH_SHARD"
 	pushShards    = background.PushShards
 	noShard       = 1000
-	// senderWithin limits the preparation of a sender, which delays the daemon's other services.
-	senderWithin = time.Minute
 	// roleKeptFor is the time until the driver deletes the role of senders that have started.
 	roleKeptFor = 10 * time.Second
 )
@@ -190,7 +188,7 @@ func (v *Series) senderArguments(ctx context.Context, shard int) (argv, env []st
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, senderWithin)
+	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
 	defer cancel()
 	name := senderName(shard) + "." + host
 	err = v.prepare(ctx, name, func(a api) error {

@@ -16,6 +16,8 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/process"
+	"roster/agent/daemon/procfs"
+	"roster/agent/internal/host/progress"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis/redact"
@@ -26,8 +28,8 @@ import (
 )
 
 const (
-	// helperWithin limits the life of a helper: a process that only prepares a start.
-	helperWithin = 2 * time.Minute
+	// lockLasts is how long a node may hold firstStartRole before others assume that its agent has died.
+	lockLasts = 3 * time.Minute
 	// prepareWithin limits the preparation of a start, with all its helpers.
 	prepareWithin = 10 * time.Minute
 	// firstStartRole is the role of the first normal start in a new database. It is also a
@@ -77,12 +79,14 @@ func (v *Series) Arguments(ctx context.Context, i process.Instance) (argv, env [
 // errAgain, and a process with this host name would get a node id of its own.
 func (v *Series) prepare(ctx context.Context, host string, do func(api) error) (err error) {
 	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
+		began := time.Now()
 		err = v.inRecovery(ctx, host, func(a api) error {
+			readsAfter := startWithin + time.Since(began) // the next process needs as long as this helper
 			if err := do(a); err != nil {
 				return err
 			}
 			leases, err := a.leases(ctx)
-			if err == nil && v.Facts.SharedStore && takesForeignLease(leases, host, time.Now()) {
+			if err == nil && v.Facts.SharedStore && takesForeignLease(leases, host, time.Now().Add(readsAfter)) {
 				return errAgain // each helper renews one stale lease, and does not keep it
 			}
 			return err
@@ -115,7 +119,7 @@ func (v *Series) firstStart(ctx context.Context, a api, host string, i process.I
 				return false, err
 			}
 			holder = "unknown"
-		case lock.text("description") == host || id == holder && time.Since(since) > helperWithin/2:
+		case lock.text("description") == host || id == holder && time.Since(since) > lockLasts:
 			if err := a.destroy(ctx, "x:ClusterRole", id); err != nil { // its agent has died
 				return false, err
 			}
@@ -179,9 +183,10 @@ func (v *Series) inRecovery(ctx context.Context, host string, do func(api) error
 const helperScript = `(read -r word <&3; kill 0) >/dev/null 2>&1 &
 exec "$@" 3<&-`
 
-// withHelper runs Stalwart with a random administrator, and calls do when it answers at port.
+// withHelper runs a helper, and calls do when that answers at port. A helper is a Stalwart with a random
+// administrator, which only prepares a start. It ends early if it stops making progress.
 func (v *Series) withHelper(ctx context.Context, port int, env []string, do func(api) error) error {
-	ctx, cancel := context.WithTimeout(ctx, helperWithin)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	user, secret := "roster-"+strings.ToLower(rand.Text()), rand.Text()
 	a := api{admin.WithSecret("http://127.0.0.1:"+strconv.Itoa(port), user, secret)}
@@ -204,7 +209,11 @@ func (v *Series) withHelper(ctx context.Context, port int, env []string, do func
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+	id, _ := procfs.Find(cmd.Process.Pid) // one that has ended is found below
 	go func() { ended <- cmd.Wait() }()
+	working, stop := progress.While(ctx, id, v.Spec.StartAdvanced)
+	defer stop()
+	context.AfterFunc(working, cancel)
 	for tries := 0; v.Check(ctx, a.Client) != nil; tries++ {
 		select {
 		case err := <-ended:
@@ -215,7 +224,9 @@ func (v *Series) withHelper(ctx context.Context, port int, env []string, do func
 			break
 		}
 	}
-	err = do(a)
+	if err = do(a); err != nil && working.Err() != nil {
+		err = fmt.Errorf("Stalwart's start could not be prepared, because %w: %w", context.Cause(working), err)
+	}
 	cancel()
 	<-ended //nolint:errcheck // it was asked to end
 	return err

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
 	"roster/internal/mail/background"
@@ -241,7 +240,5 @@ func (v *Series) DropTasks(ctx context.Context, p local.Process) {
 	if !v.switchesTasks(p) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, admin.AnswerWithin)
-	defer cancel()
 	_ = v.processAPI(p).setTasks(ctx, p, tasksOff(daemon.Set{daemon.Idle: daemon.Closed}, v.Spec.IsPlaced))
 }

@@ -120,7 +120,9 @@ func (v *Series) processAPI(p local.Process) processAPI {
 }
 
 // Check reads the list of cluster nodes from the database.
-func (v *Series) Check(ctx context.Context, c admin.Client) error {
+func (v *Series) Check(ctx context.Context, c admin.Client) error { return readStore(ctx, c) }
+
+func readStore(ctx context.Context, c admin.Client) error {
 	_, err := api{c}.leases(ctx)
 	return err
 }
