@@ -13,7 +13,7 @@ type choice struct {
 	group    []int     // the pools whose members are chosen together
 	openings []opening // by pool
 	// keep is true if slots are open or lost. Members then keep their slots, even if the
-	// spread is uneven.
+	// spread is uneven; but see fillEmptyPlaces.
 	keep bool
 	// given reports, by node and then service, whether an earlier choice gives the service
 	// to the node. It is nil for exclusive pools.

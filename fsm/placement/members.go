@@ -52,6 +52,7 @@ func (m *membership) add(x *choice, members []int, ok bool) {
 	if !ok {
 		panic("placement: a slot that can be filled was not")
 	}
+	x, members = x.fillEmptyPlaces(members)
 	m.openings = x.openings
 	room := map[int]int{}
 	for _, k := range x.group {

@@ -20,7 +20,7 @@
 //     replaceMembers and coverFloors each return a longer list of stand-ins (standins_*.go).
 //  4. target turns the numbers back into names (target.go).
 //
-// The files reasons_*.go write the reasons. [Explain] and [Conflicts] answer further
+// The files reasons_*.go write the reasons. [Explain], [Conflicts] and [EmptyPlaces] answer further
 // questions. Package solver does the arithmetic of stage 2. In all files, i is the number of a
 // node and k the number of a pool.
 //

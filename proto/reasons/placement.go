@@ -34,6 +34,7 @@ const (
 	FloorAboveSlots    = "FLOOR_ABOVE_SLOTS"
 	NoNodeHasLabel     = "NO_NODE_HAS_LABEL"
 	SlotsStayOpen      = "SLOTS_STAY_OPEN"
+	SpreadPlaceEmpty   = "SPREAD_PLACE_EMPTY"
 	NodesNotRegistered = "NODES_NOT_REGISTERED"
 	SimilarNames       = "SIMILAR_NAMES"
 )
@@ -110,6 +111,8 @@ var placementTexts = map[string]string{
 		`{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorAboveSlots: `{{.service}} has a floor of {{.floor}}{{with .part}} in {{part .}}{{end}}, but its pools have only {{plural .slots "slot"}}{{if .part}} there{{end}}` +
 		`{{if .stand_ins}}, so {{plural .stand_ins "node"}} must stand in{{end}}; enlarge pool {{either .pools}}, or lower the floor`,
+	SpreadPlaceEmpty: `pool {{.pool}} has no node in {{part .place}}, although its "spread" asks for one` +
+		`{{with .node}}; the start on {{.}} is held{{end}}{{with .details}}: {{join . "; "}}{{end}}`,
 	NoNodeHasLabel:     `no node has the label {{either .labels}}, which "where" of pool {{.pool}} asks for`,
 	SimilarNames:       `"{{.key}}" of pool {{.pool}} may mean {{list .similar}}, which it does not name`,
 	SlotsStayOpen:      `slots stay open until {{nodes . "is" "are"}} back`,

@@ -38,6 +38,7 @@ type cachedPlacement struct {
 	shortUndrained bool
 	// withoutNode is the result of usersWithoutNode.
 	withoutNode []*v1.Reason
+	emptyPlaces []*v1.Reason
 	spares      []*v1.Spare
 	plans       []*v1.ProposedPlan
 	err         error
@@ -57,6 +58,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 			c.last.refilled, c.last.shortUndrained = refilled(view, c.last.target), shortUndrained(view, c.last.target)
 			c.last.poolsWithSpares = poolsWithSpares(view, c.last.target)
 			c.last.withoutNode = usersWithoutNode(cluster)
+			c.last.emptyPlaces = placement.EmptyPlaces(view)
 			c.last.spares = grades.Spares(cluster)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {

@@ -51,6 +51,8 @@ type facts struct {
 	away map[string]bool
 	// withoutNode is the result of usersWithoutNode.
 	withoutNode []*v1.Reason
+	// emptyPlaces is the result of placement.EmptyPlaces.
+	emptyPlaces []*v1.Reason
 	// paused means that the rollout waits for the operator.
 	paused bool
 	// workInProgress and shortUndrained are the results of the functions with these names.
@@ -76,7 +78,7 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
-	f.poolsWithSpares, f.shortUndrained = at.poolsWithSpares, at.shortUndrained
+	f.poolsWithSpares, f.shortUndrained, f.emptyPlaces = at.poolsWithSpares, at.shortUndrained, at.emptyPlaces
 	view := in.cluster().Rollout(in.effective(), at.target)
 	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held

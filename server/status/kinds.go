@@ -101,6 +101,7 @@ var kinds = map[string]kind{
 	reasons.MaintenanceOverdue:           {effect: reasons.EffectNone, command: "roster maintenance status"},
 	reasons.NoUserGuard:                  {effect: reasons.EffectNone, command: agentCheck},
 	reasons.PoolShort:                    {effect: reasons.EffectNone, command: explainPool},
+	reasons.SpreadPlaceEmpty:             {effect: reasons.EffectNone, command: explainPool},
 	reasons.ServiceInBackoff:             {effect: reasons.EffectNone, command: listNodes},
 	reasons.StandInServes:                {effect: reasons.EffectNone, command: listNodes},
 	reasons.PlannedOutage:                {effect: reasons.EffectNone, command: listNodes},

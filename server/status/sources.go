@@ -37,7 +37,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.floors(), t.failingServices(), t.impairedServices(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(),
 		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), plainBalancers(in.State), t.zone(),
-		t.shortages(),
+		t.shortages(), t.emptyPlaces(),
 
 		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(), t.overloadedNodes(), t.unevenSessions(),
 		t.canary(), t.rolloutWaits(), t.drains(), t.queues(), t.drainedMailboxes(), t.backoffs(), t.unusedNodes(),
