@@ -21,8 +21,8 @@ const MixedModel = "mixed"
 // In a geographic topology, each pool belongs to one region. There are at least
 // two regions, and not all of them have the same pools. In the other models,
 // the pools are exactly those of the preset, and none is limited to a region.
-// Only a unified topology may have more services, such as submission, because
-// every node still runs every service.
+// A pool with smtp-outbound may also have submission. Only a unified topology may
+// have other services, because every node still runs every service.
 func Model(t *v1.Topology) string {
 	pools := slices.DeleteFunc(slices.Clone(t.GetPools()), onlyAddsTasks)
 	if len(pools) == 0 || slices.ContainsFunc(pools, (*v1.Pool).GetShared) {
@@ -57,6 +57,9 @@ func onlyAddsTasks(p *v1.Pool) bool {
 func shapeOf(pools []*v1.Pool) []string {
 	shape := slice.Map(pools, func(p *v1.Pool) string {
 		names, _ := expandNames(p.GetServices(), nil)
+		if slices.Contains(names, "smtp-outbound") {
+			names = slice.Filter(names, func(name string) bool { return name != "submission" })
+		}
 		return strings.Join(slices.Sorted(slices.Values(names)), " ")
 	})
 	slices.Sort(shape)

@@ -320,6 +320,10 @@ func TestAModelIsRecognisedUpToNamesAndSizesAlone(t *testing.T) {
 				t.Errorf("%s with %s is %s", model, what, got)
 			}
 		}
+		extended, err := PresetOptions{Submission: true, Tasks: true}.Preset(model, SampleNodes(20))
+		if got := Model(extended); err != nil || got != model {
+			t.Errorf("%s with submission and tasks is %s: %v", model, got, err)
+		}
 		other := map[string]func(*v1.Topology){
 			"a service more": func(top *v1.Topology) { top.Pools[0].Services = append(top.Pools[0].Services, "pop3") },
 			"a shared pool":  func(top *v1.Topology) { top.Pools[0].Shared = true },
