@@ -130,6 +130,23 @@ func TestANodeWhoseDaemonRunsStandsInBeforeAColdOne(t *testing.T) {
 	w.expectStandIns("node-2 is nearer, and runs nothing", "node-3: webdav for files")
 }
 
+func TestANodeThatRunsOnlyATaskReplacesALostRegionBeforeColdSpares(t *testing.T) {
+	var nodes []*v1.Node
+	for _, id := range []string{"a-1", "b-2", "c-3", "c-4", "b-5", "c-6", "a-7"} {
+		n := newNode("mail"+id[1:], id[:1], "")
+		n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{Name: "indexing", Task: true})
+		for _, claim := range n.GetClaims().GetServices() {
+			claim.Daemon, claim.ChangeMode = "stalwart", v1.ChangeMode_CHANGE_MODE_LIVE
+		}
+		nodes = append(nodes, n)
+	}
+	index := where(count("index", 1, "indexing"), "id", "mail-7")
+	index.Shared = true
+	w := newWorld(t, topologyOf(spread(count("mail", 3, "imap", "jmap"), "region"), index), nodes)
+	w.kill("mail-2", "mail-5")
+	w.expectStandIns("region b is lost", "mail-7: imap for mail; mail-7: jmap for mail")
+}
+
 func TestClientsWithoutANodeDoNotWaitLongForOneStart(t *testing.T) {
 	w := withoutItsOnlyNode(t, "mail")
 	w.step()
