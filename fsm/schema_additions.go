@@ -157,6 +157,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceReport.start_duration":           {schema: schema5},
 	"roster.store.v1.DecidePlan.service":               {schema: schema5},
 	"roster.store.v1.Command.note_sessions":            {schema: schema5},
+	"roster.v1.Topology.stores":                        {schema: schema5},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -97,6 +97,10 @@ func drawTopology(t *rapid.T) *v1.Topology {
 	if rapid.Bool().Draw(t, "has policy") {
 		top.Policy = drawPolicy(t)
 	}
+	for _, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"default", "nfs-1", "12"}), 0, 2, rapid.ID).Draw(t, "stores") {
+		key := rapid.SampledFrom([]string{"region", "zone"}).Draw(t, "place")
+		top.Stores = append(top.Stores, &v1.Store{Name: name, Where: map[string]*v1.LabelValues{key: {Values: []string{"a", "b"}}}})
+	}
 	if rapid.Bool().Draw(t, "has survives") {
 		top.Survives = &v1.Survives{
 			Nodes: rapid.Uint32Range(0, 2).Draw(t, "nodes"), Zones: rapid.Uint32Range(0, 1).Draw(t, "zones"),

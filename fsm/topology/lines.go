@@ -24,6 +24,7 @@ func Lines(fileName string, src []byte) LineTable {
 	names := map[string][]string{
 		"pools":    slice.Map(t.GetPools(), (*v1.Pool).GetName),
 		"services": slice.Map(t.GetServices(), (*v1.Service).GetName),
+		"stores":   slice.Map(t.GetStores(), (*v1.Store).GetName),
 	}
 	for key, below := range file.Root.Fields {
 		lines[key] = uint32(below.Key.Line)

@@ -69,6 +69,9 @@ const (
 	ruleDNSServices = "T805"
 	ruleRecords     = "T806"
 
+	ruleStoreName  = "T901"
+	ruleStorePlace = "T902"
+
 	ruleNodeNamed    = "N001"
 	ruleNodeOnce     = "N002"
 	ruleCapacity     = "N003"

@@ -57,6 +57,7 @@ func validate(rules schema.Number, t *v1.Topology) findings {
 	f.policy(t.GetPolicy())
 	f.survives(t.GetSurvives())
 	f.dns(t)
+	f.stores(t.GetStores())
 	if len(f.Findings) == 0 {
 		// These rules look for requirements that no nodes could meet. They run only if there
 		// are no other faults, so that one mistake is not reported twice.

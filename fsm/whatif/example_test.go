@@ -74,7 +74,7 @@ func TestTheGeographicExampleSurvivesAnyNodeButNotBothNodesOfAService(t *testing
 	}
 	// 10 nodes, 45 pairs, 6 zones and 3 regions. The cluster has no members, so no
 	// loss of members is listed.
-	if len(r.GetLosses()) != 10+45+6+3 || len(r.GetLeftOut()) != 0 {
+	if len(r.GetLosses()) != 10+45+6+3 || !slices.Equal(reasons.Keys(r.GetLeftOut()), []string{reasons.StoresLeftOut}) {
 		t.Errorf("%d losses, left out: %v", len(r.GetLosses()), r.GetLeftOut())
 	}
 	for _, l := range r.GetLosses() {

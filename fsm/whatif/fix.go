@@ -51,8 +51,11 @@ func (m *fixer) shortages() int {
 // fixes returns changes that make the losses of g survivable. The list begins with a missing DNS
 // record or another repair, nodes and members that are down, and a store, where these apply. Then it has one change
 // that protects all services or, if there is none, one change for each service that can be
-// protected.
+// protected. No change of the nodes makes up for a lost store.
 func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
+	if len(g.stores) > 0 {
+		return g.stores.fixes(labelOf[g.kind])
+	}
 	broken := slices.Concat(g.atOnce, g.after)
 	slices.Sort(broken)
 	broken = slices.Compact(broken)

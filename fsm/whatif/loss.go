@@ -21,6 +21,7 @@ type lossAnalysis struct {
 	ready    []uint32 // by floor, before anything is lost
 	reliable reliable
 	served   map[health.Group]int
+	stores   sharedStores
 	// shared has the servers that several nodes claim; serversOf is their serversByNode.
 	shared    floor.Shared
 	serversOf map[string][]int
@@ -34,7 +35,7 @@ type lossAnalysis struct {
 }
 
 func (c *Cluster) newLossAnalysis() *lossAnalysis {
-	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys(), reliable: c.reliable()}
+	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys(), reliable: c.reliable(), stores: c.sharedStores()}
 	slices.SortFunc(s.nodes, func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	s.shared = floor.FindShared(s.nodes)
 	s.serversOf = serversByNode(s.shared)
@@ -78,10 +79,22 @@ func (s *lossAnalysis) group() {
 	}
 }
 
+// withoutStores returns the analysis for a loss that also takes these stores.
+func (s *lossAnalysis) withoutStores(lost sharedStores) *lossAnalysis {
+	hit := *s
+	hit.reliable.lostStores = lost
+	return &hit
+}
+
+// hitsOthers reports whether a loss also stops services on the nodes that remain.
+func (s *lossAnalysis) hitsOthers(lost []int) bool {
+	return s.sharesServer(lost) || len(s.reliable.lostStores) > 0
+}
+
 // atOnce returns the number of ready nodes for each floor, right after some nodes
 // went silent.
 func (s *lossAnalysis) atOnce(lost []int) []uint32 {
-	if s.sharesServer(lost) {
+	if s.hitsOthers(lost) {
 		names := s.idsOf(lost)
 		return s.remaining(names).counts(without(s.c.Nodes, names))
 	}
@@ -202,9 +215,9 @@ func (s *lossAnalysis) gone(lost []int) []health.Group {
 	if len(s.served) == 0 {
 		return nil
 	}
-	if s.sharesServer(lost) {
+	if s.hitsOthers(lost) {
 		names := s.idsOf(lost)
-		return missing(s.served, s.remaining(names).served(without(s.c.Nodes, names)))
+		return s.remaining(names).unserved(s.served, without(s.c.Nodes, names))
 	}
 	var gone []health.Group
 	for m, count := range s.reliable.served(slice.Map(lost, s.node)) {

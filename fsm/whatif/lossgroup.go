@@ -16,11 +16,12 @@ import (
 // are the same.
 type lossGroup struct {
 	kind       v1.LossKind
-	name       string // of a zone or region
-	nodes      []int  // the lost nodes, for one loss of the group
-	nodeGroups []int  // groups of the lost nodes; nil for a zone or region
-	count      int    // number of losses in this group
-	alike      int    // number of losses that no rule distinguishes
+	name       string       // of a zone or region
+	nodes      []int        // the lost nodes, for one loss of the group
+	nodeGroups []int        // groups of the lost nodes; nil for a zone or region
+	count      int          // number of losses in this group
+	alike      int          // number of losses that no rule distinguishes
+	stores     sharedStores // those that are lost with a zone or region
 	outcome
 	atOnce, after []int          // floors that the loss breaks, see broken
 	gone          []health.Group // mailboxes that no node serves, even after failover
@@ -29,7 +30,11 @@ type lossGroup struct {
 	shortages     []*v1.Reason // why floors stay broken
 }
 
-func (g *lossGroup) fatal() bool { return len(g.atOnce)+len(g.after)+len(g.gone)+len(g.stranded) > 0 }
+func (g *lossGroup) fatal() bool { return len(g.atOnce) > 0 || g.staysBroken() }
+
+func (g *lossGroup) staysBroken() bool {
+	return len(g.after)+len(g.gone)+len(g.stranded)+len(g.stores) > 0
+}
 
 // labelOf has the label that names the lost place. Losses of nodes and members
 // have none.
@@ -96,21 +101,30 @@ func (s *lossAnalysis) regions() []*lossGroup {
 
 // places returns the loss of each zone or region, sorted by name.
 func (s *lossAnalysis) places(of v1.LossKind, placeOf func(*v1.Node) location.Place) (groups []*lossGroup) {
-	names, nodes := location.Names(s.nodes), map[string][]int{}
-	for i, n := range s.nodes {
-		if place := placeOf(n); place != (location.Place{}) {
-			nodes[names[place]] = append(nodes[names[place]], i)
+	located := s.stores.withPlaces(s.nodes)
+	names, byName := location.Names(located), map[string]*lossGroup{}
+	for i, n := range located {
+		place := placeOf(n)
+		if place == (location.Place{}) {
+			continue
+		}
+		name := names[place]
+		if byName[name] == nil {
+			byName[name] = &lossGroup{kind: of, name: name, count: 1, alike: 1, stores: s.stores.lostWith(place)}
+		}
+		if i < len(s.nodes) {
+			byName[name].nodes = append(byName[name].nodes, i)
 		}
 	}
-	for _, name := range slices.SortedFunc(maps.Keys(nodes), placement.Compare) {
-		groups = append(groups, &lossGroup{kind: of, name: name, nodes: nodes[name], count: 1, alike: 1})
+	for _, name := range slices.SortedFunc(maps.Keys(byName), placement.Compare) {
+		groups = append(groups, byName[name])
 	}
 	return groups
 }
 
 // harmful returns the losses that may be fatal.
 func (s *lossAnalysis) harmful(groups []*lossGroup) []*lossGroup {
-	return slices.DeleteFunc(groups, func(g *lossGroup) bool { return s.costless(g.nodes) })
+	return slices.DeleteFunc(groups, func(g *lossGroup) bool { return len(g.stores) == 0 && s.costless(g.nodes) })
 }
 
 // SurviveOptions says which losses are examined, and how progress is
@@ -152,11 +166,12 @@ func (s *lossAnalysis) examine(groups []*lossGroup, o SurviveOptions) bool {
 
 // examineOne changes only g.
 func (s *lossAnalysis) examineOne(g *lossGroup) {
-	end, after := s.simulateLoss(g.nodes)
+	hit := s.withoutStores(g.stores)
+	end, after := hit.simulateLoss(g.nodes)
 	g.outcome, g.stranded = end, s.c.stranded(slice.Map(g.nodes, s.node))
 	g.atOnce, g.after = s.broken(end)
 	g.shortages = s.shortages(after, g.after)
-	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
+	if g.gone = hit.gone(g.nodes); len(g.gone) > 0 && after != nil {
 		serves := s.reliable.served(after.Nodes)
 		g.gone = slices.DeleteFunc(g.gone, func(m health.Group) bool { return serves[m] > 0 })
 	}
@@ -205,5 +220,5 @@ func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 			gone = append(gone, m)
 		}
 	}
-	return slices.Concat(unreachable(gone), s.c.stranded(nodes), undelivered(nodes))
+	return slices.Concat(g.stores.lossReasons(), unreachable(gone), s.c.stranded(nodes), undelivered(nodes))
 }

@@ -21,6 +21,8 @@ type reliable struct {
 	all bool
 	// stopped has the shared servers that count on no node.
 	stopped floor.Shared
+	// lostStores has the stores whose services count on no node.
+	lostStores sharedStores
 }
 
 func (c *Cluster) reliable() reliable {
@@ -34,11 +36,12 @@ func (c *Cluster) reliable() reliable {
 // without returns, by service, the ready nodes that do not count.
 func (r reliable) without(nodes []*v1.Node) uncounted {
 	out := nodesOfServers(r.stopped)
-	if r.all {
+	if r.all && len(r.lostStores) == 0 {
 		return out
 	}
 	for n, a := range health.Assigned(nodes) {
-		if node.CountsForFloor(n, a.GetService()) && !r.includes(n, a.GetService()) {
+		counts := r.includes(n, a.GetService()) && !r.lostStores.has(node.Store(n, a.GetService()))
+		if node.CountsForFloor(n, a.GetService()) && !counts {
 			out.add(n, a.GetService())
 		}
 	}
@@ -63,6 +66,11 @@ func (r reliable) counts(nodes []*v1.Node) []uint32 {
 // served is like the function served.
 func (r reliable) served(nodes []*v1.Node) map[health.Group]int {
 	return r.without(nodes).servedByOthers(nodes)
+}
+
+// unserved returns the mailboxes that nodes served before and serve no longer, although their store is left.
+func (r reliable) unserved(before map[health.Group]int, after []*v1.Node) []health.Group {
+	return slices.DeleteFunc(missing(before, r.served(after)), func(m health.Group) bool { return r.lostStores.has(m.Store) })
 }
 
 // required returns how many such nodes each floor needs after a loss. Where worse nodes fill a part of

@@ -30,6 +30,7 @@ type lossSet struct {
 	lost    []lostItem
 	nodes   map[string]bool
 	members map[string]bool // by id
+	places  []location.Place
 }
 
 // lostItem is one lost node, zone, region or member.
@@ -91,9 +92,9 @@ func (s *lossSet) add(c *Cluster, word string) (v1.LossKind, error) {
 		s.nodes[name], s.lost = true, append(s.lost, lostItem{kind, name})
 		return v1.LossKind_LOSS_KIND_NODE, nil
 	case "zone":
-		return v1.LossKind_LOSS_KIND_ZONE, s.addPlace(c.Nodes, word, location.Zones(c.Nodes), ErrUnknownZone)
+		return v1.LossKind_LOSS_KIND_ZONE, s.addPlace(c, word, location.Zones, ErrUnknownZone)
 	case "region":
-		return v1.LossKind_LOSS_KIND_REGION, s.addPlace(c.Nodes, word, location.Regions(c.Nodes), ErrUnknownRegion)
+		return v1.LossKind_LOSS_KIND_REGION, s.addPlace(c, word, location.Regions, ErrUnknownRegion)
 	case "member":
 		var names []string
 		for _, m := range c.Members {
@@ -108,8 +109,9 @@ func (s *lossSet) add(c *Cluster, word string) (v1.LossKind, error) {
 	return 0, fmt.Errorf("%w: write node:ID, zone:NAME, region:NAME or member:NAME", ErrUnknownKind)
 }
 
-func (s *lossSet) addPlace(nodes []*v1.Node, word string, known []location.Place, sentinel error) error {
-	names := location.Names(nodes)
+func (s *lossSet) addPlace(c *Cluster, word string, placesOf func([]*v1.Node) []location.Place, sentinel error) error {
+	located := c.sharedStores().withPlaces(c.Nodes)
+	names, known := location.Names(located), placesOf(located)
 	kind, name, _ := strings.Cut(word, ":")
 	place, err := location.Resolve(word, known)
 	switch {
@@ -119,12 +121,12 @@ func (s *lossSet) addPlace(nodes []*v1.Node, word string, known []location.Place
 		all := slice.Map(known, func(p location.Place) string { return names[p] })
 		return unknown(sentinel, kind+"s", name, all)
 	}
-	for _, n := range nodes {
+	for _, n := range c.Nodes {
 		if place.Has(n) {
 			s.nodes[n.GetId()] = true
 		}
 	}
-	s.lost = append(s.lost, lostItem{kind, names[place]})
+	s.lost, s.places = append(s.lost, lostItem{kind, names[place]}), append(s.places, place)
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -60,7 +61,8 @@ type simulation struct {
 	keys     []string
 	reliable reliable
 	before   []uint32
-	ready    []uint32 // right after the loss
+	served   map[health.Group]int // before the loss
+	ready    []uint32             // right after the loss
 	answer   *v1.SimulateResponse
 }
 
@@ -69,7 +71,9 @@ func (s *simulation) lose() {
 	s.hit = s.begin.withoutServers(lostServers(floor.FindShared(s.begin.Nodes), s.subject.nodes), s.subject.nodes)
 	gone := *s.hit
 	gone.Nodes = without(gone.Nodes, s.subject.nodes)
-	s.before, s.ready = s.reliable.counts(s.begin.Nodes), s.reliable.counts(gone.Nodes)
+	s.before, s.served = s.reliable.counts(s.begin.Nodes), s.reliable.served(s.begin.Nodes)
+	s.reliable.lostStores = s.begin.sharedStores().lostWith(s.subject.places...)
+	s.ready = s.reliable.counts(gone.Nodes)
 	var waiting []*v1.Reason
 	if names := slices.SortedFunc(maps.Keys(s.subject.nodes), placement.Compare); len(names) > 0 {
 		waiting = append(waiting, reasons.New(reasons.NodesSilent, "nodes", reasons.List(names), "duration", reasons.Duration(s.policy.GetDownAfter().AsDuration())))
@@ -105,12 +109,14 @@ func (s *simulation) conclude() {
 	s.answer.Loss.Services = s.begin.serviceLosses(s.keys, s.before, s.ready, recovered)
 	lost := slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return !s.subject.nodes[n.GetId()] })
 	stranded := s.begin.stranded(lost, slices.Collect(maps.Keys(s.subject.members))...)
-	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(s.reliable.served(s.begin.Nodes), s.reliable.served(s.now.Nodes))), stranded, undelivered(lost))
+	unserved := unreachable(s.reliable.unserved(s.served, s.now.Nodes))
+	s.answer.Loss.Unreachable = slices.Concat(s.reliable.lostStores.lossReasons(), unserved, stranded, undelivered(lost))
 }
 
 // comeBack adds the stage in which the lost nodes return and become stable.
 func (s *simulation) comeBack() error {
 	at := *s.now
+	s.reliable.lostStores = nil
 	if !s.answer.GetLoss().GetQuorum() {
 		// Without a quorum, no node was marked down.
 		at.Nodes = s.begin.Nodes

@@ -35,7 +35,7 @@ func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 
 func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 	s := c.newLossAnalysis()
-	answer := &v1.SurviveResponse{LeftOut: append(s.faultsBefore(), c.assumesFence()...)}
+	answer := &v1.SurviveResponse{LeftOut: slices.Concat(s.faultsBefore(), c.assumesFence(), s.stores.leftOut(s.nodes))}
 	groups, skipped := s.limitGroups(slices.Concat(s.single(), s.zones(), s.regions()))
 	promised := c.Topology.GetSurvives()
 	var unlisted []*lossGroup // pairs that only a promise needs
@@ -70,7 +70,7 @@ func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 		}
 	}
 	fatalAtOnce := slice.Filter(groups, func(g *lossGroup) bool { return len(g.atOnce) > 0 })
-	fatal := slice.Filter(groups, func(g *lossGroup) bool { return len(g.after)+len(g.gone)+len(g.stranded) > 0 })
+	fatal := slice.Filter(groups, (*lossGroup).staysBroken)
 	answer.Losses = append(s.listLosses(groups, len(s.nodes) <= maxConcrete), s.lostMembers()...)
 	answer.FatalAtOnce = s.listLosses(fatalAtOnce, fewEnoughToList(fatalAtOnce))
 	answer.Fatal = s.listLosses(fatal, fewEnoughToList(fatal))

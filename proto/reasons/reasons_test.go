@@ -49,7 +49,8 @@ var samples = map[string]string{
 	"SIZE_FOLLOWS_LOAD reported": "50000", "SIZE_GIVEN_AWAY reported": "50000", "ABOVE_TARGET reported": "50000", "POOL_OVERLOADED needed": "5",
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
-	"maybe": "true", "STAND_IN_FOR_FLOOR sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
+	"only_zones": "true",
+	"maybe":      "true", "STAND_IN_FOR_FLOOR sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
 	"NEEDS_RESTART version": "3.7.11", "NODE_DRAINING why": "queue", "QUEUE_CANNOT_MOVE why": "serves", "QUEUE_CANNOT_MOVE service": "smtp-inbound", "QUEUE_TARGET_UNFIT why": "sends",
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",

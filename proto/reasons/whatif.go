@@ -18,6 +18,10 @@ const (
 	ServiceLost           = "SERVICE_LOST"
 	FloorNotRestored      = "FLOOR_NOT_RESTORED"
 
+	StoreLost     = "STORE_LOST"
+	StoresLeftOut = "STORES_LEFT_OUT"
+	StoreUnknown  = "STORE_UNKNOWN"
+
 	PromiseBroken        = "PROMISE_BROKEN"
 	PromiseMembersBroken = "PROMISE_MEMBERS_BROKEN"
 	PromiseWithoutPlaces = "PROMISE_WITHOUT_PLACES"
@@ -33,6 +37,7 @@ const (
 	FixAddPool       = "FIX_ADD_POOL"
 	FixAddNode       = "FIX_ADD_NODE"
 	FixStorage       = "FIX_STORAGE"
+	FixCopyStore     = "FIX_COPY_STORE"
 	FixRepairMembers = "FIX_REPAIR_MEMBERS"
 
 	SpreadLabelMissing = "SPREAD_LABEL_MISSING"
@@ -76,6 +81,11 @@ var whatIfTexts = map[string]string{
 	ServiceLost:           `no node is ready for {{list .services}}`,
 	FloorNotRestored:      `{{.service}}{{with .part}} in {{part .}}{{end}} stays at {{.ready}} ready, below its floor of {{.floor}}`,
 
+	StoreLost: `{{with .store}}store {{.}}{{else}}the store{{end}} of {{list .services}} is lost`,
+	StoresLeftOut: `losses of {{if .only_zones}}zones{{else}}zones and regions{{end}} do not count {{with .stores}}store {{list .}}{{else}}the store{{end}}; ` +
+		`fix: write {{if several .stores}}their{{else}}its{{end}} {{if .only_zones}}zones{{else}}place{{end}} under "stores" in the topology`,
+	StoreUnknown: `"stores" names {{.store}}, but no node has that store; fix: write {{with .stores}}{{either .}}{{else}}default{{end}}`,
+
 	PromiseBroken: `"survives.{{.promise}}: {{.count}}" is not kept{{with .details}}: {{index . 0}}{{end}}` +
 		`{{if .more}}; the same is true for {{plural .more "other loss"}}{{end}}{{with .details}}{{with slice . 1}}; fix: {{join . ", or "}}{{end}}{{end}}`,
 	PromiseMembersBroken: `"survives.members: {{.count}}" is not kept: {{.answering}} of {{plural .voters "voting member"}} answer, and {{.needed}} must; fix: {{if .size}}run {{plural .size "member"}}{{else}}start the members that do not answer{{end}}`,
@@ -94,6 +104,7 @@ var whatIfTexts = map[string]string{
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
 	FixRepairService: "repair {{.service}} or its check on {{list .nodes}}; see the signal \"{{.signal}}\" in `roster node get {{.node}}`",
+	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,

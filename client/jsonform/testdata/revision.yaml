@@ -61,6 +61,7 @@ topology:
     drain_delay: null
   survives: null
   dns: null
+  stores: []
 source: |
   # kept
   name: t

@@ -76,6 +76,11 @@ policy:
 # Losses that an apply must not leave unsurvivable.
 survives: {nodes: 1, zones: 1, regions: 1, members: 1}
 
+# Where the shared stores are. Each works while one of its places is left.
+stores:
+  - {name: nfs-1, where: {region: eu, zone: [eu-1, eu-2]}}
+  - {name: default, where: {region: [eu, us]}}   # all other stores
+
 # The zone that members publish with --dns-listen.
 dns:
   zone: cluster.example.org

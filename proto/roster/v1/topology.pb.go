@@ -156,7 +156,9 @@ type Topology struct {
 	// Losses that the cluster must survive.
 	Survives *Survives `protobuf:"bytes,6,opt,name=survives,proto3" json:"survives,omitempty"`
 	// The zone that names the services. Null: members publish none.
-	Dns           *Dns `protobuf:"bytes,7,opt,name=dns,proto3" json:"dns,omitempty"`
+	Dns *Dns `protobuf:"bytes,7,opt,name=dns,proto3" json:"dns,omitempty"`
+	// Where the shared stores are. Only simulated losses read it.
+	Stores        []*Store `protobuf:"bytes,8,rep,name=stores,proto3" json:"stores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -240,6 +242,69 @@ func (x *Topology) GetDns() *Dns {
 	return nil
 }
 
+func (x *Topology) GetStores() []*Store {
+	if x != nil {
+		return x.Stores
+	}
+	return nil
+}
+
+// Store says where a shared store is.
+type Store struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `storage` of the agents' configs. `default` stands for each shared store
+	// without an entry. If no node names a store, it is that of all services.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Its regions and zones; no other label. The store works while one of them is left.
+	Where         map[string]*LabelValues `protobuf:"bytes,2,rep,name=where,proto3" json:"where,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Store) Reset() {
+	*x = Store{}
+	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Store) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Store) ProtoMessage() {}
+
+func (x *Store) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Store.ProtoReflect.Descriptor instead.
+func (*Store) Descriptor() ([]byte, []int) {
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Store) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Store) GetWhere() map[string]*LabelValues {
+	if x != nil {
+		return x.Where
+	}
+	return nil
+}
+
 // Dns describes the zone that members publish on their --dns-listen address.
 type Dns struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -262,7 +327,7 @@ type Dns struct {
 
 func (x *Dns) Reset() {
 	*x = Dns{}
-	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	mi := &file_roster_v1_topology_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +339,7 @@ func (x *Dns) String() string {
 func (*Dns) ProtoMessage() {}
 
 func (x *Dns) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	mi := &file_roster_v1_topology_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +352,7 @@ func (x *Dns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dns.ProtoReflect.Descriptor instead.
 func (*Dns) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Dns) GetZone() string {
@@ -348,7 +413,7 @@ type DnsRecord struct {
 
 func (x *DnsRecord) Reset() {
 	*x = DnsRecord{}
-	mi := &file_roster_v1_topology_proto_msgTypes[2]
+	mi := &file_roster_v1_topology_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +425,7 @@ func (x *DnsRecord) String() string {
 func (*DnsRecord) ProtoMessage() {}
 
 func (x *DnsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[2]
+	mi := &file_roster_v1_topology_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +438,7 @@ func (x *DnsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DnsRecord.ProtoReflect.Descriptor instead.
 func (*DnsRecord) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DnsRecord) GetName() string {
@@ -408,7 +473,7 @@ type LabelValues struct {
 
 func (x *LabelValues) Reset() {
 	*x = LabelValues{}
-	mi := &file_roster_v1_topology_proto_msgTypes[3]
+	mi := &file_roster_v1_topology_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +485,7 @@ func (x *LabelValues) String() string {
 func (*LabelValues) ProtoMessage() {}
 
 func (x *LabelValues) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[3]
+	mi := &file_roster_v1_topology_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +498,7 @@ func (x *LabelValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelValues.ProtoReflect.Descriptor instead.
 func (*LabelValues) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LabelValues) GetValues() []string {
@@ -453,7 +518,7 @@ type Percent struct {
 
 func (x *Percent) Reset() {
 	*x = Percent{}
-	mi := &file_roster_v1_topology_proto_msgTypes[4]
+	mi := &file_roster_v1_topology_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +530,7 @@ func (x *Percent) String() string {
 func (*Percent) ProtoMessage() {}
 
 func (x *Percent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[4]
+	mi := &file_roster_v1_topology_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +543,7 @@ func (x *Percent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Percent.ProtoReflect.Descriptor instead.
 func (*Percent) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Percent) GetValue() uint32 {
@@ -533,7 +598,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_roster_v1_topology_proto_msgTypes[5]
+	mi := &file_roster_v1_topology_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +610,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[5]
+	mi := &file_roster_v1_topology_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +623,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Pool) GetName() string {
@@ -742,7 +807,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_roster_v1_topology_proto_msgTypes[6]
+	mi := &file_roster_v1_topology_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +819,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[6]
+	mi := &file_roster_v1_topology_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +832,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Service) GetName() string {
@@ -842,7 +907,7 @@ type Floor struct {
 
 func (x *Floor) Reset() {
 	*x = Floor{}
-	mi := &file_roster_v1_topology_proto_msgTypes[7]
+	mi := &file_roster_v1_topology_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +919,7 @@ func (x *Floor) String() string {
 func (*Floor) ProtoMessage() {}
 
 func (x *Floor) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[7]
+	mi := &file_roster_v1_topology_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +932,7 @@ func (x *Floor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Floor.ProtoReflect.Descriptor instead.
 func (*Floor) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Floor) GetMin() uint32 {
@@ -928,7 +993,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_roster_v1_topology_proto_msgTypes[8]
+	mi := &file_roster_v1_topology_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1005,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[8]
+	mi := &file_roster_v1_topology_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1018,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Policy) GetMaxMoving() *Percent {
@@ -1044,7 +1109,7 @@ type RolloutPolicy struct {
 
 func (x *RolloutPolicy) Reset() {
 	*x = RolloutPolicy{}
-	mi := &file_roster_v1_topology_proto_msgTypes[9]
+	mi := &file_roster_v1_topology_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1121,7 @@ func (x *RolloutPolicy) String() string {
 func (*RolloutPolicy) ProtoMessage() {}
 
 func (x *RolloutPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[9]
+	mi := &file_roster_v1_topology_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1134,7 @@ func (x *RolloutPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutPolicy.ProtoReflect.Descriptor instead.
 func (*RolloutPolicy) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RolloutPolicy) GetCanary() uint32 {
@@ -1107,7 +1172,7 @@ type Survives struct {
 
 func (x *Survives) Reset() {
 	*x = Survives{}
-	mi := &file_roster_v1_topology_proto_msgTypes[10]
+	mi := &file_roster_v1_topology_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1184,7 @@ func (x *Survives) String() string {
 func (*Survives) ProtoMessage() {}
 
 func (x *Survives) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[10]
+	mi := &file_roster_v1_topology_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1197,7 @@ func (x *Survives) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Survives.ProtoReflect.Descriptor instead.
 func (*Survives) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Survives) GetNodes() uint32 {
@@ -1186,7 +1251,7 @@ type TopologyRevision struct {
 
 func (x *TopologyRevision) Reset() {
 	*x = TopologyRevision{}
-	mi := &file_roster_v1_topology_proto_msgTypes[11]
+	mi := &file_roster_v1_topology_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1263,7 @@ func (x *TopologyRevision) String() string {
 func (*TopologyRevision) ProtoMessage() {}
 
 func (x *TopologyRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[11]
+	mi := &file_roster_v1_topology_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1276,7 @@ func (x *TopologyRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRevision.ProtoReflect.Descriptor instead.
 func (*TopologyRevision) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TopologyRevision) GetRevision() uint64 {
@@ -1283,7 +1348,7 @@ type PlanTopologyRequest struct {
 
 func (x *PlanTopologyRequest) Reset() {
 	*x = PlanTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[12]
+	mi := &file_roster_v1_topology_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1360,7 @@ func (x *PlanTopologyRequest) String() string {
 func (*PlanTopologyRequest) ProtoMessage() {}
 
 func (x *PlanTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[12]
+	mi := &file_roster_v1_topology_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1373,7 @@ func (x *PlanTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanTopologyRequest.ProtoReflect.Descriptor instead.
 func (*PlanTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PlanTopologyRequest) GetSource() []byte {
@@ -1365,7 +1430,7 @@ type PlanTopologyResponse struct {
 
 func (x *PlanTopologyResponse) Reset() {
 	*x = PlanTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[13]
+	mi := &file_roster_v1_topology_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1442,7 @@ func (x *PlanTopologyResponse) String() string {
 func (*PlanTopologyResponse) ProtoMessage() {}
 
 func (x *PlanTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[13]
+	mi := &file_roster_v1_topology_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1455,7 @@ func (x *PlanTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanTopologyResponse.ProtoReflect.Descriptor instead.
 func (*PlanTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PlanTopologyResponse) GetPlan() *Plan {
@@ -1436,7 +1501,7 @@ type ApplyTopologyRequest struct {
 
 func (x *ApplyTopologyRequest) Reset() {
 	*x = ApplyTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[14]
+	mi := &file_roster_v1_topology_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1513,7 @@ func (x *ApplyTopologyRequest) String() string {
 func (*ApplyTopologyRequest) ProtoMessage() {}
 
 func (x *ApplyTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[14]
+	mi := &file_roster_v1_topology_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1526,7 @@ func (x *ApplyTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopologyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ApplyTopologyRequest) GetRequestId() string {
@@ -1536,7 +1601,7 @@ type ApplyTopologyResponse struct {
 
 func (x *ApplyTopologyResponse) Reset() {
 	*x = ApplyTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[15]
+	mi := &file_roster_v1_topology_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1613,7 @@ func (x *ApplyTopologyResponse) String() string {
 func (*ApplyTopologyResponse) ProtoMessage() {}
 
 func (x *ApplyTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[15]
+	mi := &file_roster_v1_topology_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1626,7 @@ func (x *ApplyTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopologyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ApplyTopologyResponse) GetRevision() uint64 {
@@ -1597,7 +1662,7 @@ type GetTopologyRequest struct {
 
 func (x *GetTopologyRequest) Reset() {
 	*x = GetTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[16]
+	mi := &file_roster_v1_topology_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1674,7 @@ func (x *GetTopologyRequest) String() string {
 func (*GetTopologyRequest) ProtoMessage() {}
 
 func (x *GetTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[16]
+	mi := &file_roster_v1_topology_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1687,7 @@ func (x *GetTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopologyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{16}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetTopologyRequest) GetRevision() uint64 {
@@ -1653,7 +1718,7 @@ type GetTopologyResponse struct {
 
 func (x *GetTopologyResponse) Reset() {
 	*x = GetTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[17]
+	mi := &file_roster_v1_topology_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1665,7 +1730,7 @@ func (x *GetTopologyResponse) String() string {
 func (*GetTopologyResponse) ProtoMessage() {}
 
 func (x *GetTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[17]
+	mi := &file_roster_v1_topology_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1678,7 +1743,7 @@ func (x *GetTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopologyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{17}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetTopologyResponse) GetRevision() *TopologyRevision {
@@ -1717,7 +1782,7 @@ type ListTopologyRevisionsRequest struct {
 
 func (x *ListTopologyRevisionsRequest) Reset() {
 	*x = ListTopologyRevisionsRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[18]
+	mi := &file_roster_v1_topology_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1794,7 @@ func (x *ListTopologyRevisionsRequest) String() string {
 func (*ListTopologyRevisionsRequest) ProtoMessage() {}
 
 func (x *ListTopologyRevisionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[18]
+	mi := &file_roster_v1_topology_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1807,7 @@ func (x *ListTopologyRevisionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopologyRevisionsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopologyRevisionsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{18}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListTopologyRevisionsRequest) GetStale() bool {
@@ -1778,7 +1843,7 @@ type ListTopologyRevisionsResponse struct {
 
 func (x *ListTopologyRevisionsResponse) Reset() {
 	*x = ListTopologyRevisionsResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[19]
+	mi := &file_roster_v1_topology_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1790,7 +1855,7 @@ func (x *ListTopologyRevisionsResponse) String() string {
 func (*ListTopologyRevisionsResponse) ProtoMessage() {}
 
 func (x *ListTopologyRevisionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[19]
+	mi := &file_roster_v1_topology_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1803,7 +1868,7 @@ func (x *ListTopologyRevisionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopologyRevisionsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopologyRevisionsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{19}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListTopologyRevisionsResponse) GetRevisions() []*TopologyRevision {
@@ -1836,7 +1901,7 @@ type DiffTopologyRequest struct {
 
 func (x *DiffTopologyRequest) Reset() {
 	*x = DiffTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[20]
+	mi := &file_roster_v1_topology_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +1913,7 @@ func (x *DiffTopologyRequest) String() string {
 func (*DiffTopologyRequest) ProtoMessage() {}
 
 func (x *DiffTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[20]
+	mi := &file_roster_v1_topology_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +1926,7 @@ func (x *DiffTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiffTopologyRequest.ProtoReflect.Descriptor instead.
 func (*DiffTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{20}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DiffTopologyRequest) GetFromRevision() uint64 {
@@ -1909,7 +1974,7 @@ type DiffTopologyResponse struct {
 
 func (x *DiffTopologyResponse) Reset() {
 	*x = DiffTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[21]
+	mi := &file_roster_v1_topology_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +1986,7 @@ func (x *DiffTopologyResponse) String() string {
 func (*DiffTopologyResponse) ProtoMessage() {}
 
 func (x *DiffTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[21]
+	mi := &file_roster_v1_topology_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +1999,7 @@ func (x *DiffTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiffTopologyResponse.ProtoReflect.Descriptor instead.
 func (*DiffTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{21}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DiffTopologyResponse) GetChanges() []*TopologyChange {
@@ -1961,7 +2026,7 @@ type RollbackTopologyRequest struct {
 
 func (x *RollbackTopologyRequest) Reset() {
 	*x = RollbackTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[22]
+	mi := &file_roster_v1_topology_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2038,7 @@ func (x *RollbackTopologyRequest) String() string {
 func (*RollbackTopologyRequest) ProtoMessage() {}
 
 func (x *RollbackTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[22]
+	mi := &file_roster_v1_topology_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2051,7 @@ func (x *RollbackTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackTopologyRequest.ProtoReflect.Descriptor instead.
 func (*RollbackTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{22}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RollbackTopologyRequest) GetRequestId() string {
@@ -2049,7 +2114,7 @@ type RollbackTopologyResponse struct {
 
 func (x *RollbackTopologyResponse) Reset() {
 	*x = RollbackTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[23]
+	mi := &file_roster_v1_topology_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2126,7 @@ func (x *RollbackTopologyResponse) String() string {
 func (*RollbackTopologyResponse) ProtoMessage() {}
 
 func (x *RollbackTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[23]
+	mi := &file_roster_v1_topology_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2139,7 @@ func (x *RollbackTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackTopologyResponse.ProtoReflect.Descriptor instead.
 func (*RollbackTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{23}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RollbackTopologyResponse) GetRevision() uint64 {
@@ -2106,7 +2171,7 @@ type TopologyChange struct {
 
 func (x *TopologyChange) Reset() {
 	*x = TopologyChange{}
-	mi := &file_roster_v1_topology_proto_msgTypes[24]
+	mi := &file_roster_v1_topology_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2118,7 +2183,7 @@ func (x *TopologyChange) String() string {
 func (*TopologyChange) ProtoMessage() {}
 
 func (x *TopologyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[24]
+	mi := &file_roster_v1_topology_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,7 +2196,7 @@ func (x *TopologyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyChange.ProtoReflect.Descriptor instead.
 func (*TopologyChange) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{24}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TopologyChange) GetPath() string {
@@ -2159,7 +2224,7 @@ var File_roster_v1_topology_proto protoreflect.FileDescriptor
 
 const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\x8d\x02\n" +
+	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\xb7\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -2167,7 +2232,15 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\bservices\x18\x04 \x03(\v2\x12.roster.v1.ServiceR\bservices\x12)\n" +
 	"\x06policy\x18\x05 \x01(\v2\x11.roster.v1.PolicyR\x06policy\x12/\n" +
 	"\bsurvives\x18\x06 \x01(\v2\x13.roster.v1.SurvivesR\bsurvives\x12 \n" +
-	"\x03dns\x18\a \x01(\v2\x0e.roster.v1.DnsR\x03dns\"\xc8\x02\n" +
+	"\x03dns\x18\a \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12(\n" +
+	"\x06stores\x18\b \x03(\v2\x10.roster.v1.StoreR\x06stores\"\xa0\x01\n" +
+	"\x05Store\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
+	"\x05where\x18\x02 \x03(\v2\x1b.roster.v1.Store.WhereEntryR\x05where\x1aP\n" +
+	"\n" +
+	"WhereEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01\"\xc8\x02\n" +
 	"\x03Dns\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12+\n" +
 	"\x03ttl\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12!\n" +
@@ -2365,103 +2438,108 @@ func file_roster_v1_topology_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_topology_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_roster_v1_topology_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_roster_v1_topology_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_roster_v1_topology_proto_goTypes = []any{
 	(OnFail)(0),                           // 0: roster.v1.OnFail
 	(Automation)(0),                       // 1: roster.v1.Automation
 	(*Topology)(nil),                      // 2: roster.v1.Topology
-	(*Dns)(nil),                           // 3: roster.v1.Dns
-	(*DnsRecord)(nil),                     // 4: roster.v1.DnsRecord
-	(*LabelValues)(nil),                   // 5: roster.v1.LabelValues
-	(*Percent)(nil),                       // 6: roster.v1.Percent
-	(*Pool)(nil),                          // 7: roster.v1.Pool
-	(*Service)(nil),                       // 8: roster.v1.Service
-	(*Floor)(nil),                         // 9: roster.v1.Floor
-	(*Policy)(nil),                        // 10: roster.v1.Policy
-	(*RolloutPolicy)(nil),                 // 11: roster.v1.RolloutPolicy
-	(*Survives)(nil),                      // 12: roster.v1.Survives
-	(*TopologyRevision)(nil),              // 13: roster.v1.TopologyRevision
-	(*PlanTopologyRequest)(nil),           // 14: roster.v1.PlanTopologyRequest
-	(*PlanTopologyResponse)(nil),          // 15: roster.v1.PlanTopologyResponse
-	(*ApplyTopologyRequest)(nil),          // 16: roster.v1.ApplyTopologyRequest
-	(*ApplyTopologyResponse)(nil),         // 17: roster.v1.ApplyTopologyResponse
-	(*GetTopologyRequest)(nil),            // 18: roster.v1.GetTopologyRequest
-	(*GetTopologyResponse)(nil),           // 19: roster.v1.GetTopologyResponse
-	(*ListTopologyRevisionsRequest)(nil),  // 20: roster.v1.ListTopologyRevisionsRequest
-	(*ListTopologyRevisionsResponse)(nil), // 21: roster.v1.ListTopologyRevisionsResponse
-	(*DiffTopologyRequest)(nil),           // 22: roster.v1.DiffTopologyRequest
-	(*DiffTopologyResponse)(nil),          // 23: roster.v1.DiffTopologyResponse
-	(*RollbackTopologyRequest)(nil),       // 24: roster.v1.RollbackTopologyRequest
-	(*RollbackTopologyResponse)(nil),      // 25: roster.v1.RollbackTopologyResponse
-	(*TopologyChange)(nil),                // 26: roster.v1.TopologyChange
-	nil,                                   // 27: roster.v1.Dns.BalancersEntry
-	nil,                                   // 28: roster.v1.Pool.WhereEntry
-	nil,                                   // 29: roster.v1.Service.RequiresEntry
-	nil,                                   // 30: roster.v1.Floor.WhereEntry
-	(*durationpb.Duration)(nil),           // 31: google.protobuf.Duration
-	(*Scale)(nil),                         // 32: roster.v1.Scale
-	(Grouping)(0),                         // 33: roster.v1.Grouping
-	(*timestamppb.Timestamp)(nil),         // 34: google.protobuf.Timestamp
-	(*Plan)(nil),                          // 35: roster.v1.Plan
+	(*Store)(nil),                         // 3: roster.v1.Store
+	(*Dns)(nil),                           // 4: roster.v1.Dns
+	(*DnsRecord)(nil),                     // 5: roster.v1.DnsRecord
+	(*LabelValues)(nil),                   // 6: roster.v1.LabelValues
+	(*Percent)(nil),                       // 7: roster.v1.Percent
+	(*Pool)(nil),                          // 8: roster.v1.Pool
+	(*Service)(nil),                       // 9: roster.v1.Service
+	(*Floor)(nil),                         // 10: roster.v1.Floor
+	(*Policy)(nil),                        // 11: roster.v1.Policy
+	(*RolloutPolicy)(nil),                 // 12: roster.v1.RolloutPolicy
+	(*Survives)(nil),                      // 13: roster.v1.Survives
+	(*TopologyRevision)(nil),              // 14: roster.v1.TopologyRevision
+	(*PlanTopologyRequest)(nil),           // 15: roster.v1.PlanTopologyRequest
+	(*PlanTopologyResponse)(nil),          // 16: roster.v1.PlanTopologyResponse
+	(*ApplyTopologyRequest)(nil),          // 17: roster.v1.ApplyTopologyRequest
+	(*ApplyTopologyResponse)(nil),         // 18: roster.v1.ApplyTopologyResponse
+	(*GetTopologyRequest)(nil),            // 19: roster.v1.GetTopologyRequest
+	(*GetTopologyResponse)(nil),           // 20: roster.v1.GetTopologyResponse
+	(*ListTopologyRevisionsRequest)(nil),  // 21: roster.v1.ListTopologyRevisionsRequest
+	(*ListTopologyRevisionsResponse)(nil), // 22: roster.v1.ListTopologyRevisionsResponse
+	(*DiffTopologyRequest)(nil),           // 23: roster.v1.DiffTopologyRequest
+	(*DiffTopologyResponse)(nil),          // 24: roster.v1.DiffTopologyResponse
+	(*RollbackTopologyRequest)(nil),       // 25: roster.v1.RollbackTopologyRequest
+	(*RollbackTopologyResponse)(nil),      // 26: roster.v1.RollbackTopologyResponse
+	(*TopologyChange)(nil),                // 27: roster.v1.TopologyChange
+	nil,                                   // 28: roster.v1.Store.WhereEntry
+	nil,                                   // 29: roster.v1.Dns.BalancersEntry
+	nil,                                   // 30: roster.v1.Pool.WhereEntry
+	nil,                                   // 31: roster.v1.Service.RequiresEntry
+	nil,                                   // 32: roster.v1.Floor.WhereEntry
+	(*durationpb.Duration)(nil),           // 33: google.protobuf.Duration
+	(*Scale)(nil),                         // 34: roster.v1.Scale
+	(Grouping)(0),                         // 35: roster.v1.Grouping
+	(*timestamppb.Timestamp)(nil),         // 36: google.protobuf.Timestamp
+	(*Plan)(nil),                          // 37: roster.v1.Plan
 }
 var file_roster_v1_topology_proto_depIdxs = []int32{
-	7,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
-	8,  // 1: roster.v1.Topology.services:type_name -> roster.v1.Service
-	10, // 2: roster.v1.Topology.policy:type_name -> roster.v1.Policy
-	12, // 3: roster.v1.Topology.survives:type_name -> roster.v1.Survives
-	3,  // 4: roster.v1.Topology.dns:type_name -> roster.v1.Dns
-	31, // 5: roster.v1.Dns.ttl:type_name -> google.protobuf.Duration
-	27, // 6: roster.v1.Dns.balancers:type_name -> roster.v1.Dns.BalancersEntry
-	4,  // 7: roster.v1.Dns.records:type_name -> roster.v1.DnsRecord
-	32, // 8: roster.v1.Pool.scale:type_name -> roster.v1.Scale
-	28, // 9: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
-	33, // 10: roster.v1.Pool.users:type_name -> roster.v1.Grouping
-	9,  // 11: roster.v1.Service.floors:type_name -> roster.v1.Floor
-	31, // 12: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
-	29, // 13: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
-	31, // 14: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
-	30, // 15: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
-	6,  // 16: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
-	31, // 17: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
-	31, // 18: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
-	31, // 19: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
-	6,  // 20: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
-	31, // 21: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
-	1,  // 22: roster.v1.Policy.repair:type_name -> roster.v1.Automation
-	1,  // 23: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
-	11, // 24: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
-	31, // 25: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
-	31, // 26: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
-	0,  // 27: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
-	2,  // 28: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
-	34, // 29: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
-	35, // 30: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
-	26, // 31: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	13, // 32: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 33: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	13, // 34: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	26, // 35: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	5,  // 36: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 37: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 38: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 39: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	14, // 40: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	16, // 41: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	18, // 42: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	20, // 43: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	22, // 44: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	24, // 45: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	15, // 46: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	17, // 47: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	19, // 48: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	21, // 49: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	23, // 50: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	25, // 51: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	46, // [46:52] is the sub-list for method output_type
-	40, // [40:46] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	8,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
+	9,  // 1: roster.v1.Topology.services:type_name -> roster.v1.Service
+	11, // 2: roster.v1.Topology.policy:type_name -> roster.v1.Policy
+	13, // 3: roster.v1.Topology.survives:type_name -> roster.v1.Survives
+	4,  // 4: roster.v1.Topology.dns:type_name -> roster.v1.Dns
+	3,  // 5: roster.v1.Topology.stores:type_name -> roster.v1.Store
+	28, // 6: roster.v1.Store.where:type_name -> roster.v1.Store.WhereEntry
+	33, // 7: roster.v1.Dns.ttl:type_name -> google.protobuf.Duration
+	29, // 8: roster.v1.Dns.balancers:type_name -> roster.v1.Dns.BalancersEntry
+	5,  // 9: roster.v1.Dns.records:type_name -> roster.v1.DnsRecord
+	34, // 10: roster.v1.Pool.scale:type_name -> roster.v1.Scale
+	30, // 11: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
+	35, // 12: roster.v1.Pool.users:type_name -> roster.v1.Grouping
+	10, // 13: roster.v1.Service.floors:type_name -> roster.v1.Floor
+	33, // 14: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
+	31, // 15: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
+	33, // 16: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
+	32, // 17: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
+	7,  // 18: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
+	33, // 19: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
+	33, // 20: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
+	33, // 21: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
+	7,  // 22: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
+	33, // 23: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
+	1,  // 24: roster.v1.Policy.repair:type_name -> roster.v1.Automation
+	1,  // 25: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
+	12, // 26: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
+	33, // 27: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
+	33, // 28: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
+	0,  // 29: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
+	2,  // 30: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
+	36, // 31: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
+	37, // 32: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
+	27, // 33: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	14, // 34: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 35: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	14, // 36: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	27, // 37: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	6,  // 38: roster.v1.Store.WhereEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 39: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 40: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 41: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 42: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	15, // 43: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	17, // 44: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	19, // 45: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	21, // 46: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	23, // 47: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	25, // 48: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	16, // 49: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	18, // 50: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	20, // 51: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	22, // 52: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	24, // 53: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	26, // 54: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	49, // [49:55] is the sub-list for method output_type
+	43, // [43:49] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }
@@ -2472,22 +2550,22 @@ func file_roster_v1_topology_proto_init() {
 	file_roster_v1_plan_proto_init()
 	file_roster_v1_scale_proto_init()
 	file_roster_v1_user_group_proto_init()
-	file_roster_v1_topology_proto_msgTypes[5].OneofWrappers = []any{
+	file_roster_v1_topology_proto_msgTypes[6].OneofWrappers = []any{
 		(*Pool_Count)(nil),
 		(*Pool_Weight)(nil),
 		(*Pool_All)(nil),
 		(*Pool_Scale)(nil),
 	}
-	file_roster_v1_topology_proto_msgTypes[6].OneofWrappers = []any{}
-	file_roster_v1_topology_proto_msgTypes[14].OneofWrappers = []any{}
-	file_roster_v1_topology_proto_msgTypes[22].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[7].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[15].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_topology_proto_rawDesc), len(file_roster_v1_topology_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

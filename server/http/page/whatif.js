@@ -132,17 +132,21 @@ function dangers({ answer, problem }, toggle) {
   if (problem) return h("pre", { class: "problem", role: "alert" }, problem);
   if (!answer) return h("p", { class: "dim" }, "Computing the loss of each node, zone, region and member.");
   const all = new Map([...answer.fatal, ...answer.fatal_at_once].map((loss) => [loss.kind + loss.lost, loss]));
-  if (all.size === 0) return [h("h2", null, "The cluster survives every single loss"), h("p", null, "If any one node, zone or region is lost, each service still has a ready node, and returns to its floor.")];
+  const leftOut = answer.left_out.map((reason) => h("p", { class: "dim" }, reason.text));
+  if (all.size === 0) return [h("h2", null, "The cluster survives every single loss"), h("p", null, "If any one node, zone or region is lost, each service still has a ready node, and returns to its floor."), leftOut];
   return [
     h("h2", null, `${count(all.size, "loss")} would break a service`),
     h("ul", { class: "dangers" }, [...all.values()].map((loss) => h("li", null,
       h("button", { type: "button", onclick: () => loss.lost.forEach((name) => toggle(name.includes(":") ? name : `${loss.kind.replace(/s$/, "")}:${name}`)) }, `${loss.kind} ${loss.lost.join(", ")}`),
       h("span", null, broken(loss)),
       loss.fixes.map((reason) => h("p", { class: "dim" }, reason.text))))),
+    leftOut,
   ];
 }
 
 function broken(loss) {
+  const stores = loss.unreachable.filter((reason) => reason.code === "STORE_LOST");
+  if (stores.length > 0) return stores.map((reason) => reason.text).join("; ");
   const names = (services) => [...new Set(services.map((service) => service.service))].join(", ");
   const none = loss.services.filter((service) => service.ready === 0 && service.before > 0);
   const low = loss.services.filter((service) => service.recovered < service.floor);
