@@ -42,6 +42,7 @@ func (w *world) readIncidents(zero time.Time) {
 		}
 		for _, step := range one.GetSteps() {
 			w.checkTexts(step.GetMessage())
+			w.log.happens("step", step.GetMessage().GetCode())
 			if step.GetMessage().GetCode() == reasons.IncidentRecovery {
 				w.log.happens("recovery", step.GetMessage().GetArgs()["count"])
 			}

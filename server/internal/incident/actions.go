@@ -60,6 +60,9 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 			s.Automatic = true
 		case isOwn && kind == fsm.EventNodeUp:
 			s.importance = minorIf(!wasSilent(i, e.GetNode())) // the others have only changed their member
+		case isOwn && kind == fsm.EventNodeNotice && tellsAnAction(e.GetReason()):
+			s.Message = reasons.With(reasons.New(reasons.AgentWarns, "warning", e.GetReason().GetArgs()["warning"], "nodes", e.GetNode()), e.GetReason().GetDetails()...)
+			s.Automatic = true
 		case i.GetKind() == Planned:
 			continue
 		case reactsTo(i, e):
@@ -78,6 +81,11 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 		all = appendStep(all, s)
 	}
 	return all
+}
+
+// tellsAnAction reports whether a notice is about something that an agent has done, such as the replacement of a process.
+func tellsAnAction(notice *v1.Reason) bool {
+	return notice.GetCode() == reasons.AgentWarns && notice.GetArgs()["since"] != ""
 }
 
 func minorIf(is bool) importance {
@@ -130,7 +138,15 @@ func startsFor(i *v1.Incident, e *v1.Event) bool {
 }
 
 // appendStep adds a step. Services that start or become ready together are one step, at the time of the last.
+// The same action of several agents is one step, at the time of the first.
 func appendStep(all []step, s step) []step {
+	for _, earlier := range all {
+		a, b := earlier.GetMessage(), s.GetMessage()
+		if explain.Is(b, reasons.AgentWarns) && a.GetArgs()["warning"] == b.GetArgs()["warning"] {
+			earlier.Message = withNames(a, b, "nodes")
+			return all
+		}
+	}
 	if !explain.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
 		return append(all, s)
 	}

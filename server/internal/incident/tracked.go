@@ -26,6 +26,8 @@ type tracked struct {
 	changed time.Time
 	// recovered is since when it has no cause and no client fails, or zero. returned is when that last ended.
 	recovered, returned time.Time
+	// explained is when one of its faults last had a known cause, and not only a symptom.
+	explained time.Time
 	// signatures has those of all causes that this leader has seen in it.
 	signatures map[string]bool
 	// silences has those of its nodes that may still turn out to be restarts of agents.
@@ -51,6 +53,7 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 		i.noteRecovery(now)
 	}
 	i.noteSilences()
+	i.noteLastingSymptoms(origins, nodes, now)
 	if i.lostHostsHaveNoMember() {
 		for _, o := range slice.Filter(origins, func(o *origin) bool { return isOfMembers(o.cause) }) {
 			addOwnCause(i.Incident, o.cause)
@@ -97,6 +100,22 @@ func (i *tracked) addFaults(faults []fault) (origins []*origin, nodes map[*origi
 	}
 	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
 	return origins, nodes
+}
+
+// outlastsAfter is how long a symptom may go on after its cause before it is a cause too.
+const outlastsAfter = time.Minute
+
+// noteLastingSymptoms records unknown health that the known causes no longer explain. For example, a process
+// can stay deaf when its store is back.
+func (i *tracked) noteLastingSymptoms(origins []*origin, nodes map[*origin][]string, now time.Time) {
+	if i.explained.IsZero() || slices.ContainsFunc(origins, func(o *origin) bool { return weight(o.cause) == 2 }) {
+		i.explained = now
+	}
+	for _, o := range origins {
+		if explain.Is(o.cause, reasons.ObservationUnknown) && now.Sub(i.explained) >= outlastsAfter {
+			addOwnCause(i.Incident, onlyAbout(o.cause, nodes[o]))
+		}
+	}
 }
 
 // beginningOf returns since when users have had the present effect. If Roster has only just learnt the effect of

@@ -123,6 +123,7 @@ func (s *Story) subjects() map[string][][]string {
 		"incidents": {nil},
 		"cause":     {nil},
 		"recovery":  {nil},
+		"step":      {nil},
 		"effect":    {nil},
 		"incident":  {{"fault", "planned", "unknown"}, nil, nil, nil},
 	}

@@ -13,6 +13,9 @@ expect event node.notice mail-1 from=140s
 expect never event service.not_ready from=65s
 expect always working imap 3 from=65s
 expect always status ok from=300s
+expect cause DAEMON_FAILS
+expect cause OBSERVATION_UNKNOWN
+expect step AGENT_WARNS
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]
