@@ -68,7 +68,8 @@ type row struct {
 type rowKey struct {
 	mustWait, hasSlot bool
 	worse             uint8
-	inBackoff, cold   bool
+	inBackoff         bool
+	delay             int
 	sick, joins       bool
 	presence          presence
 	zone, region      string
@@ -93,7 +94,7 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 		n := s.nodes[one.node].Node
 		pending := slice.Filter(one.in[1:], func(at int) bool { return isNext[at] })
 		key := rowKey{
-			one.rank.mustWait, one.rank.hasSlot, one.rank.worse, one.rank.inBackoff, one.rank.cold, one.rank.sick, one.rank.joins,
+			one.rank.mustWait, one.rank.hasSlot, one.rank.worse, one.rank.inBackoff, one.rank.delay, one.rank.sick, one.rank.joins,
 			one.rank.presence, n.GetZone(), n.GetRegion(),
 			string(appendNumbers(nil, pending...)), string(appendNumbers(nil, one.pools...)),
 		}

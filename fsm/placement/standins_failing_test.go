@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/eligible"
@@ -128,6 +130,17 @@ func TestANodeWhoseDaemonRunsStandsInBeforeAColdOne(t *testing.T) {
 	w := newWorld(t, topologyOf(count("files", 1, "webdav"), shared), nodes)
 	w.kill("node-1")
 	w.expectStandIns("node-2 is nearer, and runs nothing", "node-3: webdav for files")
+}
+
+func TestAQuickSpareStandsInBeforeOneThatStartsSlowly(t *testing.T) {
+	nodes := plainNodes(3)
+	nodes[2].Region, nodes[2].Zone = "b", "b1"
+	w := newWorld(t, topologyOf(count("files", 1, "webdav")), nodes)
+	w.node("node-2").Reports = []*v1.ServiceReport{
+		{Service: "webdav", State: v1.ServiceState_SERVICE_STATE_STOPPED, StartDuration: durationpb.New(80 * time.Second)},
+	}
+	w.kill("node-1")
+	w.expectStandIns("node-2 is nearer, and needs 80 s", "node-3: webdav for files")
 }
 
 func TestANodeThatRunsOnlyATaskReplacesALostRegionBeforeColdSpares(t *testing.T) {

@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"roster/fsm/location"
 	"roster/fsm/record"
@@ -22,7 +23,7 @@ type rank struct {
 	joins        bool     // it already stands in for the sending or the submission of the same pool
 	covers       int      // how many unmet floors it would count for
 	hasSlot      bool     // the node has a slot in an exclusive pool
-	cold         bool     // the daemon of one of the services must start or restart first
+	delay        int      // the longest startDelay among the services that must start
 	otherZone    bool     // it is not in the zone of the lost node
 	otherRegion  bool     // it is not in the region of the lost node
 	priority     int32    // the highest priority of its pools
@@ -42,7 +43,7 @@ func (a *rank) compare(b *rank) int {
 		falseFirst(b.joins, a.joins),
 		cmp.Compare(b.covers, a.covers),
 		falseFirst(a.hasSlot, b.hasSlot),
-		falseFirst(a.cold, b.cold),
+		cmp.Compare(a.delay, b.delay),
 		falseFirst(a.otherZone, b.otherZone),
 		falseFirst(a.otherRegion, b.otherRegion),
 		cmp.Compare(a.priority, b.priority),
@@ -73,7 +74,9 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		r.presence = min(r.presence, f.assigned)
 		_, inBackoff := record.BackoffUntil(n.Node, claim.GetName(), s.now)
 		r.inBackoff = r.inBackoff || inBackoff
-		r.cold = r.cold || f.assigned == absent && !servesAtOnce(n.Node, claim)
+		if f.assigned == absent {
+			r.delay = max(r.delay, startDelay(n.Node, claim))
+		}
 		if f.assigned == absent && f.daemon != 0 {
 			r.startRestart = true
 			r.mustWait = r.mustWait || s.mustNotRestart(i, claim.GetDaemon())
@@ -83,14 +86,15 @@ func (s *standIns) rank(from, i int, services []int) rank {
 	return r
 }
 
-// servesAtOnce reports whether the daemon of a service runs, and takes that service without a new process.
-func servesAtOnce(n *v1.Node, claim *v1.ServiceClaim) bool {
-	if replaced, _ := node.ReplacedDaemon(claim); replaced != "" || claim.GetDaemon() == "" {
-		return false
+// startStep is the difference between the times of two starts from which the quicker node is preferred.
+const startStep = 30 * time.Second
+
+// startDelay orders nodes by the time that a service needs there. It is 0 only if no new process is needed.
+func startDelay(n *v1.Node, claim *v1.ServiceClaim) int {
+	if health.OpensAtOnce(n, claim) {
+		return 0
 	}
-	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
-		return node.Claim(n, a.GetService()).GetDaemon() == claim.GetDaemon() && health.Working(n, a.GetService())
-	})
+	return 1 + int(health.ExpectedStart(n, claim.GetName())/startStep)
 }
 
 // belongTogether reports whether two services are submission and smtp-outbound, and a pool has both.

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -131,7 +132,7 @@ func (s *simulation) settle() bool {
 			switch phaseOf(n, a, node.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
 				longest = max(longest, node.StartLimit(node.Report(n, a.GetService())))
-				start = max(start, expectedStart(n, a.GetService()))
+				start = max(start, health.ExpectedStart(n, a.GetService()))
 			case draining:
 				longest = max(longest, effect.DrainEnds(n, a).Sub(a.GetChangeTime().AsTime())+StopGrace)
 				drain = max(drain, ExpectedDrain(n, a))

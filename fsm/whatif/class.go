@@ -140,9 +140,12 @@ func (r *rules) key(n *v1.Node) string {
 	return b.String()
 }
 
-// identity writes to b the health of a node, and whether it may send and have users.
+// identity writes to b the health of a node, its slow starts, and whether it may send and have users.
 func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	for _, claim := range n.GetClaims().GetServices() {
+		if start := health.ExpectedStart(n, claim.GetName()); start != health.QuickStart {
+			fmt.Fprint(b, "\x03", claim.GetName(), start)
+		}
 		if is := health.Of(n, claim.GetName()); is.Preference() != health.Good {
 			fmt.Fprint(b, "\x02", claim.GetName(), is.Outlook, is.Doubtful, is.Cause)
 		}

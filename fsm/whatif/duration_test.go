@@ -82,3 +82,17 @@ func TestPlansUseTheTimeThatAStartTakesOnItsNode(t *testing.T) {
 		t.Errorf("the plan expects %s and allows %s, with the move %v", expected, longest, move)
 	}
 }
+
+func TestSurviveSaysHowLongALossInterruptsAService(t *testing.T) {
+	for start, want := range map[time.Duration]time.Duration{0: 15 * time.Second, 80 * time.Second: 90 * time.Second} {
+		c, err := Offline(topology.SampleNodes(2), topologyFrom(t, "pools: [{name: imap, services: [imap], count: 1}]\npolicy: {down_after: 10s}"), midday)
+		if err != nil {
+			t.Fatal(err)
+		}
+		spare := c.Nodes[slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) == 0 })]
+		spare.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, StartDuration: durationpb.New(start)}}
+		if loss := c.Survive(SurviveOptions{}).GetFatalAtOnce()[0]; loss.GetOutageDuration().AsDuration() != want {
+			t.Errorf("with a start of %s: %v, want %s", start, loss, want)
+		}
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/internal/health"
@@ -27,7 +29,8 @@ type lossGroup struct {
 	gone          []health.Group // mailboxes that no node serves, even after failover
 	stranded      []*v1.Reason   // users that no fence frees
 	fixes         []*v1.Reason
-	shortages     []*v1.Reason // why floors stay broken
+	shortages     []*v1.Reason         // why floors stay broken
+	outage        *durationpb.Duration // see Loss.outage_duration
 }
 
 func (g *lossGroup) fatal() bool { return len(g.atOnce) > 0 || g.staysBroken() }
@@ -170,7 +173,7 @@ func (s *lossAnalysis) examineOne(g *lossGroup) {
 	end, after := hit.simulateLoss(g.nodes)
 	g.outcome, g.stranded = end, s.c.stranded(slice.Map(g.nodes, s.node))
 	g.atOnce, g.after = s.broken(end)
-	g.shortages = s.shortages(after, g.after)
+	g.shortages, g.outage = s.shortages(after, g.after), s.outage(after, end, g.atOnce)
 	if g.gone = hit.gone(g.nodes); len(g.gone) > 0 && after != nil {
 		serves := s.reliable.served(after.Nodes)
 		g.gone = slices.DeleteFunc(g.gone, func(m health.Group) bool { return serves[m] > 0 })

@@ -104,7 +104,10 @@ func (s *lossAnalysis) listLosses(groups []*lossGroup, concrete bool) []*v1.Loss
 	for _, g := range groups {
 		services := s.c.serviceLosses(s.keys, s.ready, g.ready, g.recovered)
 		write := func(lost ...string) {
-			losses = append(losses, &v1.Loss{Kind: g.kind, Lost: lost, Services: services, Fixes: g.fixes, Shortages: g.shortages, Unreachable: s.unreachable(g, lost), Alike: uint32(g.alike), Quorum: true})
+			losses = append(losses, &v1.Loss{
+				Kind: g.kind, Lost: lost, Services: services, Fixes: g.fixes, Shortages: g.shortages,
+				Unreachable: s.unreachable(g, lost), Alike: uint32(g.alike), Quorum: true, OutageDuration: g.outage,
+			})
 		}
 		s.each(g, concrete, write)
 	}

@@ -188,6 +188,8 @@ func lossCosts(l *v1.Loss, atOnce bool) string {
 	}
 	if !atOnce {
 		parts = append(parts, reasons.Texts(l.GetUnreachable())...)
+	} else if outage := l.GetOutageDuration(); outage != nil {
+		parts = append(parts, "out for about "+reasons.Duration(outage.AsDuration()))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -199,9 +199,13 @@ type Loss struct {
 	Shortages []*Reason `protobuf:"bytes,7,rep,name=shortages,proto3" json:"shortages,omitempty"`
 	// Mailboxes that cannot be reached, and queued messages that cannot be
 	// delivered, until the lost nodes are back.
-	Unreachable   []*Reason `protobuf:"bytes,8,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unreachable []*Reason `protobuf:"bytes,8,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// An estimate of how long services have no ready node: down_after, and a
+	// start on the nodes that take over. Only Survive sets it, and only for a loss
+	// that interrupts services which all come back.
+	OutageDuration *durationpb.Duration `protobuf:"bytes,9,opt,name=outage_duration,json=outageDuration,proto3" json:"outage_duration,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Loss) Reset() {
@@ -286,6 +290,13 @@ func (x *Loss) GetShortages() []*Reason {
 func (x *Loss) GetUnreachable() []*Reason {
 	if x != nil {
 		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *Loss) GetOutageDuration() *durationpb.Duration {
+	if x != nil {
+		return x.OutageDuration
 	}
 	return nil
 }
@@ -985,7 +996,7 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\trecovered\x18\x03 \x01(\rR\trecovered\x12\x14\n" +
 	"\x05floor\x18\x04 \x01(\rR\x05floor\x12\x12\n" +
 	"\x04part\x18\x05 \x01(\tR\x04part\x12\x16\n" +
-	"\x06before\x18\x06 \x01(\rR\x06before\"\xb4\x02\n" +
+	"\x06before\x18\x06 \x01(\rR\x06before\"\xf8\x02\n" +
 	"\x04Loss\x12'\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x13.roster.v1.LossKindR\x04kind\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\tR\x04lost\x122\n" +
@@ -994,7 +1005,8 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\x05alike\x18\x05 \x01(\rR\x05alike\x12\x16\n" +
 	"\x06quorum\x18\x06 \x01(\bR\x06quorum\x12/\n" +
 	"\tshortages\x18\a \x03(\v2\x11.roster.v1.ReasonR\tshortages\x123\n" +
-	"\vunreachable\x18\b \x03(\v2\x11.roster.v1.ReasonR\vunreachable\"\xab\x02\n" +
+	"\vunreachable\x18\b \x03(\v2\x11.roster.v1.ReasonR\vunreachable\x12B\n" +
+	"\x0foutage_duration\x18\t \x01(\v2\x19.google.protobuf.DurationR\x0eoutageDuration\"\xab\x02\n" +
 	"\x05Stage\x12'\n" +
 	"\x05title\x18\x01 \x01(\v2\x11.roster.v1.ReasonR\x05title\x123\n" +
 	"\aelapsed\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\aelapsed\x12%\n" +
@@ -1096,39 +1108,40 @@ var file_roster_v1_whatif_proto_depIdxs = []int32{
 	11, // 2: roster.v1.Loss.fixes:type_name -> roster.v1.Reason
 	11, // 3: roster.v1.Loss.shortages:type_name -> roster.v1.Reason
 	11, // 4: roster.v1.Loss.unreachable:type_name -> roster.v1.Reason
-	11, // 5: roster.v1.Stage.title:type_name -> roster.v1.Reason
-	12, // 6: roster.v1.Stage.elapsed:type_name -> google.protobuf.Duration
-	13, // 7: roster.v1.Stage.waves:type_name -> roster.v1.Wave
-	1,  // 8: roster.v1.Stage.services:type_name -> roster.v1.ServiceLoss
-	11, // 9: roster.v1.Stage.waiting:type_name -> roster.v1.Reason
-	12, // 10: roster.v1.Stage.max_duration:type_name -> google.protobuf.Duration
-	11, // 11: roster.v1.Alternative.reason:type_name -> roster.v1.Reason
-	3,  // 12: roster.v1.SimulateResponse.stages:type_name -> roster.v1.Stage
-	2,  // 13: roster.v1.SimulateResponse.loss:type_name -> roster.v1.Loss
-	11, // 14: roster.v1.SimulateResponse.safe_mode:type_name -> roster.v1.Reason
-	2,  // 15: roster.v1.SurviveResponse.losses:type_name -> roster.v1.Loss
-	2,  // 16: roster.v1.SurviveResponse.fatal_at_once:type_name -> roster.v1.Loss
-	2,  // 17: roster.v1.SurviveResponse.fatal:type_name -> roster.v1.Loss
-	11, // 18: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
-	11, // 19: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
-	11, // 20: roster.v1.SurviveResponse.warnings:type_name -> roster.v1.Reason
-	14, // 21: roster.v1.SurviveResponse.spares:type_name -> roster.v1.Spare
-	11, // 22: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
-	11, // 23: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
-	4,  // 24: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
-	11, // 25: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
-	11, // 26: roster.v1.ExplainResponse.load:type_name -> roster.v1.Reason
-	5,  // 27: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
-	7,  // 28: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
-	9,  // 29: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
-	6,  // 30: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
-	8,  // 31: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
-	10, // 32: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
-	30, // [30:33] is the sub-list for method output_type
-	27, // [27:30] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	12, // 5: roster.v1.Loss.outage_duration:type_name -> google.protobuf.Duration
+	11, // 6: roster.v1.Stage.title:type_name -> roster.v1.Reason
+	12, // 7: roster.v1.Stage.elapsed:type_name -> google.protobuf.Duration
+	13, // 8: roster.v1.Stage.waves:type_name -> roster.v1.Wave
+	1,  // 9: roster.v1.Stage.services:type_name -> roster.v1.ServiceLoss
+	11, // 10: roster.v1.Stage.waiting:type_name -> roster.v1.Reason
+	12, // 11: roster.v1.Stage.max_duration:type_name -> google.protobuf.Duration
+	11, // 12: roster.v1.Alternative.reason:type_name -> roster.v1.Reason
+	3,  // 13: roster.v1.SimulateResponse.stages:type_name -> roster.v1.Stage
+	2,  // 14: roster.v1.SimulateResponse.loss:type_name -> roster.v1.Loss
+	11, // 15: roster.v1.SimulateResponse.safe_mode:type_name -> roster.v1.Reason
+	2,  // 16: roster.v1.SurviveResponse.losses:type_name -> roster.v1.Loss
+	2,  // 17: roster.v1.SurviveResponse.fatal_at_once:type_name -> roster.v1.Loss
+	2,  // 18: roster.v1.SurviveResponse.fatal:type_name -> roster.v1.Loss
+	11, // 19: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
+	11, // 20: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
+	11, // 21: roster.v1.SurviveResponse.warnings:type_name -> roster.v1.Reason
+	14, // 22: roster.v1.SurviveResponse.spares:type_name -> roster.v1.Spare
+	11, // 23: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
+	11, // 24: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
+	4,  // 25: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
+	11, // 26: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
+	11, // 27: roster.v1.ExplainResponse.load:type_name -> roster.v1.Reason
+	5,  // 28: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
+	7,  // 29: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
+	9,  // 30: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
+	6,  // 31: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
+	8,  // 32: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
+	10, // 33: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
+	31, // [31:34] is the sub-list for method output_type
+	28, // [28:31] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_whatif_proto_init() }
