@@ -100,6 +100,8 @@ func lossCounts(look Look, r *v1.SurviveResponse) *table.Table {
 
 func isPairs(r *v1.Reason) bool { return r.GetCode() == reasons.PairsLeftOut }
 
+func isLostStore(r *v1.Reason) bool { return r.GetCode() == reasons.StoreLost }
+
 // listsEveryLoss reports whether the list has an entry for every loss. Losses that
 // no rule tells apart may instead share one entry with their number. If each
 // has its own entry, the number of entries is a multiple of that number.
@@ -175,6 +177,9 @@ func lossName(l *v1.Loss) string {
 func lossCosts(l *v1.Loss, atOnce bool) string {
 	if l.GetKind() == v1.LossKind_LOSS_KIND_MEMBERS && !l.GetQuorum() {
 		return "no quorum is left; the nodes keep serving, and nothing is repaired"
+	}
+	if slices.ContainsFunc(l.GetUnreachable(), isLostStore) { // that reason names the services
+		return strings.Join(reasons.Texts(l.GetUnreachable()), "; ")
 	}
 	var parts []string
 	for _, s := range l.GetServices() {
