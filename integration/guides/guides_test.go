@@ -36,6 +36,8 @@ type step struct {
 	section string
 	// language selects some blocks of the section. Empty: all.
 	language string
+	// with selects the blocks that contain this text. Empty: all.
+	with string
 	// on replaces the hosts that the page names.
 	on   string
 	then func(*site)
@@ -43,7 +45,7 @@ type step struct {
 
 func (s step) has(b manual.GuideBlock) bool {
 	return b.Page == s.page && strings.HasPrefix(b.Section, s.section) && (b.Section == "") == (s.section == "") &&
-		(s.language == "" || s.language == b.Language)
+		(s.language == "" || s.language == b.Language) && strings.Contains(b.Text, s.with)
 }
 
 // guide is one way through the pages.
@@ -82,6 +84,7 @@ var guides = map[string]guide{
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
 	"Deferred":    deferring,
+	"Regions":     threeRegions(),
 	"Takeover":    takeover(),
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),

@@ -25,10 +25,13 @@ const (
 
 // site is the hosts of a guide, with the names and addresses that the pages use.
 type site struct {
-	t     *testing.T
-	hosts map[string]*systemd.Host
-	nets  map[string]*netns.Host
-	nodes []string
+	t                *testing.T
+	network          *netns.Network
+	hosts            map[string]*systemd.Host
+	nets             map[string]*netns.Host
+	nodes, balancers []string
+	// shared is the folder that all hosts see as /shared.
+	shared string
 	// tokens has the last token of each kind that a command printed: agent, member or viewer.
 	tokens map[string]string
 	// printed has the lines that commands have printed for pasting, oldest first.
@@ -43,6 +46,10 @@ func address(host string) string {
 		return "10.0.0.10"
 	case "lb":
 		return "10.0.0.9"
+	case "lb-b":
+		return "10.0.0.8"
+	case "lb-c":
+		return "10.0.0.7"
 	case "client":
 		return "10.0.0.100"
 	}
@@ -52,15 +59,14 @@ func address(host string) string {
 // boot boots fresh hosts. The client has only a network.
 func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 	t.Helper()
-	s := &site{t: t, tokens: map[string]string{}, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
+	s := &site{t: t, network: network, shared: t.TempDir(), tokens: map[string]string{}, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
 	known := "127.0.0.1 localhost\n"
 	for _, name := range append([]string{"client"}, g.hosts...) {
 		known += fmt.Sprintf("%s %s.example.org %[2]s\n", address(name), name)
 		s.nets[name] = network.Host()
 		s.nets[name].Run("ip", "address", "add", address(name)+"/24", "dev", "eth0")
 	}
-	shared := t.TempDir()
-	if err := os.Chmod(shared, 0o777); err != nil { // it is the fake's store, and Stalwart has its own user
+	if err := os.Chmod(s.shared, 0o777); err != nil { // it is the fake's store, and Stalwart has its own user
 		t.Fatal(err)
 	}
 	for _, name := range g.hosts {
@@ -68,12 +74,14 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 		if name == g.debian13 {
 			root, units = "trixie", []string{"postfix.service", "dovecot.service"}
 		}
-		h := systemd.BootSharing(t, filepath.Join(dir, root), shared, s.nets[name], map[string]string{"/etc/hosts": known}, units...)
+		h := systemd.BootSharing(t, filepath.Join(dir, root), s.shared, s.nets[name], map[string]string{"/etc/hosts": known}, units...)
 		h.Run("hostname", name)
 		h.Run("sh", "-c", `echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/yes`)
 		s.hosts[name] = h
 		if strings.HasPrefix(name, "mail-") {
 			s.nodes = append(s.nodes, name)
+		} else if strings.HasPrefix(name, "lb") {
+			s.balancers = append(s.balancers, name)
 		}
 	}
 	return s
@@ -94,8 +102,11 @@ var (
 func (s *site) follow(b manual.GuideBlock) {
 	s.t.Helper()
 	hosts := strings.Split(b.Where, " and ")
-	if b.Where == "each node" {
+	switch b.Where {
+	case "each node":
 		hosts = s.nodes
+	case "each balancer":
+		hosts = s.balancers
 	}
 	// The block is written for the first of its hosts. The others use their own names.
 	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.Text) }

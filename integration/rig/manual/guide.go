@@ -22,7 +22,7 @@ type GuideBlock struct {
 	Page, Section string
 	Language      string
 	Text          string
-	Where         string // as in the page: "mail-1", "mail-2 and mail-3" or "each node"
+	Where         string // as in the page: "mail-1", "mail-2 and mail-3", "each node" or "each balancer"
 	PerNode       bool   // it is typed "once for each node", with that node's name
 	File          string // empty for commands
 	Add           bool   // the text is added to the file
@@ -31,7 +31,7 @@ type GuideBlock struct {
 }
 
 var (
-	hostsInProse = regexp.MustCompile(`\*\*(each node|store|lb|mail-\d(?: and mail-\d)?)\*\*`)
+	hostsInProse = regexp.MustCompile(`\*\*(each node|each balancer|store|lb(?:-[a-z])?|mail-\d(?: and mail-\d)?)\*\*`)
 	fileInProse  = regexp.MustCompile("(?i)(write|add to|into) `([^`]+)`")
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )

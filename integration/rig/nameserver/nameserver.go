@@ -85,6 +85,9 @@ func Prepare(t *testing.T, recipe string) *Servers {
 	return s
 }
 
+// UseSecret replaces the secret of the key by one that the members have already. Call it before Serve.
+func (s *Servers) UseSecret(secret string) { s.secret = secret }
+
 // Open starts or restarts a member with the DNS address of this index.
 func (s *Servers) Open(m *cluster.Member, index int) {
 	s.t.Helper()

@@ -46,6 +46,8 @@ type Network struct {
 	hosts int
 	// parts counts the calls of Part.
 	parts int
+	// sites counts the calls of Site.
+	sites int
 }
 
 // Enter runs the test again, as a process in its own network, and reports how that run
@@ -126,6 +128,12 @@ func (n *Network) Addresses(number int) (all []string) {
 	return all
 }
 
+// Join gives the test's own side of the bridge an address in a further network, such as 10.0.0.53/24.
+func (n *Network) Join(address string) {
+	n.t.Helper()
+	n.run("ip", "address", "add", address, "dev", "hub")
+}
+
 func (n *Network) run(argv ...string) {
 	n.t.Helper()
 	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
@@ -140,6 +148,7 @@ type Host struct {
 
 	network *Network
 	name    string
+	link    string // its port on the bridge
 }
 
 // Host adds a host.
@@ -150,9 +159,9 @@ func (n *Network) Host() *Host {
 	h := &Host{Address: fmt.Sprintf("10.77.0.%d", 10+number), IPv6: fmt.Sprintf("fd77::%d", 10+number), network: n, name: fmt.Sprintf("%s-%d", os.Getenv(inside), number)}
 	n.run("ip", "netns", "add", h.name)
 	n.t.Cleanup(func() { n.run("ip", "netns", "delete", h.name) })
-	link := fmt.Sprintf("host%d", number)
-	n.run("ip", "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", h.name)
-	n.run("ip", "link", "set", link, "master", "hub", "up")
+	h.link = fmt.Sprintf("host%d", number)
+	n.run("ip", "link", "add", h.link, "type", "veth", "peer", "name", "eth0", "netns", h.name)
+	n.run("ip", "link", "set", h.link, "master", "hub", "up")
 	n.run("ip", "-n", h.name, "address", "add", h.Address+"/24", "dev", "eth0")
 	n.run("ip", "-n", h.name, "address", "add", h.IPv6+"/64", "dev", "eth0", "nodad")
 	n.run("ip", "-n", h.name, "link", "set", "eth0", "up")
