@@ -91,9 +91,6 @@ func (p *Process) reload() problems {
 	if err != nil {
 		return map[string]string{"store": err.Error()}
 	}
-	if c.tasks == nil && p.config().tasks != nil {
-		problems["ClusterRole"] = fmt.Sprintf("The role %q does not exist", p.Env("STALWART_ROLE"))
-	}
 	if len(problems) == 0 {
 		p.current.Store(c)
 	}

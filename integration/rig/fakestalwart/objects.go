@@ -206,6 +206,9 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 			opens = func(id string) bool { return selects(r.inner("listeners"), "listenerIds", id) }
 		}
 	}
+	if role != "" && c.tasks == nil { // a start only logs this, and a reload fails
+		errors["ClusterRole"] = fmt.Sprintf("The role %q does not exist", role)
+	}
 	for _, l := range o.list("x:NetworkListener") {
 		if opens(l.text("id")) {
 			c.listeners = append(c.listeners, listener{name: l.text("name"), protocol: strings.ToLower(l.text("protocol")),
