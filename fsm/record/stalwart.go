@@ -3,6 +3,7 @@ package record
 import (
 	"slices"
 
+	"roster/internal/mail/taskreload"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,12 +18,18 @@ func HasStalwart(n *v1.Node) bool {
 }
 
 // GoesOnSending reports whether a node takes mail from a shared queue even when it is drained. The
-// agent neither stops a Stalwart with the driver external, nor changes its role.
+// agent does not stop a Stalwart with the driver external, so it must be able to take that task away.
 func GoesOnSending(n *v1.Node) bool {
-	return node.Live(n) && slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
+	return node.Live(n) && !givesUpSending(n) && slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
 		return d.GetSoftware() == stalwart && d.GetRunning() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			shared := c.GetStorage() != "" && c.GetStorage() != node.Local || c.GetAlwaysOn() && !c.GetLocalQueue()
 			return c.GetDaemon() == d.GetName() && c.GetDriver() == "external" && shared
 		})
 	})
+}
+
+// givesUpSending reports whether sending is a task of a node, and its agent does not say that it is fixed.
+func givesUpSending(n *v1.Node) bool {
+	isFixed := func(notice node.Notice) bool { return notice.GetCode() == taskreload.Fixed }
+	return taskreload.Moves(n, node.Outbound) && !slices.ContainsFunc(node.Notices(n), isFixed)
 }

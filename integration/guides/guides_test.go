@@ -86,6 +86,7 @@ var guides = map[string]guide{
 	"Deferred":    deferring,
 	"Regions":     threeRegions(),
 	"Takeover":    takeover(),
+	"Containers":  inContainers(),
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),
 }

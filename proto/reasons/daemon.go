@@ -32,6 +32,7 @@ var daemonTexts = map[string]string{
 		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
 	PushRepeated: `pushes arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} has processes on {{list .nodes}}; ` +
 		"fix: {{if .unlisted}}use `driver: stalwart` with the service `push` on {{list .unlisted}}{{if not .placed}}, and give it a pool{{end}}" +
+		"; Roster cannot place the push of a container" +
 		"{{else if not .placed}}give `push` a pool with `count: 1` and `shared: true`" +
 		"{{else if .old}}Stalwart on {{list .old}} needs a new process: run `roster maintenance run`" +
 		"{{else}}a handover ends within seconds; otherwise look for a freeze or a sick node{{end}}",

@@ -118,9 +118,9 @@ var whatIfTexts = map[string]string{
 	PublishesSettings: `each move of a Stalwart task publishes all saved settings on all nodes at once, ` +
 		`and a start of Stalwart may do so too`,
 	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
-		`fix: upgrade that agent, and list {{.service}} in its config`,
+		`fix: upgrade that agent, and list {{.service}} in its config{{if eq .service "push"}}, with the driver stalwart{{end}}`,
 	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +
-		`fix: let Roster run it with the driver stalwart or systemd, or accept that with --allow-stop`,
+		`fix: give it a role as docs/mail-servers/stalwart-containers.md says, or accept that with --allow-stop`,
 	AlwaysOnNeedsFloor: `{{.service}} delivers the mail for mailboxes too, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
 	AlwaysOnNeedsPool:  `{{.service}} delivers the mail for mailboxes too, so {{nodes . "needs" "need"}} it as long as anything is served there; fix: add it to a pool`,
 

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm"
 	"roster/integration/rig/fixture"
+	"roster/internal/mail/taskreload"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -37,6 +38,27 @@ func TestAStalwartThatGoesOnSendingMayStopOnlyWithConsent(t *testing.T) {
 		drain, err := l.nodes().DrainNode(t.Context(), &v1.DrainNodeRequest{Id: "n"})
 		if l.must(err); objects(drain) || len(stop.Only(drain.GetWarnings(), reasons.GoesOnSending)) > 0 != c.sends {
 			t.Errorf("%s: the drain says %v", name, drain)
+		}
+	}
+}
+
+func TestAContainerThatGivesUpSendingNeedsNoConsent(t *testing.T) {
+	for _, fixed := range []bool{false, true} {
+		l, claims := serve(t), fixture.Claims("smtp-outbound")
+		out := claims.GetServices()[0]
+		out.Daemon, out.Driver, out.Storage, out.Task, out.AlwaysOn = "mail", "external", "pg", true, true
+		report := &v1.ServiceReport{Service: "smtp-outbound", State: v1.ServiceState_SERVICE_STATE_STOPPED}
+		if fixed {
+			report.Notices = []*v1.Notice{{Code: taskreload.Fixed, Advice: true}}
+		}
+		l.log.RegisterAs("n", fixture.Instance("n"), claims)
+		l.log.Must(fsm.Command(&storev1.ReportNode{
+			Id: "n", Instance: fixture.Instance("n"), ReportedGeneration: l.node("n").GetGeneration(),
+			Reports: []*v1.ServiceReport{report}, Daemons: []*v1.DaemonReport{{Name: "mail", Software: "stalwart", Running: true}},
+		}))
+		answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n"}})
+		if l.must(err); len(stop.Only(answer.GetReasons(), reasons.GoesOnSending)) > 0 != fixed {
+			t.Errorf("with fixed tasks %v: %v", fixed, answer)
 		}
 	}
 }

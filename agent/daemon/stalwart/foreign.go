@@ -11,7 +11,8 @@ import (
 )
 
 // Foreign is a Stalwart whose process belongs to another driver, such as a unit or a container.
-// It adds the check and the counts to that driver, and changes none of Stalwart's settings.
+// It adds the check and the counts to that driver. It changes Stalwart's settings only if its services
+// include indexing or housekeeping.
 type Foreign struct{ home *home.Foreign }
 
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
@@ -64,6 +65,11 @@ func (f *Foreign) SharesQueue() bool { return f.home.SharesQueue() }
 
 // CountQueue is like Driver.CountQueue.
 func (f *Foreign) CountQueue(ctx context.Context) (uint32, error) { return f.home.CountQueue(ctx) }
+
+// CountTasks is like Driver.CountTasks.
+func (f *Foreign) CountTasks(ctx context.Context, service string) (uint32, error) {
+	return f.home.CountTasks(ctx, service)
+}
 
 // CertificateFiles is like Driver.CertificateFiles.
 func (f *Foreign) CertificateFiles(ctx context.Context) (certificate, key string, err error) {

@@ -20,13 +20,15 @@ func Claims(c Config, modes map[string]ChosenMode) *v1.NodeClaims {
 	for _, d := range c.Daemons {
 		always, tasks := alwaysOn(d), tasksOf(d)
 		for _, s := range d.GetServices() {
+			isTask := slices.Contains(tasks, s.GetName()) && len(s.GetEndpoints()) == 0
+			// The gate cannot stop a service that has no port.
+			unstoppable := !isTask && len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[NameOf(d)].ChangeMode)
 			claim := &v1.ServiceClaim{
 				Name: s.GetName(), Daemon: NameOf(d), Driver: d.GetDriver(), ChangeMode: modes[NameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
 				LocalQueue: traits.Of(s.GetName()).Queues && !IsSharedStorage(d.GetStorage()),
-				Task:       slices.Contains(tasks, s.GetName()) && len(s.GetEndpoints()) == 0,
-				// The gate cannot stop a service that has no port.
-				AlwaysOn: slices.Contains(always, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[NameOf(d)].ChangeMode),
+				Task:       isTask,
+				AlwaysOn:   slices.Contains(always, s.GetName()) || unstoppable,
 			}
 			if keepsMailboxes(d) {
 				claim.Storage, claim.UserProxy = d.GetStorage(), d.GetUserProxy()

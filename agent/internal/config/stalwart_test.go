@@ -1,6 +1,10 @@
 package config
 
-import "testing"
+import (
+	"testing"
+
+	v1 "roster/proto/roster/v1"
+)
 
 func TestAStalwartSectionBesideAnotherDriver(t *testing.T) {
 	const login = "stalwart: {admin: a, password_file: p}"
@@ -19,6 +23,23 @@ func TestAStalwartSectionBesideAnotherDriver(t *testing.T) {
 			t.Errorf("%s: %v", daemon, err)
 		} else if valid && !Claims(cfg, nil).GetServices()[0].GetAlwaysOn() {
 			t.Errorf("%s: smtp-outbound is not always on", daemon)
+		}
+	}
+}
+
+func TestAStalwartBesideAnotherDriverHasTasksOnlyIfItListsOne(t *testing.T) {
+	modes := map[string]ChosenMode{"mail": {ChangeMode: v1.ChangeMode_CHANGE_MODE_GATE}}
+	for more, isTask := range map[string]bool{"": false, ", {name: indexing}": true} {
+		src := "node: n\ndir: d\nmembers: [127.0.0.1:7401]\ndaemons: [{name: mail, driver: external, storage: pg, " +
+			"stalwart: {admin: a, password_file: p}, services: [{name: smtp-outbound}" + more + "]}]"
+		cfg, err := parseConfig("agent.yaml", []byte(src), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range Claims(cfg, modes).GetServices() {
+			if c.GetTask() != isTask || c.GetAlwaysOn() != (c.GetName() == "smtp-outbound") {
+				t.Errorf("with %q, a claim is %v", more, c)
+			}
 		}
 	}
 }

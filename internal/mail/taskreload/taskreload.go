@@ -15,6 +15,9 @@ import (
 // Fails is the code of an agent's warning that Stalwart refuses a reload.
 const Fails = "STALWART_RELOAD_FAILS"
 
+// Fixed is the code of an agent's warning that it cannot take the tasks from Stalwart.
+const Fixed = "STALWART_TASKS_FIXED"
+
 // Moves reports whether a service of a node starts and stops by a reload.
 func Moves(n *v1.Node, service string) bool {
 	return byReload(slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName, service))

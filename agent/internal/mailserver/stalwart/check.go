@@ -80,7 +80,7 @@ func (d *Driver) checkWithoutLogin(ctx context.Context) error {
 // checkStores runs a test of the database, and then that of the in-memory store. A Foreign also
 // fails if its process takes no mail, because it cannot replace that process.
 func (d *Driver) checkStores(ctx context.Context, database func(local.Process) error) error {
-	if d.local.Processes == nil && d.v016.IsBlocked(ctx) {
+	if d.local.IsForeign() && d.v016.IsBlocked(ctx) {
 		return ErrBlocked
 	}
 	p := d.local.Current(ctx)

@@ -17,7 +17,9 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
 	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/v016"
 	"roster/internal/health/checkpart"
+	"roster/internal/mail/background"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -63,6 +65,10 @@ func (server) Discover(_ context.Context, p discover.Process, d *discover.Daemon
 			c.Stalwart.Program = name
 		}
 		c.Stalwart.ManagementPort = managementPort(d.Listens)
+		if v016.StartRole(local.Process{ID: p.ID}) != "" {
+			d.Service(background.Indexing)
+			d.Service(background.Housekeeping)
+		}
 	}
 	d.Service("smtp-outbound")
 	if err == nil {

@@ -127,9 +127,8 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 // Stalwart does not have.
 func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts local.Facts) error {
 	for _, s := range spec.Services {
-		isBackground := local.IsTask(s.GetName()) && s.GetName() != local.Outbound
-		if isBackground && (!facts.HasTasks() || len(s.GetEndpoints()) > 0) {
-			return fmt.Errorf("%s needs `driver: stalwart`, Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
+		if local.IsBackground(s.GetName()) && (!facts.HasTasks() || len(s.GetEndpoints()) > 0) {
+			return fmt.Errorf("%s needs Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
 		}
 	}
 	_, err := admin.ReadPassword(c.GetPasswordFile())

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
+	"roster/internal/mail/background"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -19,7 +22,8 @@ var ErrBlocked = errors.New("Stalwart takes no mail any more: restart it")
 
 // Foreign is a Stalwart whose process belongs to another driver, such as a unit or a
 // container. Foreign adds the check and the counts to that driver, and waits for deliveries
-// before a stop. It changes none of Stalwart's settings, so outbound SMTP is always on.
+// before a stop. If its config lists a background task, it also moves the tasks of a process that has a
+// v016.StartRole. Otherwise it changes none of Stalwart's settings, so outbound SMTP is always on.
 type Foreign struct {
 	inner daemon.Driver
 	d     *Driver // has no process of its own
@@ -35,26 +39,67 @@ var (
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
 // nodes can deliver the mail in its queue.
 func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sharedStore bool) (*Foreign, error) {
-	if err := checkConfig(spec, c, local.Facts{}); err != nil {
+	// Only 0.16 has those tasks. Observe names a process of another series, since that has no role.
+	facts := local.Facts{AlwaysSends: true, SharedStore: sharedStore, Is016: slices.ContainsFunc(spec.Names(), local.IsBackground)}
+	if err := cmp.Or(checkForeignTasks(spec.Names()), checkConfig(spec, c, facts)); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	d := newDriver(&local.Stalwart{Config: c, Spec: spec, Facts: local.Facts{AlwaysSends: true, SharedStore: sharedStore}})
-	return &Foreign{inner, d}, nil
+	return &Foreign{inner, newDriver(&local.Stalwart{Config: c, Spec: spec, Facts: facts})}, nil
 }
 
-// Set passes the set to the inner driver. Before a stop, it waits for deliveries.
-func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
-	all := maps.Clone(want)
-	if !want.Runs() {
-		if o, err := f.inner.Observe(ctx); err == nil && o.Running {
-			if err := f.d.settle(ctx, f.d.local.FindForeign(o.PID)); err != nil {
-				return err
-			}
-		}
-	} else if f.d.local.Serves(local.Outbound) {
-		all[local.Outbound] = daemon.Open // a change of it must not restart the process
+// checkForeignTasks returns an error for tasks that another driver cannot have.
+func checkForeignTasks(services []string) error {
+	switch {
+	case slices.Contains(services, background.Push):
+		return diagnosis.Errorf("push needs `driver: stalwart`, since only a new process can give it up; fix: remove the service from this agent's config")
+	case slices.ContainsFunc(services, local.IsBackground) && !slices.Contains(services, local.Outbound):
+		return diagnosis.Errorf("its tasks move together with %s; fix: add that service to this agent's config", local.Outbound)
 	}
-	return f.inner.Set(ctx, all)
+	return nil
+}
+
+// Set passes the set to the inner driver, and then moves the tasks. Before a stop, it waits for deliveries.
+func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
+	// A change of the tasks must not restart the process.
+	all := maps.Clone(want)
+	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool { return local.IsBackground(name) && f.d.local.Serves(name) })
+	if !want.Runs() {
+		return f.stop(ctx, all)
+	}
+	if f.d.local.Serves(local.Outbound) {
+		all[local.Outbound] = daemon.Open
+	}
+	if !f.d.local.Facts.HasTasks() || want[daemon.Idle] == daemon.Open {
+		return f.inner.Set(ctx, all)
+	}
+	f.d.local.SetWanted(want)
+	if err := f.inner.Set(ctx, all); err != nil {
+		return err
+	}
+	if _, runs := f.process(ctx); !runs {
+		return nil
+	}
+	return f.d.v016.SwitchTasks(ctx, want)
+}
+
+// stop passes a set without services to the inner driver, after the process has finished its work.
+func (f *Foreign) stop(ctx context.Context, none daemon.Set) error {
+	f.d.local.SetWanted(daemon.Set{daemon.Idle: daemon.Closed}) // a process that stays has no tasks
+	if p, runs := f.process(ctx); runs {
+		if err := f.d.settle(ctx, p); err != nil {
+			return err
+		}
+	}
+	return f.inner.Set(ctx, none)
+}
+
+// process returns the process of the inner driver. It is zero if one runs, but is not visible.
+func (f *Foreign) process(ctx context.Context) (p local.Process, runs bool) {
+	o, err := f.inner.Observe(ctx)
+	if err != nil || !o.Running {
+		return p, false
+	}
+	return f.d.local.FindForeign(o.PID), true
 }
 
 // AllowQueuedMail implements daemon.QueueGuard for the inner driver.
@@ -74,6 +119,8 @@ func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
 		p := f.d.local.FindForeign(o.PID)
 		o.PID = cmp.Or(o.PID, int64(p.PID))
 		f.d.observeProcess(ctx, p, &o)
+		f.d.v016.ObserveReload(ctx, p, &o)
+		f.d.v016.ObserveUnusedRole(p, &o)
 	}
 	return o, err
 }
@@ -99,6 +146,11 @@ func (f *Foreign) SharesQueue() bool { return f.d.SharesQueue() }
 
 // CountQueue is like Driver.CountQueue.
 func (f *Foreign) CountQueue(ctx context.Context) (uint32, error) { return f.d.CountQueue(ctx) }
+
+// CountTasks is like Driver.CountTasks.
+func (f *Foreign) CountTasks(ctx context.Context, service string) (uint32, error) {
+	return f.d.CountTasks(ctx, service)
+}
 
 // EndSessions calls the inner driver, if that can end single sessions.
 func (f *Foreign) EndSessions(ctx context.Context, service string, most int) error {

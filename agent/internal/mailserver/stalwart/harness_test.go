@@ -136,7 +136,12 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 // byHand runs Stalwart with the operator's config, without the driver.
 func (n *node) byHand(environment ...string) (pid int) {
 	n.Helper()
-	cmd := exec.Command(server.Path, "--config", n.config.Config)
+	return n.runByHand(exec.Command(server.Path, "--config", n.config.Config), environment...)
+}
+
+// runByHand runs a command that becomes Stalwart. The process ends with the test.
+func (n *node) runByHand(cmd *exec.Cmd, environment ...string) (pid int) {
+	n.Helper()
 	cmd.Env = append(os.Environ(), environment...)
 	for key, value := range n.config.Env {
 		cmd.Env = append(cmd.Env, key+"="+value)
@@ -195,14 +200,14 @@ func (n *node) eventually(what string, holds func() error) {
 	}
 }
 
-func (n *node) set(d *stalwart.Driver, want daemon.Set) {
+func (n *node) set(d daemon.Driver, want daemon.Set) {
 	n.Helper()
 	if err := d.Set(n.Context(), want); err != nil {
 		n.Fatal(err)
 	}
 }
 
-func (n *node) observe(d *stalwart.Driver) daemon.Observation {
+func (n *node) observe(d daemon.Driver) daemon.Observation {
 	n.Helper()
 	o, err := d.Observe(n.Context())
 	if err != nil {
@@ -213,7 +218,7 @@ func (n *node) observe(d *stalwart.Driver) daemon.Observation {
 
 // modes waits until the services have these modes, and returns the last
 // observation.
-func (n *node) modes(d *stalwart.Driver, want daemon.Set) daemon.Observation {
+func (n *node) modes(d daemon.Driver, want daemon.Set) daemon.Observation {
 	n.Helper()
 	var o daemon.Observation
 	n.eventually(fmt.Sprintf("the services are %v", want), func() error {

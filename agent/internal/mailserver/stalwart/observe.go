@@ -126,7 +126,7 @@ func (d *Driver) observeOutbound(ctx context.Context, p local.Process, o *daemon
 // observeBlocked finds out whether the process no longer accepts mail.
 func (d *Driver) observeBlocked(ctx context.Context, v series, a admin.Client, o *daemon.Observation) error {
 	blocked, detail, err := v.Blocked(ctx, a)
-	if blocked && d.local.Processes != nil { // the check of a Foreign reports it
+	if blocked && !d.local.IsForeign() { // the check of a Foreign reports it
 		// IMAP still answers, but does not get notifications from other nodes.
 		for name, s := range o.Services {
 			s.Mode = min(s.Mode, daemon.Closed)

@@ -2,6 +2,7 @@ package stalwart
 
 import (
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -55,7 +56,11 @@ func AlwaysOn(d *filev1.DaemonConfig) []string {
 // Tasks returns the services that the Stalwart of a daemon can give up and regain as tasks of its role.
 func Tasks(d *filev1.DaemonConfig) []string {
 	if d.GetDriver() != driverName {
-		return nil
+		listsOne := slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return local.IsBackground(s.GetName()) })
+		if d.GetStalwart() == nil || !listsOne {
+			return nil
+		}
+		return v016.TaskNames() // Around refuses those that it cannot move
 	}
 	if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.HasTasks() {
 		return nil

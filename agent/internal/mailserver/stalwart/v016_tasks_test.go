@@ -16,6 +16,7 @@ import (
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -223,9 +224,21 @@ func TestAnEditedRoleIsCorrectedAndADeletedOneIsAWarning(t *testing.T) {
 func TestOnlyAStalwartThatCanMoveTasksMayListThem(t *testing.T) {
 	require.Real(t)
 	n := newNode(t, specOf(t, claim("indexing")), "")
-	_, err := stalwart.New(n.spec, n.config, false)
-	_, foreign := stalwart.Around(nil, n.spec, n.config, true)
-	if err == nil || foreign == nil || !strings.Contains(err.Error(), "indexing") {
-		t.Errorf("0.15 gives %v, and another driver %v", err, foreign)
+	if _, err := stalwart.New(n.spec, n.config, false); err == nil || !strings.Contains(err.Error(), "indexing") {
+		t.Errorf("0.15 gives %v", err)
+	}
+	for _, c := range []struct {
+		services     []string
+		shared, fits bool
+	}{
+		{[]string{"smtp-outbound", "indexing"}, true, true},
+		{[]string{"smtp-outbound", "indexing"}, false, false},
+		{[]string{"smtp-outbound", "push"}, true, false},
+		{[]string{"housekeeping"}, true, false},
+	} {
+		n.spec.Services = slice.Map(c.services, func(name string) *v1.ServiceClaim { return claim(name) })
+		if _, err := stalwart.Around(nil, n.spec, n.config, c.shared); (err == nil) != c.fits {
+			t.Errorf("another driver with %+v gives %v", c, err)
+		}
 	}
 }

@@ -57,6 +57,9 @@ type Stalwart struct {
 // NodeName names this node in what it stores in Stalwart.
 func (st *Stalwart) NodeName() string { return cmp.Or(st.Spec.Node, "agent") }
 
+// IsForeign reports whether another driver starts and ends its processes.
+func (st *Stalwart) IsForeign() bool { return st.Processes == nil }
+
 // Serves reports whether the daemon's config lists a service.
 func (st *Stalwart) Serves(name string) bool { return Serves(st.Spec.Services, name) }
 

@@ -38,7 +38,7 @@ func (p Process) Executable() string { return fmt.Sprintf("/proc/%d/exe", p.PID)
 
 // Current returns the process that serves. One of another driver must have been found by FindForeign.
 func (st *Stalwart) Current(ctx context.Context) Process {
-	if st.Processes == nil {
+	if st.IsForeign() {
 		if p := st.foreign.Load(); p != nil && p.Alive() {
 			return *p
 		}

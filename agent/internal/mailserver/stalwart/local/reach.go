@@ -44,7 +44,7 @@ func (st *Stalwart) locate(p Process) (base string, local bool) {
 		return "http://127.0.0.1:" + port, true
 	}
 	var places []*v1.Endpoint
-	if st.Processes == nil && st.Config.GetManagementPort() != 0 {
+	if st.IsForeign() && st.Config.GetManagementPort() != 0 {
 		places = append(places, &v1.Endpoint{Host: "127.0.0.1", Port: st.Config.GetManagementPort()})
 	} else {
 		places = append(st.Spec.Endpoints([]string{"jmap", "webdav"}), &v1.Endpoint{Host: "127.0.0.1", Port: 8080})

@@ -23,6 +23,9 @@ func IsTask(service string) bool {
 	return service == Outbound || slices.Contains(background.All(), service)
 }
 
+// IsBackground reports whether a service is a task other than sending.
+func IsBackground(service string) bool { return IsTask(service) && service != Outbound }
+
 // Serves reports whether a list has a service.
 func Serves(services []*v1.ServiceClaim, name string) bool {
 	return slices.ContainsFunc(services, func(s *v1.ServiceClaim) bool { return s.GetName() == name })

@@ -16,14 +16,14 @@ const outboundTask = "outboundMta"
 // outboundMta. Each test uses up one of the 1,024 messages; see outboundTask.
 const blockedTestInterval = time.Hour
 
-// Blocked reports whether the process has stopped accepting mail. It skips processes that
-// this driver started, because they began with outboundMta. The only certain test that
+// Blocked reports whether the process has stopped accepting mail. It skips processes that this
+// driver started or that have a start role, because they began with outboundMta. The only certain test that
 // sends no mail is a reload of the settings: a blocked process does not answer it.
 func (v *Series) Blocked(ctx context.Context, c admin.Client) (is bool, detail string, err error) {
 	a := api{c}
 	p := v.Current(ctx)
 	name := p.Environment(roleVariable)
-	if name == "" || p.Ours() {
+	if name == "" || p.Ours() || StartRole(p) != "" {
 		return false, "", nil
 	}
 	role, err := a.role(ctx, name)

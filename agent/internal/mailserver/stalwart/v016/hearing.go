@@ -54,11 +54,7 @@ func (s subscriber) ID() string   { return fmt.Sprint(s.p.ID) }
 func (s subscriber) Kept() string { return s.v.whyNotOverlap(s.p) }
 
 func (s subscriber) Fix() string {
-	const fix = "once its coordinator works, run `roster maintenance run`"
-	if s.v.Processes == nil {
-		return fix + ", for a container with `-- ssh {node} docker restart NAME`"
-	}
-	return fix
+	return "once its coordinator works, run `" + s.v.restartCommand(s.p) + "`"
 }
 
 func (s subscriber) View(ctx context.Context, first string) (view hearing.View, err error) {

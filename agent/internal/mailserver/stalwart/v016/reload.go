@@ -108,8 +108,10 @@ func (v *Series) ObserveReload(ctx context.Context, p local.Process, o *daemon.O
 		return
 	}
 	a := v.processAPI(p)
-	if hosts, err := a.hostsOfReload(ctx); err == nil { // the check reports a lost store
-		v.lookups.startIfDue(ctx, hosts)
+	if !v.IsForeign() { // a container may know names that its host does not
+		if hosts, err := a.hostsOfReload(ctx); err == nil { // the check reports a lost store
+			v.lookups.startIfDue(ctx, hosts)
+		}
 	}
 	fault := v.lookups.result()
 	a.tasks.Lock()

@@ -25,7 +25,7 @@ func (v *Series) whyNotOverlap(p local.Process) string {
 
 // owns reports whether the driver has started a process, or has adopted it and saved its environment.
 func (v *Series) owns(p local.Process) bool {
-	if v.Processes == nil {
+	if v.IsForeign() {
 		return false
 	}
 	serving := v.Processes.Serving()

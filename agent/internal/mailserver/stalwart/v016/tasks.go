@@ -13,13 +13,14 @@ import (
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
 	"roster/internal/mail/background"
+	"roster/internal/mail/taskreload"
 	v1 "roster/proto/roster/v1"
 )
 
 // Warnings about tasks.
 const (
 	// WarnTasksFixed means that a process runs tasks that its node does not have.
-	WarnTasksFixed = "STALWART_TASKS_FIXED"
+	WarnTasksFixed = taskreload.Fixed
 	// WarnTasksWait means that a background task is long overdue.
 	WarnTasksWait = "STALWART_TASKS_WAIT"
 )
@@ -77,9 +78,20 @@ var errNoRole = diagnosis.Errorf("the role of this process was deleted in Stalwa
 // ownRole returns the name of the role that only the process with a host name has.
 func ownRole(hostname string) string { return "roster-" + hostname }
 
+// roleOf returns the name of a process's role, if the driver may change it. Otherwise it returns "".
+func (v *Series) roleOf(p local.Process) string {
+	if v.IsForeign() {
+		return StartRole(p)
+	}
+	if name := p.Environment(roleVariable); name == ownRole(hostnameOf(p)) {
+		return name
+	}
+	return ""
+}
+
 // switchesTasks reports whether a process has a role of its own, and others can do its work.
 func (v *Series) switchesTasks(p local.Process) bool {
-	return v.Facts.HasTasks() && p.PID != 0 && p.Environment(roleVariable) == ownRole(hostnameOf(p))
+	return v.Facts.HasTasks() && p.PID != 0 && v.roleOf(p) != ""
 }
 
 // taskState is what the driver knows about the tasks of one process.
@@ -116,7 +128,7 @@ func (a processAPI) readTasks(ctx context.Context, p local.Process) (lost map[st
 	s := &a.tasks
 	s.Lock()
 	defer s.Unlock()
-	role, err := a.roleByID(ctx, s.roleID, ownRole(hostnameOf(p)))
+	role, err := a.roleByID(ctx, s.roleID, p.Environment(roleVariable))
 	if err != nil {
 		return s.lost, false, err
 	}
@@ -138,8 +150,14 @@ func (a processAPI) readTasks(ctx context.Context, p local.Process) (lost map[st
 
 // setTasks makes a process run all tasks but off. A reload reaches all nodes, so it happens only
 // for a change.
-func (a processAPI) setTasks(ctx context.Context, p local.Process, off []string) error {
+func (v *Series) setTasks(ctx context.Context, p local.Process, off []string) error {
+	a := v.processAPI(p)
 	lost, sure, err := a.readTasks(ctx, p)
+	if name := StartRole(p); name != "" && errors.Is(err, errNoRole) {
+		if err = v.createStartRole(ctx, a.api, name); err == nil {
+			lost, sure, err = a.readTasks(ctx, p)
+		}
+	}
 	a.tasks.Lock()
 	id, failed := a.tasks.roleID, a.tasks.failure != nil
 	a.tasks.Unlock()
@@ -172,8 +190,11 @@ func (v *Series) SwitchTasks(ctx context.Context, want daemon.Set) error {
 		return nil
 	}
 	p := v.Current(ctx)
+	if !v.switchesTasks(p) { // it has ended meanwhile
+		return nil
+	}
+	err := v.setTasks(ctx, p, tasksOff(want, v.Spec.IsPlaced))
 	a := v.processAPI(p)
-	err := a.setTasks(ctx, p, tasksOff(want, v.Spec.IsPlaced))
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
 	for name := range a.tasks.lost {
@@ -192,9 +213,12 @@ func (v *Series) ObserveTasks(ctx context.Context, p local.Process, o *daemon.Ob
 	want := v.Wanted()
 	a, off := v.processAPI(p), tasksOff(want, v.Spec.IsPlaced)
 	var lost map[string]time.Time
-	if v.switchesTasks(p) {
-		lost = a.observeRole(ctx, p, off, o)
-	} else if want != nil && len(off) > 0 && o.Running {
+	switch {
+	case v.switchesTasks(p):
+		lost = v.observeRole(ctx, p, off, o)
+	case v.IsForeign():
+		o.AddAdvice(WarnTasksFixed, whyNoStartRole(p))
+	case want != nil && len(off) > 0 && o.Running:
 		o.AddAdvice(WarnTasksFixed, diagnosis.Errorf("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
 			"whatever the topology says; fix: replace it with `roster maintenance run`"))
 	}
@@ -216,10 +240,16 @@ func (v *Series) ObserveTasks(ctx context.Context, p local.Process, o *daemon.Ob
 }
 
 // observeRole returns the tasks that a process has lost. It asks for a Set if those differ from off.
-func (a processAPI) observeRole(ctx context.Context, p local.Process, off []string, o *daemon.Observation) map[string]time.Time {
+func (v *Series) observeRole(ctx context.Context, p local.Process, off []string, o *daemon.Observation) map[string]time.Time {
+	a := v.processAPI(p)
 	lost, sure, err := a.readTasks(ctx, p)
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
+	if v.IsForeign() && errors.Is(err, errNoRole) { // the next Set creates it
+		if err = nil; a.tasks.failure == nil {
+			o.AddAdvice(WarnTasksFixed, whyNotCreated(p, o))
+		}
+	}
 	switch failure, at := a.tasks.failure, a.tasks.failedAt; {
 	case errors.Is(err, errNoRole):
 		o.AddAdvice(WarnTasksFixed, err)
@@ -240,5 +270,5 @@ func (v *Series) DropTasks(ctx context.Context, p local.Process) {
 	if !v.switchesTasks(p) {
 		return
 	}
-	_ = v.processAPI(p).setTasks(ctx, p, tasksOff(daemon.Set{daemon.Idle: daemon.Closed}, v.Spec.IsPlaced))
+	_ = v.setTasks(ctx, p, tasksOff(daemon.Set{daemon.Idle: daemon.Closed}, v.Spec.IsPlaced))
 }

@@ -5,7 +5,7 @@
 // The driver creates the missing listeners and roles before a process starts, and changes only those that it
 // created. Outbound SMTP is a task of the process's own role, as are indexing and housekeeping. A process
 // starts with all tasks, and loses some by a reload. Push follows no reload, so that service has processes
-// of its own, without listeners.
+// of its own, without listeners. A process of another driver loses its tasks in the same way; see StartRole.
 package v016
 
 import (
