@@ -101,6 +101,7 @@ func changeUser() error {
 
 func listen(address string, share bool) (net.Listener, error) {
 	var control net.ListenConfig
+	control.SetMultipathTCP(false) // Stalwart uses plain TCP, and only such a listener can change its owner
 	if share {
 		control.Control = func(_, _ string, c syscall.RawConn) error {
 			var option error
