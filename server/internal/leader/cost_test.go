@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
@@ -205,6 +206,7 @@ func TestAPlacementNoticesEachFieldOfAReportUnlessItIsListed(t *testing.T) {
 		"check_failed":      {CheckFailed: true}, "port_closed": {PortClosed: true}, "gone": {Gone: true}, "certificate": {Certificate: v1.Validity_VALIDITY_EXPIRED},
 	}
 	read["signals"] = &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.IdleCheck, Value: health.False, Passed: true}}}
+	read["start_duration"] = &v1.ServiceReport{StartDuration: durationpb.New(time.Minute)}
 	read["notices"] = &v1.ServiceReport{Notices: []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH}}}
 	with := func(r *v1.ServiceReport) *v1.Node {
 		return &v1.Node{Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{}}}, Reports: []*v1.ServiceReport{r}}

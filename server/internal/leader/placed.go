@@ -132,7 +132,8 @@ func sameHost(a, b *v1.Node) bool {
 // sameHealth compares what says whether a service is ready or lost.
 func sameHealth(a, b *v1.ServiceReport) bool {
 	sameTime := a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime())
-	return a.GetService() == b.GetService() && health.FlagsOf(a) == health.FlagsOf(b) && sameTime
+	sameStart := node.StartDuration(a) == node.StartDuration(b)
+	return a.GetService() == b.GetService() && health.FlagsOf(a) == health.FlagsOf(b) && sameTime && sameStart
 }
 
 // ofGrades returns the impact of the health in a node's new record.
