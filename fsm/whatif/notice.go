@@ -20,7 +20,7 @@ import (
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.oldAgents(effective),
-		c.senders(effective, target), c.doubtfulSlots(target), c.unknownStores(effective))
+		c.senders(effective, target), c.doubtfulSlots(target), c.unknownStores(effective), c.placesWithoutNodes(effective))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))

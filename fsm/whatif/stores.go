@@ -152,3 +152,24 @@ func (c *Cluster) unknownStores(effective *v1.Topology) (notices []*v1.Reason) {
 	}
 	return notices
 }
+
+// placesWithoutNodes names the regions and zones under `stores` that no node has. A store can be alone in its
+// place, but a wrong name would hide its loss.
+func (c *Cluster) placesWithoutNodes(effective *v1.Topology) (notices []*v1.Reason) {
+	for _, s := range effective.GetStores() {
+		for _, key := range slices.Sorted(maps.Keys(s.GetWhere())) {
+			known := map[string]bool{}
+			for _, n := range c.Nodes {
+				if value, has := location.Label(n, key); has {
+					known[value] = true
+				}
+			}
+			unknown := slice.Filter(s.GetWhere()[key].GetValues(), func(value string) bool { return !known[value] })
+			if len(unknown) > 0 && len(c.Nodes) > 0 {
+				notices = append(notices, reasons.New(reasons.StorePlaceUnknown, "store", s.GetName(), "label", key,
+					"value", unknown[0], "values", reasons.List(slices.Sorted(maps.Keys(known)))))
+			}
+		}
+	}
+	return notices
+}

@@ -35,7 +35,7 @@ func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 
 func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 	s := c.newLossAnalysis()
-	answer := &v1.SurviveResponse{LeftOut: slices.Concat(s.faultsBefore(), c.assumesFence(), s.stores.leftOut(s.nodes))}
+	answer := &v1.SurviveResponse{LeftOut: slices.Concat(s.faultsBefore(), c.assumesFence(), s.stores.leftOut(s.nodes), c.placesWithoutNodes(c.Topology))}
 	groups, skipped := s.limitGroups(slices.Concat(s.single(), s.zones(), s.regions()))
 	promised := c.Topology.GetSurvives()
 	var unlisted []*lossGroup // pairs that only a promise needs

@@ -18,9 +18,10 @@ const (
 	ServiceLost           = "SERVICE_LOST"
 	FloorNotRestored      = "FLOOR_NOT_RESTORED"
 
-	StoreLost     = "STORE_LOST"
-	StoresLeftOut = "STORES_LEFT_OUT"
-	StoreUnknown  = "STORE_UNKNOWN"
+	StoreLost         = "STORE_LOST"
+	StoresLeftOut     = "STORES_LEFT_OUT"
+	StoreUnknown      = "STORE_UNKNOWN"
+	StorePlaceUnknown = "STORE_PLACE_UNKNOWN"
 
 	PromiseBroken        = "PROMISE_BROKEN"
 	PromiseMembersBroken = "PROMISE_MEMBERS_BROKEN"
@@ -84,7 +85,8 @@ var whatIfTexts = map[string]string{
 	StoreLost: `{{with .store}}store {{.}}{{else}}the store{{end}} of {{list .services}} is lost`,
 	StoresLeftOut: `losses of {{if .only_zones}}zones{{else}}zones and regions{{end}} do not count {{with .stores}}store {{list .}}{{else}}the store{{end}}; ` +
 		`fix: write {{if several .stores}}their{{else}}its{{end}} {{if .only_zones}}zones{{else}}place{{end}} under "stores" in the topology`,
-	StoreUnknown: `"stores" names {{.store}}, but no node has that store; fix: write {{with .stores}}{{either .}}{{else}}default{{end}}`,
+	StoreUnknown:      `"stores" names {{.store}}, but no node has that store; fix: write {{with .stores}}{{either .}}{{else}}default{{end}}`,
+	StorePlaceUnknown: `"stores" puts {{.store}} into {{.label}} "{{.value}}", where no node is; check that name{{with .values}}: the nodes have {{list .}}{{end}}`,
 
 	PromiseBroken: `"survives.{{.promise}}: {{.count}}" is not kept{{with .details}}: {{index . 0}}{{end}}` +
 		`{{if .more}}; the same is true for {{plural .more "other loss"}}{{end}}{{with .details}}{{with slice . 1}}; fix: {{join . ", or "}}{{end}}{{end}}`,
