@@ -58,6 +58,9 @@ type Driver struct {
 	parts  []checkpart.Part
 
 	processes local.PerProcess[processState]
+	// opened is when the driver read its config. triedNewPorts is true once it has replaced a process for that.
+	opened        time.Time
+	triedNewPorts atomic.Bool
 	// longestStop replaces deliverWithin in tests.
 	longestStop time.Duration
 	// cut is the notice about the last stop that cut work, or nil.
@@ -78,7 +81,7 @@ var (
 
 // newDriver returns a driver that has no process of its own.
 func newDriver(st *local.Stalwart) *Driver {
-	d := &Driver{local: st, v015: v015.New(st), v016: v016.New(st)}
+	d := &Driver{local: st, v015: v015.New(st), v016: v016.New(st), opened: time.Now()}
 	d.parts = d.checkParts()
 	return d
 }
@@ -162,6 +165,10 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 		if !d.local.Overlap {
 			return fmt.Errorf("daemon %s: %w", d.local.Spec.Name, ErrBlocked)
 		}
+		return d.Replace(ctx)
+	}
+	// One attempt is enough: each one starts processes, and the next would fail in the same way.
+	if d.local.Overlap && d.lacksNewPort(ctx, want) && !d.triedNewPorts.Swap(true) {
 		return d.Replace(ctx)
 	}
 	if p := d.local.Current(ctx); d.v016.RepairIsDue(p) {
