@@ -114,6 +114,9 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		w.host.Log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
 		return
 	}
+	if w.retry.Why != "" && !d.Seen.Running && want.Runs() {
+		w.health.StartAdvanced() // its services were reported as failing
+	}
 	w.retry.Why = ""
 	w.host.Log.Info("daemon changed", "daemon", w.name, "want", want, "set", goal.Set)
 	probeNow(w.services) // the last reports may be outdated

@@ -49,6 +49,7 @@ func (m *Monitor) Recall(all map[string]Saved, held *v1.AssignmentSet) {
 			} else if slice.Find(held.GetAssignments(), (*v1.Assignment).GetService, s.name()).GetWanted() == v1.Wanted_WANTED_SERVING {
 				was.State = serving
 			}
+			d.starts.resumed = d.starts.resumed || was.State == starting
 			s.isFound = !has
 			s.recall(was)
 		}

@@ -20,6 +20,15 @@ type startTimes struct {
 	last time.Duration
 	// advancedFor is how long the present start had lasted at its last progress, or 0.
 	advancedFor time.Duration
+	// resumed is true if an earlier agent process began the present start.
+	resumed bool
+}
+
+// learn takes the time of a start that has succeeded. Of a resumed one, the agent has seen only a part.
+func (t *startTimes) learn(took time.Duration) {
+	if !t.resumed || took > t.last {
+		t.last = took
+	}
 }
 
 // reported returns ServiceReport.start_duration, or 0.
@@ -31,11 +40,15 @@ func (t startTimes) reported() time.Duration {
 	return min(known, node.LongestStart)
 }
 
-// StartAdvanced takes the news that the daemon's start makes progress. That gives it more time.
+// StartAdvanced takes the news that the daemon's start makes progress. That gives it more time. After a
+// failed attempt, it makes the services start again.
 func (d *Daemon) StartAdvanced() {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
 	for _, s := range d.services {
+		if s.state() == failing && s.probed.GetGone() && !d.activity.Runs {
+			s.probed = &v1.ServiceReport{Service: s.name(), State: starting, Notices: s.probed.GetNotices(), QueuedMessages: s.probed.QueuedMessages}
+		}
 		if s.report.GetState() == starting && s.report.GetChangeTime() != nil {
 			d.starts.advancedFor = max(d.starts.advancedFor, time.Since(s.report.GetChangeTime().AsTime()))
 		}
@@ -52,9 +65,9 @@ func (d *Daemon) followStart(s *Service, found *v1.ServiceReport) bool {
 	was, began := d.starts.reported(), s.report.GetChangeTime().AsTime()
 	hasNewProcess := d.starts.advancedFor > 0 || !d.started.Before(began)
 	if found.GetState() == serving && hasNewProcess {
-		d.starts.last = time.Since(began)
+		d.starts.learn(time.Since(began))
 	}
-	d.starts.advancedFor = 0
+	d.starts.advancedFor, d.starts.resumed = 0, false
 	return d.starts.reported() != was
 }
 

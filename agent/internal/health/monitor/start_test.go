@@ -26,7 +26,6 @@ func TestReportsSayHowLongAStartTakes(t *testing.T) {
 			saved := m.saved()
 			m = New(claims)
 			m.Recall(saved, servesIMAP)
-			probe(serving)
 		}
 		for _, step := range []struct {
 			name string
@@ -37,7 +36,15 @@ func TestReportsSayHowLongAStartTakes(t *testing.T) {
 			{"a start that makes progress", func() { probe(starting); work(75) }, 70 * time.Second},
 			{"a pause", func() { time.Sleep(5 * time.Second) }, 70 * time.Second},
 			{"its end", func() { probe(serving) }, 80 * time.Second},
-			{"a restart of the agent", restartAgent, 80 * time.Second},
+			{"a restart of the agent", func() { restartAgent(); probe(serving) }, 80 * time.Second},
+			{"one during a start", func() {
+				probe(starting)
+				work(40)
+				restartAgent()
+				probe(starting)
+				work(40)
+				probe(serving)
+			}, 80 * time.Second},
 			{"a port that opens in the running daemon", func() { probe(starting); time.Sleep(time.Second); probe(serving) }, 80 * time.Second},
 			{"a start without an end", func() { probe(starting); work(600) }, node.LongestStart},
 			{"its failure", func() { probe(failing) }, 80 * time.Second},
@@ -51,4 +58,17 @@ func TestReportsSayHowLongAStartTakes(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAFailedStartStartsAgainOnlyWithProgress(t *testing.T) {
+	m, imap := newWithNeed()
+	imap.PutProbe(1, &v1.ServiceReport{Service: "imap", State: failing, Gone: true})
+	m.Daemon("mail").PutActivity(Activity{Runs: true})
+	if m.Daemon("mail").StartAdvanced(); imap.State() != failing {
+		t.Error("the progress of a second process has hidden the failure of the running one")
+	}
+	m.Daemon("mail").PutActivity(Activity{})
+	if m.Daemon("mail").StartAdvanced(); imap.State() != starting {
+		t.Errorf("after progress, it is %s", imap.State())
+	}
 }
