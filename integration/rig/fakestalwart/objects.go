@@ -160,6 +160,11 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 		blobFolder:   o["x:BlobStore"]["singleton"].text("path"),
 		tracers:      o.list("x:Tracer"),
 	}
+	if certificate := o["x:Certificate"][system.text("defaultCertificateId")]; certificate != nil {
+		cert, _ := os.ReadFile(certificate.inner("certificate").text("filePath")) // without them, it makes its own
+		key, _ := os.ReadFile(certificate.inner("privateKey").text("filePath"))
+		c.cert, c.key = string(cert), string(key)
+	}
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {
 		c.metricsLogin = m.text("authUsername") + ":" + m.inner("authSecret").text("secret")
 	}
