@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/consent"
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -17,9 +18,9 @@ import (
 // These are the consents that applying a topology may need. Each is named like
 // the field of the request that gives it.
 const (
-	NeedAllowStop       = "allow_stop"
-	NeedAllowShortage   = "allow_shortage"
-	NeedAllowBelowFloor = "allow_below_floor"
+	NeedAllowStop       = consent.AllowStop
+	NeedAllowShortage   = consent.AllowShortage
+	NeedAllowBelowFloor = consent.AllowBelowFloor
 )
 
 // MostStops is the percentage of assignments that a topology may stop without

@@ -1,6 +1,9 @@
 package problem
 
-import "roster/client"
+import (
+	"roster/client"
+	"roster/internal/consent"
+)
 
 // Reason is a machine-readable error code. Reasons are part of the API: new reasons may
 // be added, but existing reasons never change. docs/reference/api.md lists them.
@@ -26,17 +29,17 @@ const (
 	// column.
 	BadTopology Reason = "BAD_TOPOLOGY"
 	// Conflict means that the rules of the topology contradict each other.
-	Conflict Reason = "IMPOSSIBLE"
+	Conflict Reason = consent.Impossible
 	// Shortage means that the topology needs more nodes than are available now.
-	Shortage Reason = "SHORTAGE"
+	Shortage Reason = consent.Shortage
 	// NeedsAllowStop means that the change would stop services and needs --allow-stop.
-	NeedsAllowStop Reason = "NEEDS_ALLOW_STOP"
+	NeedsAllowStop Reason = consent.NeedsAllowStop
 	// NeedsAllowBelowFloor means that some service would be below its floor during the
 	// change.
-	NeedsAllowBelowFloor Reason = "NEEDS_ALLOW_BELOW_FLOOR"
+	NeedsAllowBelowFloor Reason = consent.NeedsAllowBelowFloor
 	// Survives means that the topology would not survive the losses that it promises
 	// to survive.
-	Survives Reason = "SURVIVES"
+	Survives Reason = consent.Survives
 	// NotFound means that the named object does not exist.
 	NotFound Reason = "NOT_FOUND"
 	// NoTopology means that no topology was applied yet.

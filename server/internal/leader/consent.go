@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,9 +15,9 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/consent"
 	"roster/internal/explain"
 	"roster/internal/health"
-	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -91,25 +90,25 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 	if err != nil {
 		return Fault(err)
 	}
-	needs := plan.GetNeeds()
-	floorless := slice.Find(plan.GetNotices(), (*v1.Reason).GetCode, reasons.AlwaysOnNeedsFloor)
-	switch {
-	case floorless != nil:
-		return refuse(problem.Conflict, "%s", reasons.Text(floorless))
-	case slices.Contains(needs, whatif.NeedAllowShortage) && !c.GetAllowShortage():
+	given := consent.Given{Stop: c.GetAllowStop(), Shortage: c.GetAllowShortage(), BelowFloor: c.GetAllowBelowFloor()}
+	why := given.Refusal(plan)
+	switch why.GetCode() {
+	case consent.Impossible:
+		return refuseFor(why, "%s", reasons.Text(consent.Floorless(plan)))
+	case consent.Shortage:
 		if plan, err = cluster.Plan(wanted); err != nil { // only the whole plan has the conflicts
 			return Fault(err)
 		}
 		topology.Lines(c.GetFileName(), source).Mark(plan.GetConflicts())
-		return refuse(problem.Shortage, "%s: %s; %s; to accept the shortage, use --allow-shortage", explain.ShortageCause(plan),
+		return refuseFor(why, "%s: %s; %s; to accept the shortage, use --allow-shortage", explain.ShortageCause(plan),
 			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(plan, cluster.Blockers(effective)))
-	case slices.Contains(needs, whatif.NeedAllowStop) && !c.GetAllowStop():
-		return refuse(problem.NeedsAllowStop, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, effective, placed.target))
-	case len(plan.GetUnkept()) > 0:
-		return refuse(problem.Survives, "the cluster would not survive every loss that `survives` lists: %s; change the pools or nodes, or lower `survives`",
+	case consent.NeedsAllowStop:
+		return refuseFor(why, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, effective, placed.target))
+	case consent.Survives:
+		return refuseFor(why, "the cluster would not survive every loss that `survives` lists: %s; change the pools or nodes, or lower `survives`",
 			strings.TrimRight(joinFirst(reasons.Texts(plan.GetUnkept())), "."))
-	case slices.Contains(needs, whatif.NeedAllowBelowFloor) && !c.GetAllowBelowFloor():
-		return refuse(problem.NeedsAllowBelowFloor, "the rollout would take services below their floors: %s; fix: check the steps with `roster topology plan`, then add nodes, lower the floors, or use --allow-below-floor",
+	case consent.NeedsAllowBelowFloor:
+		return refuseFor(why, "the rollout would take services below their floors: %s; fix: check the steps with `roster topology plan`, then add nodes, lower the floors, or use --allow-below-floor",
 			strings.TrimRight(belowFloorSentence(plan), "."))
 	}
 	p.checked.Store(placed)
@@ -151,5 +150,11 @@ func Fault(err error) *storev1.Refusal {
 }
 
 func refuse(reason problem.Reason, format string, args ...any) *storev1.Refusal {
-	return &storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: &v1.Reason{Code: string(reason), Text: fmt.Sprintf(format, args...)}}
+	return refuseFor(&v1.Reason{Code: string(reason)}, format, args...)
+}
+
+// refuseFor returns the refusal for a reason, to which it adds a sentence.
+func refuseFor(why *v1.Reason, format string, args ...any) *storev1.Refusal {
+	why.Text = fmt.Sprintf(format, args...)
+	return &storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: why}
 }
