@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
+	"roster/cmd/internal/exit"
 	"roster/internal/mail/background"
 )
 
@@ -25,12 +26,12 @@ func (f *agentStartFlags) addTo(cmd *cobra.Command) {
 func (f *agentStartFlags) check(ctx context.Context, path string) error {
 	if !f.wanted {
 		if f.act {
-			return errors.New("--act needs --start\n  fix: add --start, or run `roster agent enable --act` later")
+			return exit.Usagef("--act needs --start\n  fix: add --start, or run `roster agent enable --act` later")
 		}
 		return nil
 	}
 	if abs, _ := filepath.Abs(path); abs != defaultAgentConfig {
-		return fmt.Errorf("--start starts the unit %s, which reads %s\n  fix: leave out --config or --start", agentUnit, defaultAgentConfig)
+		return exit.Usagef("--start starts the unit %s, which reads %s\n  fix: leave out --config or --start", agentUnit, defaultAgentConfig)
 	}
 	if f.act {
 		if err := checkObserveOverride(); err != nil {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
+	"roster/cmd/internal/exit"
 	"roster/fsm/topology"
 	"roster/proto/strictyaml"
 )
@@ -61,7 +62,7 @@ func callLong[Request, Response any](ctx context.Context, sh *shell, method func
 // explainUnsupported explains the error of a member that is too old for a call.
 func explainUnsupported(err error) error {
 	if status.Code(err) == codes.Unimplemented {
-		return errors.New("the member that answered is too old to know this: upgrade it, or ask another with --member")
+		return exit.Reworded(err, errors.New("the member that answered is too old to know this: upgrade it, or ask another with --member"), nil)
 	}
 	return err
 }

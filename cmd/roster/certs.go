@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/client/identity"
+	"roster/cmd/internal/exit"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -57,7 +57,7 @@ secret, and do not copy it to a member or a node.`,
 	must(cmd.MarkFlagDirname("dir"))
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if cluster == "" {
-			return errors.New("the cluster has no name: give the one of init with --cluster")
+			return exit.Usagef("the cluster has no name: give the one of init with --cluster")
 		}
 		authority, err := identity.NewAuthority(cluster, validity)
 		if err != nil {

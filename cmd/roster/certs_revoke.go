@@ -52,13 +52,13 @@ and exits with 3.`,
 			// The same request id waits again, and revokes nothing twice.
 			response, err := call(ctx, sh, v1.NewRevocationServiceClient(link).RevokeCertificates, request)
 			if response.GetUnknown() {
-				say(sh.err, "Warning: no certificate of %s is known. Check the name with `roster user list`, `roster node list` or `roster member list`.", args[0])
+				say(sh.noteStream(), "Warning: no certificate of %s is known. Check the name with `roster user list`, `roster node list` or `roster member list`.", args[0])
 			}
 			if err != nil || len(response.GetUnconfirmed()) == 0 {
 				return write.printResult(sh, err, response, "Certificates of %s are refused on all members.", args[0])
 			}
 			if !pause.For(ctx, time.Second) || time.Now().After(end) {
-				return exit.With(exit.Deadline, fmt.Errorf("certificates of %s are revoked, but these members have not confirmed it: %s\n  fix: bring them back, or stop them; then repeat the command",
+				return exit.TimedOut(fmt.Errorf("certificates of %s are revoked, but these members have not confirmed it: %s\n  fix: bring them back, or stop them; then repeat the command",
 					args[0], strings.Join(response.GetUnconfirmed(), ", ")))
 			}
 		}

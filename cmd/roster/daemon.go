@@ -11,6 +11,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
+
+	"roster/cmd/internal/exit"
 )
 
 // logFlags has the log settings of the server and the agent.
@@ -28,7 +30,7 @@ func (l *logFlags) addTo(cmd *cobra.Command) {
 func (l *logFlags) logger(w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(l.level)); err != nil {
-		return nil, fmt.Errorf("--log-level %s is none of debug, info, warn, error", l.level)
+		return nil, exit.Usagef("--log-level %s is none of debug, info, warn, error", l.level)
 	}
 	options := &slog.HandlerOptions{Level: level}
 	if l.json {

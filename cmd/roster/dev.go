@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -112,9 +111,10 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	f.Options.Logger = slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level}))
 	f.Picture, f.Out, f.Notes = sh.format == output.Table, sh.out, sh.err
 	f.Show = func(s *v1.Status) error { return sh.showStatus(s, true) }
+	sh.releaseNotes()
 	err = f.Run(ctx)
 	if errors.Is(err, dev.ErrNotSettled) {
-		return exit.With(exit.Deadline, err)
+		return exit.TimedOut(err)
 	}
 	return err
 }
@@ -146,12 +146,12 @@ func (f devFlags) topology(sh *shell, nodes []*v1.Node) (source []byte, name str
 	if model == "elastic" {
 		source = dev.Elastic
 	} else if !ok {
-		return nil, "", fmt.Errorf("--model %s is not known: %s", model, devModels())
+		return nil, "", exit.Usagef("--model %s is not known: %s", model, devModels())
 	}
 	if isPreset := slices.Contains(topology.Models(), model); isPreset && (f.nodes != "" || f.tasks) {
 		source, err = topology.PresetOptions{Tasks: f.tasks}.Source(model, nodes, false)
 	} else if f.tasks {
-		return nil, "", fmt.Errorf("--tasks needs one of the models %s", strings.Join(topology.Models(), ", "))
+		return nil, "", exit.Usagef("--tasks needs one of the models %s", strings.Join(topology.Models(), ", "))
 	}
 	if f.Options.DNS.Listen != "" {
 		source = slices.Concat(source, []byte("dns: {zone: "+devZone+", ttl: 2s}\n"))

@@ -12,6 +12,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/dev"
+	"roster/cmd/internal/exit"
 	"roster/internal/load/metric"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,10 +36,10 @@ as real ones do. Roster then evens them out, which takes some minutes.`,
 		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 			total, err := strconv.ParseFloat(args[1], 64)
 			if err != nil || !(total >= 0 && total <= maxDevLoad) {
-				return fmt.Errorf("%q is not a load\n  fix: write a number such as 9000", args[1])
+				return exit.Usagef("%q is not a load\n  fix: write a number such as 9000", args[1])
 			}
 			if message, fix := metric.Check(name); name != "" && !slices.Contains(metric.Builtin(), name) && message != "" {
-				return fmt.Errorf("%s\n  fix: %s", message, fix)
+				return exit.Usagef("%s\n  fix: %s", message, fix)
 			}
 			top, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{})
 			if err != nil {

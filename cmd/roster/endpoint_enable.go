@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/client/identity"
+	"roster/cmd/internal/exit"
 	"roster/internal/render"
 )
 
@@ -62,7 +63,7 @@ config is kept beside the new one, as NAME.before-roster. HAProxy with --https-c
 // enableFlags returns the flags of the unit, and the renderer that they describe.
 func enableFlags(sh *shell, program string, own []string) (*renderer, []string, error) {
 	if balancerFlags[program] == nil {
-		return nil, nil, fmt.Errorf("%q is not a supported balancer\n  fix: write haproxy or nginx", program)
+		return nil, nil, exit.Usagef("%q is not a supported balancer\n  fix: write haproxy or nginx", program)
 	}
 	flags := slices.Concat([]string{"--format", program, "--name", shortHostName()}, balancerFlags[program])
 	hasBind := slices.ContainsFunc(own, func(flag string) bool { return strings.HasPrefix(flag, "--bind") })
@@ -75,7 +76,7 @@ func enableFlags(sh *shell, program string, own []string) (*renderer, []string, 
 		return nil, nil, fmt.Errorf("%w\n  fix: `roster endpoint render --help` lists the flags", err)
 	}
 	if rest := cmd.Flags().Args(); len(rest) > 0 {
-		return nil, nil, fmt.Errorf("%q is not a flag\n  fix: `roster endpoint render --help` lists the flags", rest[0])
+		return nil, nil, exit.Usagef("%q is not a flag\n  fix: `roster endpoint render --help` lists the flags", rest[0])
 	}
 	if r.name == "haproxy" && r.options.HTTPSCert != "" && !cmd.Flags().Changed("node-tls") {
 		flags, r.useNodeTLS = append(flags, "--node-tls"), true

@@ -17,6 +17,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/internal/render"
 )
@@ -107,7 +108,7 @@ func (r *renderer) validate() error {
 	var faults []error
 	fault := func(is bool, format string, a ...any) {
 		if is {
-			faults = append(faults, fmt.Errorf(format, a...))
+			faults = append(faults, exit.Usagef(format, a...))
 		}
 	}
 	names := strings.Join(render.Names(), ", ")

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-
+	"roster/cmd/internal/exit"
 	"roster/internal/render"
 	"roster/proto/naming"
 )
@@ -14,15 +12,15 @@ func (r *renderer) validateDNS() error {
 	message, fix := naming.Domain(o.Domain)
 	switch {
 	case (r.name == render.Zone || r.name == render.Records) && (len(o.Bind)+len(r.ports) > 0 || o.Region+o.HTTPSCert != ""):
-		return fmt.Errorf("--bind, --port, --region and --https-cert are for balancers; fix: remove them from --format %s", r.name)
+		return exit.Usagef("--bind, --port, --region and --https-cert are for balancers; fix: remove them from --format %s", r.name)
 	case r.name != render.Records && o.Domain != "":
-		return errors.New("--domain is only for --format records; fix: remove it")
+		return exit.Usagef("--domain is only for --format records; fix: remove it")
 	case r.name != render.Records:
 		return nil
 	case o.Domain == "":
-		return errors.New("--format records needs the mail domain; fix: add --domain example.org")
+		return exit.Usagef("--format records needs the mail domain; fix: add --domain example.org")
 	case message != "":
-		return fmt.Errorf("--domain: %s; fix: %s", message, fix)
+		return exit.Usagef("--domain: %s; fix: %s", message, fix)
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"roster/client"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
@@ -69,7 +69,7 @@ func pastTime(flag, value string, now time.Time) (*timestamppb.Timestamp, error)
 		at, err = time.Parse(time.DateTime+" UTC", value) // as tables print it
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s must be a time, not %s\n  fix: write 8h for 8 hours ago, or a time such as 2026-05-04T03:00:00Z", flag, value)
+		return nil, exit.Usagef("%s must be a time, not %s\n  fix: write 8h for 8 hours ago, or a time such as 2026-05-04T03:00:00Z", flag, value)
 	}
 	return timestamppb.New(at), nil
 }
@@ -93,7 +93,7 @@ Scripts post incidents to chats, so the reason of an incident leaves out the out
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if sh.format == output.YAML {
-			return fmt.Errorf("a watch prints tables or JSON, not YAML\n  fix: use -o json")
+			return exit.Usagef("a watch prints tables or JSON, not YAML\n  fix: use -o json")
 		}
 		if err := checkEventKind(request.GetKind()); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/fsm/freeze"
 	"roster/proto/reasons"
@@ -62,10 +63,10 @@ even on nodes that cannot reach a member.`,
 func checkReason(lasts time.Duration, reason string) error {
 	var faults []error
 	if lasts <= 0 {
-		faults = append(faults, errors.New("--for must be a duration such as 30m"))
+		faults = append(faults, exit.Usagef("--for must be a duration such as 30m"))
 	}
 	if reason == "" {
-		faults = append(faults, errors.New("--reason is missing\n  fix: say why, such as --reason \"power test\""))
+		faults = append(faults, exit.Usagef("--reason is missing\n  fix: say why, such as --reason \"power test\""))
 	}
 	return errors.Join(faults...)
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	v1 "roster/proto/roster/v1"
@@ -52,7 +52,7 @@ func newIncidentGet(sh *shell) *cobra.Command {
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		id, err := strconv.ParseUint(args[0], 10, 32)
 		if err != nil {
-			return fmt.Errorf("%q is not the number of an incident\n  fix: use an ID of `roster incident list`", args[0])
+			return exit.Usagef("%q is not the number of an incident\n  fix: use an ID of `roster incident list`", args[0])
 		}
 		request.Id = uint32(id)
 		response, err := call(ctx, sh, v1.NewIncidentServiceClient(link).GetIncident, request)

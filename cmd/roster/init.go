@@ -9,6 +9,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/server/authority"
@@ -39,10 +40,10 @@ func (p *memberFlags) addTo(cmd *cobra.Command) {
 func (p *memberFlags) validate() error {
 	var faults []error
 	if p.dir == "" {
-		faults = append(faults, errors.New("the data folder is missing: name it with --data"))
+		faults = append(faults, exit.Usagef("the data folder is missing: name it with --data"))
 	}
 	if p.name == "" {
-		faults = append(faults, errors.New("the member has no name: give it one with --name"))
+		faults = append(faults, exit.Usagef("the member has no name: give it one with --name"))
 	} else {
 		faults = append(faults, identity.ValidateName(p.name))
 	}
@@ -52,7 +53,7 @@ func (p *memberFlags) validate() error {
 		}
 	}
 	if p.address == p.raftAddress {
-		faults = append(faults, fmt.Errorf("--address and --raft-address are both %s: they are two ports", p.address))
+		faults = append(faults, exit.Usagef("--address and --raft-address are both %s: they are two ports", p.address))
 	}
 	return errors.Join(faults...)
 }
@@ -109,7 +110,7 @@ All members use the same timing profile:
 		profile, err := timing.parse(cmd)
 		named := identity.ValidateCluster(cluster)
 		if cluster == "" {
-			named = errors.New("the cluster has no name: give it one with --cluster")
+			named = exit.Usagef("the cluster has no name: give it one with --cluster")
 		}
 		if err := errors.Join(named, place.validate(), sh.connect.Validate(), err); err != nil {
 			return err

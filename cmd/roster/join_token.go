@@ -15,6 +15,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
+	"roster/cmd/internal/exit"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
 	"roster/server/raftnode"
@@ -30,7 +31,7 @@ func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text stri
 		return err
 	}
 	if !sh.connect.Files.IsZero() {
-		return fmt.Errorf("a join token and a certificate are both given: leave out --ca, --cert and --key, and unset ROSTER_CA, ROSTER_CERT and ROSTER_KEY")
+		return exit.Usagef("a join token and a certificate are both given: leave out --ca, --cert and --key, and unset ROSTER_CA, ROSTER_CERT and ROSTER_KEY")
 	}
 	if len(sh.connect.Members) == 0 {
 		sh.connect.Members = token.Members

@@ -2,11 +2,11 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/fsm"
 	"roster/fsm/topology"
 	"roster/internal/slice"
@@ -36,7 +36,7 @@ func (sh *shell) checkService(ctx context.Context, link *connect.Link, service s
 		return nil
 	}
 	slices.Sort(known)
-	return fmt.Errorf("no topology and no node knows a service %q\n  known are %s", service, strings.Join(slices.Compact(known), ", "))
+	return exit.NotFoundf("no topology and no node knows a service %q\n  known are %s", service, strings.Join(slices.Compact(known), ", "))
 }
 
 // checkEventKind returns an error if no kind of event has this prefix.
@@ -47,5 +47,5 @@ func checkEventKind(begin string) error {
 	}
 	groups := slice.Map(kinds, func(kind string) string { return strings.SplitAfter(kind, ".")[0] })
 	slices.Sort(groups)
-	return fmt.Errorf("no event kind begins with %q\n  they begin with %s", begin, strings.Join(slices.Compact(groups), ", "))
+	return exit.NotFoundf("no event kind begins with %q\n  they begin with %s", begin, strings.Join(slices.Compact(groups), ", "))
 }

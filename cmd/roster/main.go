@@ -10,8 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-
-	"roster/cmd/internal/exit"
 )
 
 func main() {
@@ -26,10 +24,5 @@ func run() int {
 	// After the first signal, a second one ends the program immediately.
 	context.AfterFunc(ctx, stop)
 
-	sh := newShell()
-	err := newRoot(sh).ExecuteContext(ctx)
-	if text := exit.Sentence(err); text != "" {
-		say(os.Stderr, "roster: %s%s", text, exit.Advice(err, sh.connect.Guessed()))
-	}
-	return exit.Code(err)
+	return newShell().execute(ctx, os.Args[1:])
 }

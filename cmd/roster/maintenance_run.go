@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -79,17 +80,17 @@ If this command ends early, no further work begins until "roster maintenance res
 	write.addYesTo(cmd)
 	checkFirst(cmd, func() error {
 		if _, known := queueChoices[queue]; !known {
-			return fmt.Errorf("--queue is %q; fix: use wait, keep or move", queue)
+			return exit.Usagef("--queue is %q; fix: use wait, keep or move", queue)
 		}
 		switch {
 		case most == 0:
-			return errors.New("--max must be at least 1")
+			return exit.Usagef("--max must be at least 1")
 		case bake < 0, back < time.Second, deadline < time.Second && cmd.Flags().Changed("deadline"):
-			return errors.New("--bake, --deadline and --return-timeout must be durations such as 5m")
+			return exit.Usagef("--bake, --deadline and --return-timeout must be durations such as 5m")
 		case cmd.Flags().Changed("nodes") && (len(nodes) == 0 || slices.Contains(nodes, "")):
-			return errors.New("--nodes has an empty name; fix: name nodes, or leave the flag out for all nodes")
+			return exit.Usagef("--nodes has an empty name; fix: name nodes, or leave the flag out for all nodes")
 		case reboot && cmd.Flags().NArg() == 0:
-			return errors.New("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
+			return exit.Usagef("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
 		}
 		return cmp.Or(checkNoRebootCode(cmd, noRebootCode, reboot), maintain.Check(cmd.Flags().Args()))
 	})
@@ -120,7 +121,7 @@ If this command ends early, no further work begins until "roster maintenance res
 
 func checkNoRebootCode(cmd *cobra.Command, code uint32, reboot bool) error {
 	if cmd.Flags().Changed("no-reboot-code") && (!reboot || code < 1 || code > 254) {
-		return errors.New("--no-reboot-code needs --reboot, and an exit code from 1 to 254")
+		return exit.Usagef("--no-reboot-code needs --reboot, and an exit code from 1 to 254")
 	}
 	return nil
 }
@@ -169,7 +170,7 @@ func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, wri
 		if slices.ContainsFunc(against, onlyOutage) {
 			text += "; to accept an outage for their users, add --allow-stop"
 		}
-		return errors.New(text)
+		return exit.Because(codes.FailedPrecondition, reasons.With(&v1.Reason{Code: reasons.MaintenanceBlocked}, plan.GetObstacles()...), errors.New(text))
 	}
 	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan) + view.Faults(look, status) }); err != nil {
 		return err
@@ -214,11 +215,12 @@ If another user's command has no result, it may still run. Then you need --take-
 		case err != nil:
 			return err
 		case !maintenance.Active(m):
-			return errors.New(reasons.Text(reasons.New(reasons.NoMaintenance)))
+			why := reasons.New(reasons.NoMaintenance)
+			return exit.Because(codes.FailedPrecondition, why, errors.New(reasons.Text(why)))
 		case work != maintenance.Restart && len(command) == 0:
-			return errors.New("this maintenance runs a command, which the cluster does not store; fix: give it again after --")
+			return exit.Usagef("this maintenance runs a command, which the cluster does not store; fix: give it again after --")
 		case work == maintenance.Restart && len(command) > 0, reboot && work != maintenance.Reboot:
-			return errors.New("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
+			return exit.Usagef("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
 		}
 		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId(), TakeOver: takeOver})
 		if err != nil {
@@ -277,6 +279,7 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 	if most == 1 && terminal.Is(sh.in) {
 		run.In = sh.in
 	}
+	sh.releaseNotes()
 	m, err := run.Follow(ctx)
 	if err != nil {
 		return err
@@ -289,8 +292,8 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 		sh.printLine("The maintenance of %s is done.", english.Count(len(m.GetNodes()), "node"))
 		return nil
 	case maintenance.Stopped:
-		return exit.With(exit.Blocked, errors.New(reasons.Text(maintenance.Summary(m))))
+		return exit.BlockedBy(maintenance.Summary(m), errors.New(reasons.Text(maintenance.Summary(m))))
 	}
 	sh.printRest(m)
-	return exit.With(exit.Blocked, errors.New("the maintenance was aborted"))
+	return exit.With(exit.Blocked, exit.Because(codes.Aborted, &v1.Reason{Code: exit.Superseded}, errors.New("the maintenance was aborted")))
 }

@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,7 +50,7 @@ func (sh *shell) member(ctx context.Context, link *connect.Link, named string) (
 	case 1:
 		return found[0], nil
 	case 0:
-		return nil, fmt.Errorf("there is no member %q\n  `roster member list` lists them", named)
+		return nil, exit.NotFoundf("there is no member %q\n  `roster member list` lists them", named)
 	default:
 		return nil, fmt.Errorf("%d members are named %q: name one by its id\n  `roster member list` lists them", len(found), named)
 	}
@@ -142,7 +142,7 @@ other members would not have a quorum.`,
 		case len(args) == 1:
 			named = args[0]
 		case len(sh.connect.Members) > 1:
-			return errors.New("which member leaves is missing: --member names more than one\n  fix: name it, or give --member once")
+			return exit.Usagef("which member leaves is missing: --member names more than one\n  fix: name it, or give --member once")
 		default:
 			one, err := link.On(sh.connect.Members[0]) // the link may know further members
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/client/identity"
+	"roster/cmd/internal/exit"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -47,7 +48,7 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 	write.addYesTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if dir == "" {
-			return errors.New("the data folder is missing: name it with --data")
+			return exit.Usagef("the data folder is missing: name it with --data")
 		}
 		recovery, err := raftnode.OpenRecovery(dir)
 		if err != nil {

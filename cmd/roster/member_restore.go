@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/ask"
+	"roster/cmd/internal/exit"
 	"roster/server/authority"
 	"roster/server/raftnode"
 )
@@ -48,12 +49,12 @@ revoked after the snapshot are valid again: revoke them again.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		named := error(nil)
 		if from == "" {
-			named = errors.New("the snapshot is missing: name its file with --from")
+			named = exit.Usagef("the snapshot is missing: name its file with --from")
 		}
 		// The variables ROSTER_CERT and so on name an operator's certificate, not the member's.
 		external := cmd.Flags().Changed("cert")
 		if external && recovery != "" {
-			named = errors.Join(named, errors.New("--recovery-file and --cert are both given: leave out --ca, --cert and --key if the cluster has its own certificate authority"))
+			named = errors.Join(named, exit.Usagef("--recovery-file and --cert are both given: leave out --ca, --cert and --key if the cluster has its own certificate authority"))
 		}
 		if err := errors.Join(named, place.validate(), sh.connect.Validate()); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
@@ -20,10 +21,10 @@ func (p *memberFlags) checkStart(ctx context.Context, sh *shell) error {
 		return nil
 	}
 	if abs, _ := filepath.Abs(p.dir); abs != defaultData {
-		return fmt.Errorf("--start starts the unit %s, which uses the folder %s\n  fix: leave out --data or --start", memberUnit, defaultData)
+		return exit.Usagef("--start starts the unit %s, which uses the folder %s\n  fix: leave out --data or --start", memberUnit, defaultData)
 	}
 	if !sh.connect.Files.IsZero() {
-		return errors.New("--start does not pass --ca, --cert and --key on to the unit\n  fix: leave out --start; the command then says how to start the member")
+		return exit.Usagef("--start does not pass --ca, --cert and --key on to the unit\n  fix: leave out --start; the command then says how to start the member")
 	}
 	if err := memberUnit.checkHost(ctx, "leave out --start"); err != nil {
 		return err

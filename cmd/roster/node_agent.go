@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +29,7 @@ Several nodes are activated in order, until one fails. JSON and YAML show the la
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "allow Roster to stop services that the topology does not place on this node")
 	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, nodes []string) (err error) {
 		if len(nodes) > 1 && len(givenFlags(cmd, "request-id", "expected-generation")) > 0 {
-			return errors.New("--request-id and --expected-generation are for one node\n  fix: leave them out, or name one node")
+			return exit.Usagef("--request-id and --expected-generation are for one node\n  fix: leave them out, or name one node")
 		}
 		var response *v1.ActivateNodeResponse
 		for i, node := range nodes {

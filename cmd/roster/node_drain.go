@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
 	"roster/internal/node"
@@ -55,7 +55,7 @@ you press Ctrl-C, the drain continues.`,
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that no other node serves some mailboxes, that sick nodes get clients, and that the quorum needs its host")
 	checkFirst(cmd, func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
-			return errors.New("--deadline must be a duration such as 30m")
+			return exit.Usagef("--deadline must be a duration such as 30m")
 		}
 		return nil
 	})

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -44,7 +43,7 @@ away first, run "roster node drain". --drain gives the answer for that, and for 
 	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, or keep it on the disk until the node returns")
 	checkFirst(cmd, func() error {
 		if queue != "wait" && queue != "keep" {
-			return fmt.Errorf("--queue is %q; fix: use wait or keep, or move the mail first with `roster queue move`", queue)
+			return exit.Usagef("--queue is %q; fix: use wait or keep, or move the mail first with `roster queue move`", queue)
 		}
 		return nil
 	})
@@ -53,7 +52,7 @@ away first, run "roster node drain". --drain gives the answer for that, and for 
 	}))
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 0 && len(request.GetMembers()) == 0 {
-			return errors.New("what would stop is missing: name nodes, or members with --with-member")
+			return exit.Usagef("what would stop is missing: name nodes, or members with --with-member")
 		}
 		request.KeepQueue = queue == "keep"
 		request.Nodes = slices.Compact(slices.Sorted(slices.Values(args)))
@@ -79,5 +78,5 @@ func (sh *shell) checkQuorumAfterDrain(ctx context.Context, link *connect.Link, 
 	if lost.GetArgs()["spare"] == "" {
 		return nil
 	}
-	return exit.With(exit.Blocked, fmt.Errorf("do not stop the host of %s now: %s\n  fix: bring the other members back, then run `roster node ok-to-stop %[1]s`", node, reasons.Text(lost)))
+	return exit.BlockedBy(lost, fmt.Errorf("do not stop the host of %s now: %s\n  fix: bring the other members back, then run `roster node ok-to-stop %[1]s`", node, reasons.Text(lost)))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,7 +35,7 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 	cmd.Flags().StringSliceVar(&remove, "remove-label", nil, "remove the label with this `key`, if an operator has set it; separate several with commas")
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(givenFlags(cmd, "region", "zone", "capacity", "label", "remove-label")) == 0 {
-			return errors.New("nothing to set: name --region, --zone, --capacity, --label or --remove-label")
+			return exit.Usagef("nothing to set: name --region, --zone, --capacity, --label or --remove-label")
 		}
 		set, err := parseLabels(labels, remove)
 		if err != nil {
@@ -88,15 +89,15 @@ func parseLabels(set, remove []string) (map[string]string, error) {
 		key, value, ok := strings.Cut(text, "=")
 		switch _, twice := labels[key]; {
 		case !ok || key == "":
-			faults = append(faults, fmt.Errorf("label %q is not key=value", text))
+			faults = append(faults, exit.Usagef("label %q is not key=value", text))
 		case twice:
-			faults = append(faults, fmt.Errorf("label %q is set twice", key))
+			faults = append(faults, exit.Usagef("label %q is set twice", key))
 		}
 		labels[key] = value
 	}
 	for _, key := range remove {
 		if _, both := labels[key]; both {
-			faults = append(faults, fmt.Errorf("label %q is both set and removed", key))
+			faults = append(faults, exit.Usagef("label %q is both set and removed", key))
 		}
 	}
 	return labels, errors.Join(faults...)

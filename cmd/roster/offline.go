@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/consent"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -57,12 +60,12 @@ func (o *offlineFlags) enabled(cmd *cobra.Command) bool { return cmd.Flags().Cha
 func (o *offlineFlags) validate(cmd *cobra.Command) error {
 	if !o.enabled(cmd) {
 		if cmd.Flags().Changed("from") {
-			return errors.New("--from needs --nodes\n  fix: add --nodes FILE, or leave out --from")
+			return exit.Usagef("--from needs --nodes\n  fix: add --nodes FILE, or leave out --from")
 		}
 		return nil
 	}
 	if live := givenFlags(cmd, liveOnly...); len(live) > 0 {
-		return fmt.Errorf("with --nodes, the command contacts no cluster, so %s cannot be used\n  fix: leave one out", strings.Join(live, ", "))
+		return exit.Usagef("with --nodes, the command contacts no cluster, so %s cannot be used\n  fix: leave one out", strings.Join(live, ", "))
 	}
 	input := 0
 	for _, path := range []string{o.nodes, o.file, o.from} {
@@ -71,7 +74,7 @@ func (o *offlineFlags) validate(cmd *cobra.Command) error {
 		}
 	}
 	if input > 1 {
-		return errors.New("only one file can come from standard input\n  fix: name the others")
+		return exit.Usagef("only one file can come from standard input\n  fix: name the others")
 	}
 	return nil
 }
@@ -81,14 +84,14 @@ func (o *offlineFlags) validate(cmd *cobra.Command) error {
 type simulatedCluster struct {
 	*whatif.Cluster
 	// wanted is the topology of -f. from is that of --from, or nil.
-	wanted, from *v1.Topology
+	wanted, from *v1.TopologyRevision
 	lines        topology.LineTable
 }
 
 // read reads the files that the flags name.
 func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if o.file == "" {
-		return nil, errors.New("--nodes needs a topology\n  fix: name its file with -f")
+		return nil, exit.Usagef("--nodes needs a topology\n  fix: name its file with -f")
 	}
 	nodes, _, err := readNodes(sh.in, o.nodes)
 	if err != nil {
@@ -101,30 +104,30 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if c.from, _, err = sh.readTopology(o.from); err != nil {
 		return nil, err
 	}
-	topology.AddTasks(nodes, c.wanted)
-	topology.AddTasks(nodes, c.from)
+	topology.AddTasks(nodes, c.wanted.GetTopology())
+	topology.AddTasks(nodes, c.from.GetTopology())
 	var serves *v1.Topology
 	if c.from != nil {
-		serves = topology.Effective(c.from)
+		serves = topology.Effective(c.from.GetTopology())
 	}
 	c.Cluster, err = whatif.Offline(nodes, serves, time.Now().UTC())
 	return c, explainImpossible(err)
 }
 
 // readTopology reads and parses a topology file. Without a path it returns nothing.
-func (sh *shell) readTopology(path string) (*v1.Topology, topology.LineTable, error) {
+func (sh *shell) readTopology(path string) (*v1.TopologyRevision, topology.LineTable, error) {
 	name, source, err := sh.readSource(path)
 	if path == "" || err != nil {
 		return nil, nil, err
 	}
 	parsed, err := topology.Parse(name, source)
-	return parsed, topology.Lines(name, source), err
+	return &v1.TopologyRevision{Topology: parsed, Source: source}, topology.Lines(name, source), badTopology(name, err)
 }
 
 // settled returns the cluster after it has applied the topology of -f. The topology of
 // --from decides which nodes keep their slots.
 func (c *simulatedCluster) settled() (*whatif.Cluster, error) {
-	after, err := c.Under(c.wanted)
+	after, err := c.Under(c.wanted.GetTopology())
 	return after, explainImpossible(err)
 }
 
@@ -158,9 +161,13 @@ func queryOrSimulate[Response any](sh *shell, cmd *cobra.Command, input *offline
 }
 
 // explainImpossible adds a fix to the error of a topology that no nodes could fill.
+// Errors about rules that contradict each other get the reason that members have for them.
 func explainImpossible(err error) error {
 	if errors.Is(err, placement.ErrImpossible) {
-		return fmt.Errorf("%w\n  fix: change the topology; no number of nodes helps", err)
+		err = fmt.Errorf("%w\n  fix: change the topology; no number of nodes helps", err)
+	}
+	if whatif.Contradicts(err) {
+		return exit.Because(codes.FailedPrecondition, &v1.Reason{Code: consent.Impossible}, err)
 	}
 	return err
 }
@@ -171,7 +178,7 @@ func explainImpossible(err error) error {
 func readNodes(in io.Reader, value string) (nodes []*v1.Node, generated bool, err error) {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
 		if err != nil || n < 1 || n > topology.MaxSampleNodes {
-			return nil, false, fmt.Errorf("--nodes %s is out of range: 1 to %d nodes, or a file that lists them", value, topology.MaxSampleNodes)
+			return nil, false, exit.Usagef("--nodes %s is out of range: 1 to %d nodes, or a file that lists them", value, topology.MaxSampleNodes)
 		}
 		return topology.SampleNodes(int(n)), true, nil
 	}

@@ -57,7 +57,7 @@ func planGone(err error) error {
 	const fix = "`roster plan list`"
 	gone := status.Code(err) == codes.NotFound || status.Code(err) == codes.Aborted
 	if text := exit.Sentence(err); gone && !strings.Contains(text, fix) {
-		return exit.With(exit.Code(err), fmt.Errorf("%s\n  %s lists what is proposed now", text, fix))
+		return exit.With(exit.Code(err), exit.Reworded(err, fmt.Errorf("%s\n  %s lists what is proposed now", text, fix), nil))
 	}
 	return err
 }

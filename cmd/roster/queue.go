@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
 	"roster/proto/english"
@@ -72,7 +72,7 @@ The move continues if this command ends. The same command then shows its progres
 	exclude(cmd, "keep-held", "release-held")
 	checkFirst(cmd, func() error {
 		if request.GetTo() == "" && !cancel {
-			return errors.New("the target is missing; fix: add --to NODE")
+			return exit.Usagef("the target is missing; fix: add --to NODE")
 		}
 		return nil
 	})

@@ -137,6 +137,7 @@ func waitOnScreen[Result any](ctx context.Context, sh *shell, bound time.Duratio
 	ctx, cancel := sh.connect.Long(ctx, bound)
 	defer cancel()
 	// The output is only for answers, so progress goes to stderr.
+	sh.releaseNotes()
 	live := screen.New(sh.err)
 	var drawing error
 	result, err := wait(ctx, func(s *v1.Status, left []string, lastError error) {

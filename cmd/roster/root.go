@@ -32,7 +32,10 @@ Exit codes:
     5  --wait ended early, because an operator must do something first
     6  the cluster has removed this member: do not start roster server again
 
-"roster status --check" and "roster verify" have the exit codes of monitoring plugins instead.`,
+"roster status --check" and "roster verify" have the exit codes of monitoring plugins instead.
+
+With -o json, an error is one JSON object in the last line of standard error. It has the keys
+code, reason, message and args.`,
 		newStatus(sh), newTop(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
 		newIncident(sh), newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newVerify(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),

@@ -46,6 +46,7 @@ func TestVerbs(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"code":    code,
+			"error":   failsWithJSON,
 			"healthy": healthy,
 			"answer":  answer,
 			"refuse":  refuse,

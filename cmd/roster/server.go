@@ -61,7 +61,7 @@ cluster's present schema. See docs/operate/upgrades.md.`,
 			err = errors.Join(err, sh.connect.Validate())
 		}
 		if cmd.Flags().Changed("max-schema") && config.MaxSchema == 0 {
-			err = errors.Join(err, errors.New("--max-schema must be at least 1; fix: give the cluster's schema, which `roster status -o json` shows"))
+			err = errors.Join(err, exit.Usagef("--max-schema must be at least 1; fix: give the cluster's schema, which `roster status -o json` shows"))
 		}
 		if err != nil {
 			return err
@@ -129,7 +129,7 @@ func (f *timingFlags) parse(cmd *cobra.Command) (profile v1.TimingProfile, err e
 		profile, err = raftnode.ParseProfile(f.profile)
 	}
 	if f.profile != "wan" && cmd.Flags().Changed("round-trip") {
-		err = errors.Join(err, errors.New("--round-trip is for --profile wan alone"))
+		err = errors.Join(err, exit.Usagef("--round-trip is for --profile wan alone"))
 	}
 	return profile, err
 }

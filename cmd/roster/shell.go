@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -31,6 +32,8 @@ type shell struct {
 	format   output.Format
 	// wide is the value of --wide, which only some commands have.
 	wide bool
+	// notes has what noteStream holds back.
+	notes strings.Builder
 }
 
 func newShell() *shell {
@@ -66,8 +69,11 @@ func (sh *shell) clusterLine(look view.Look) string {
 // printPreview writes a table for the user before a question. It goes to the same stream
 // as sentences.
 func (sh *shell) printPreview(table func(view.Look) string) error {
-	look := lookOf(sh.messageStream())
-	_, err := io.WriteString(sh.messageStream(), sh.fitted(look, table))
+	stream := sh.out
+	if sh.format != output.Table {
+		stream = sh.noteStream()
+	}
+	_, err := io.WriteString(stream, sh.fitted(lookOf(stream), table))
 	return err
 }
 
@@ -109,8 +115,9 @@ func say(w io.Writer, format string, a ...any) {
 	fmt.Fprint(w, lookOf(w).Wrapped(fmt.Sprintf(format+"\n", a...)))
 }
 
-// messageStream returns the stream for sentences.
+// messageStream returns the stream for sentences. Earlier notes appear before them.
 func (sh *shell) messageStream() io.Writer {
+	sh.releaseNotes()
 	if sh.format == output.Table {
 		return sh.out
 	}
@@ -137,7 +144,7 @@ func (sh *shell) withLink(do action) func(*cobra.Command, []string) error {
 func (sh *shell) sayIfStale(cmd *cobra.Command, link *connect.Link) {
 	withFlag, _ := cmd.Flags().GetBool("stale") // many commands lack this flag
 	if note := link.StaleNote(withFlag); note != "" {
-		say(sh.err, "%s", note)
+		say(sh.noteStream(), "%s", note)
 	}
 }
 

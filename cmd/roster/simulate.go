@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/internal/load/loadfile"
@@ -83,17 +84,17 @@ Grafana as CSV, or from Prometheus' query_range as JSON. The query for both is
 // checkFail checks the syntax of losses before any call is made.
 func checkFail(fail []string) error {
 	if len(fail) == 0 {
-		return errors.New("--fail is missing\n  fix: say what fails, such as --fail node-3,zone:a1")
+		return exit.Usagef("--fail is missing\n  fix: say what fails, such as --fail node-3,zone:a1")
 	}
 	for _, what := range fail {
 		kind, name, found := strings.Cut(what, ":")
 		switch {
 		case what == "":
-			return errors.New("--fail has an empty loss: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER, with commas between")
+			return exit.Usagef("--fail has an empty loss: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER, with commas between")
 		case found && name == "":
-			return errors.New("--fail " + what + " names nothing: write it as " + kind + ":NAME")
+			return exit.Usage(errors.New("--fail " + what + " names nothing: write it as " + kind + ":NAME"))
 		case found && !slices.Contains(failKinds, kind+":"):
-			return errors.New("--fail " + what + ": a loss is a node, zone, region or member, not a " + kind + "\n  fix: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER")
+			return exit.Usage(errors.New("--fail " + what + ": a loss is a node, zone, region or member, not a " + kind + "\n  fix: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER"))
 		}
 	}
 	return nil
@@ -106,11 +107,11 @@ const largeLoad = 8 << 20
 func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string, wide bool) error {
 	switch other := givenFlags(cmd, "fail", "return"); {
 	case len(other) > 0:
-		return fmt.Errorf("--load replays a cluster in which nothing fails, so %s cannot be used\n  fix: leave one out", strings.Join(other, ", "))
+		return exit.Usagef("--load replays a cluster in which nothing fails, so %s cannot be used\n  fix: leave one out", strings.Join(other, ", "))
 	case !input.enabled(cmd):
-		return errors.New("--load needs --nodes and -f\n  fix: add --nodes with a file or a number, and -f with the topology")
+		return exit.Usagef("--load needs --nodes and -f\n  fix: add --nodes with a file or a number, and -f with the topology")
 	case path == "-" && (input.file == "-" || input.nodes == "-" || input.from == "-"):
-		return errors.New("only one file can come from standard input\n  fix: name the others")
+		return exit.Usagef("only one file can come from standard input\n  fix: name the others")
 	}
 	if err := input.validate(cmd); err != nil {
 		return err

@@ -56,7 +56,7 @@ leader: the users of that node would stay offline.`,
 		case check:
 			return checkStatus(ctx, sh, link, stale)
 		case watch && sh.format == output.YAML:
-			return errors.New("--watch prints tables or JSON, not YAML\n  fix: use -o json, or leave --watch out")
+			return exit.Usagef("--watch prints tables or JSON, not YAML\n  fix: use -o json, or leave --watch out")
 		case watch:
 			return watchStatus(ctx, sh, link, stale)
 		}

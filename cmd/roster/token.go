@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
@@ -46,10 +46,10 @@ token. A viewer's token is for "roster endpoint enable" on a balancer's host.`,
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
 		if _, known := tokenKinds[role]; !known {
-			return fmt.Errorf("a token is for an agent, a member or a viewer, not for %q", args[0])
+			return exit.Usagef("a token is for an agent, a member or a viewer, not for %q", args[0])
 		}
 		if lasts <= 0 {
-			return errors.New("--expires must be a duration such as 24h")
+			return exit.Usagef("--expires must be a duration such as 24h")
 		}
 		created, err := createToken(ctx, sh, link, role, uses, lasts)
 		if err != nil {

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
@@ -52,10 +52,10 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 			return err
 		}
 		if chart.Length = now.Sub(from.AsTime()); from == nil || chart.Length <= 0 {
-			return fmt.Errorf("--since must be in the past, not %q\n  fix: write 8h for 8 hours ago", since)
+			return exit.Usagef("--since must be in the past, not %q\n  fix: write 8h for 8 hours ago", since)
 		}
 		if message, fix := metric.Check(chart.Metric); chart.Metric != "" && !metric.IsBuiltin(chart.Metric) && message != "" {
-			return fmt.Errorf("--metric: %s\n  fix: %s", message, fix)
+			return exit.Usagef("--metric: %s\n  fix: %s", message, fix)
 		}
 		return nil
 	})

@@ -8,11 +8,14 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/problem"
 )
 
 func newTopology(sh *shell) *cobra.Command {
@@ -58,12 +61,18 @@ func (sh *shell) readSource(path string) (name string, source []byte, err error)
 	case err != nil:
 		return "", nil, fmt.Errorf("read the topology: %w\n  fix: name the file with -f; `-f -` reads it from the input", err)
 	case len(source) > maxSourceSize:
-		return "", nil, fmt.Errorf("%s is larger than 2 MiB: that is not a topology file", path)
+		return "", nil, badTopology(path, fmt.Errorf("%s is larger than 2 MiB: that is not a topology file", path))
 	case len(source) == 0:
-		return "", nil, fmt.Errorf("%s is empty: a topology needs a name and at least one pool", path)
+		return "", nil, badTopology(path, fmt.Errorf("%s is empty: a topology needs a name and at least one pool", path))
 	}
 	sh.warnOfNumbers(name, source)
 	return name, source, nil
+}
+
+// badTopology gives the fault of a file the reason that members have for it. It returns nil if err is nil.
+func badTopology(name string, err error) error {
+	why := &v1.Reason{Code: string(problem.BadTopology), Args: map[string]string{"file": name}}
+	return exit.Because(codes.InvalidArgument, why, err)
 }
 
 // warnOfNumbers names the numbers of a valid topology that may be meant in another way.
@@ -72,7 +81,7 @@ func (sh *shell) warnOfNumbers(name string, source []byte) {
 		return // the command reports its faults
 	}
 	for _, text := range reasons.Texts(numberWarnings(source)) {
-		say(sh.err, "Warning: %s: %s.", name, text)
+		say(sh.noteStream(), "Warning: %s: %s.", name, text)
 	}
 }
 
@@ -85,7 +94,7 @@ func addFileFlag(cmd *cobra.Command, path *string, usage string) {
 func revision(text string) (uint64, error) {
 	number, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || number == 0 {
-		return 0, fmt.Errorf("%q is not the number of a revision\n  `roster topology history` lists them", text)
+		return 0, exit.Usagef("%q is not the number of a revision\n  `roster topology history` lists them", text)
 	}
 	return number, nil
 }
@@ -106,6 +115,6 @@ func (sh *shell) readSourceFor(ctx context.Context, link *connect.Link, path str
 	if err != nil || answer.GetStatus().GetSchema() >= drainIdleSchema {
 		return name, source, err
 	}
-	say(sh.err, "Warning: the preset's drain_idle is left out, because it needs schema %d.", drainIdleSchema)
+	say(sh.noteStream(), "Warning: the preset's drain_idle is left out, because it needs schema %d.", drainIdleSchema)
 	return name, older, nil
 }

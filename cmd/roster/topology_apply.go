@@ -2,11 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,7 +27,7 @@ In a script, add one of these flags:
 
 The command fails if the cluster would not survive a failure that is listed under "survives"
 in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
---allow-below-floor.`,
+--allow-below-floor. "roster topology plan --check" fails in the same cases.`,
 		Example: "  roster topology apply -f mail.yaml --wait\n  roster topology apply -f mail.yaml --plan ID",
 	}
 	addFileFlag(cmd, &path, "topology `file`; - reads standard input, and then needs --yes or --plan")
@@ -36,7 +36,7 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 
 	return change.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" {
-			return errors.New("the file is missing: name it with -f")
+			return exit.Usagef("the file is missing: name it with -f")
 		}
 		name, source, err := sh.readSourceFor(ctx, link, path)
 		if err != nil {
@@ -48,7 +48,7 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 			response, err := call(ctx, sh, topology.ApplyTopology, &v1.ApplyTopologyRequest{
 				RequestId: change.id(link), Source: source, FileName: name,
 				ExpectedRevision: change.expected.get(), Basis: basis,
-				AllowStop: change.allowStop, AllowShortage: change.allowShortage, AllowBelowFloor: change.allowBelowFloor,
+				AllowStop: change.allowed.Stop, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
 			})
 			if err != nil {
 				return 0, err
@@ -86,7 +86,7 @@ command shows the plan and asks you to confirm it.`,
 			response, err := call(ctx, sh, topology.RollbackTopology, &v1.RollbackTopologyRequest{
 				RequestId: change.id(link), Revision: number,
 				ExpectedRevision: change.expected.get(), Basis: basis,
-				AllowStop: change.allowStop, AllowShortage: change.allowShortage, AllowBelowFloor: change.allowBelowFloor,
+				AllowStop: change.allowed.Stop, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
 			})
 			if err != nil {
 				return 0, err

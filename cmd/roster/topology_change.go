@@ -16,7 +16,7 @@ import (
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/fsm/whatif"
-	"roster/proto/reasons"
+	"roster/internal/consent"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -24,12 +24,10 @@ import (
 // change, wait.
 type topologyChange struct {
 	writeFlags
-	sh              *shell
-	basis           string
-	allowStop       bool
-	allowShortage   bool
-	allowBelowFloor bool
-	wide            bool
+	sh      *shell
+	basis   string
+	allowed consent.Given
+	wide    bool
 	// Only apply has --detailed-exitcode, and notes whether the topology changed.
 	detailed, changed bool
 	expected          optionalNumber
@@ -43,9 +41,7 @@ type topologyChange struct {
 func (c *topologyChange) addTo(cmd *cobra.Command) {
 	c.addYesTo(cmd)
 	cmd.Flags().StringVar(&c.basis, "plan", "", "do not ask you to confirm; apply the plan with this `id` (its line \"Basis\"), and fail if the plan has changed")
-	cmd.Flags().BoolVar(&c.allowStop, "allow-stop", false, "allow the change to remove a service, to stop more than 20 % of the assignments, or to leave mailboxes that users cannot read")
-	cmd.Flags().BoolVar(&c.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
-	cmd.Flags().BoolVar(&c.allowBelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
+	addConsentFlags(cmd, &c.allowed)
 	addWideFlag(cmd, &c.wide)
 	c.addWaitTo(cmd)
 	c.expected.addTo(cmd, "expected-revision", "fail if the current topology does not have this `revision`; 0: fail if there is a topology")
@@ -77,7 +73,7 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 			return 0, err
 		}
 		waits := foldAwaitedActivation(planned)
-		planned.GetPlan().Needs = slices.DeleteFunc(planned.GetPlan().GetNeeds(), c.allows)
+		planned.GetPlan().Needs = c.allowed.Missing(planned.GetPlan())
 		if err := c.sh.printPreview(func(look view.Look) string { return view.Plan(look, planned, c.wide) + waits }); err != nil {
 			return 0, err
 		}
@@ -85,10 +81,8 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 			revision, err := c.apply(ctx, "")
 			return revision, c.outcome(err)
 		}
-		if broken := reasons.Texts(planned.GetPlan().GetUnkept()); len(broken) > 0 {
-			return 0, fmt.Errorf("nothing was changed: it would not keep what it promises: %s", strings.Join(broken, "\n  "))
-		}
-		if err := refuseNeeds(planned.GetPlan()); err != nil {
+		// The user is not asked in vain.
+		if err := refusePlan("nothing was changed: ", planned.GetPlan(), c.allowed); err != nil {
 			return 0, err
 		}
 		same := len(c.plan.GetSource()) > 0 && len(planned.GetChanges()) == 0 && isEmpty(planned.GetPlan())
@@ -130,24 +124,6 @@ func foldAwaitedActivation(planned *v1.PlanTopologyResponse) (lines string) {
 		plan.Shortages, plan.Conflicts = nil, nil
 	}
 	return lines
-}
-
-// allows reports whether a flag accepts a need of the plan.
-func (c *topologyChange) allows(need string) bool {
-	return need == whatif.NeedAllowStop && c.allowStop || need == whatif.NeedAllowShortage && c.allowShortage || need == whatif.NeedAllowBelowFloor && c.allowBelowFloor
-}
-
-// refuseNeeds returns an error if members would refuse the change. So the user
-// is not asked in vain.
-func refuseNeeds(plan *v1.Plan) error {
-	var flags, why []string
-	for _, need := range plan.GetNeeds() {
-		flags, why = append(flags, view.NeedFlag(need)), append(why, view.NeedWhy(plan, need))
-	}
-	if len(flags) == 0 {
-		return nil
-	}
-	return fmt.Errorf("nothing was changed: %s\n  fix: to accept this, run it again with %s", strings.Join(why, "; "), strings.Join(flags, " "))
 }
 
 // noTerminal returns a fix for the case that no question can be asked.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/mermaid"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
@@ -53,9 +53,9 @@ topology of -f.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case !input.enabled(cmd) && input.file != "":
-			return errors.New("-f needs --nodes\n  fix: add --nodes FILE, or leave out -f to export the current topology")
+			return exit.Usagef("-f needs --nodes\n  fix: add --nodes FILE, or leave out -f to export the current topology")
 		case form == "yaml" && cmd.Flags().Changed("by"):
-			return errors.New("--by is for drawings: add -o mermaid, or leave it out")
+			return exit.Usagef("--by is for drawings: add -o mermaid, or leave it out")
 		}
 		what, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).export)
 		if err != nil {
@@ -97,7 +97,7 @@ func (c *simulatedCluster) export() (*exportData, error) {
 	if err != nil {
 		return nil, err
 	}
-	what := &exportData{name: c.wanted.GetName(), source: topology.Format(c.wanted)}
+	what := &exportData{name: c.wanted.GetTopology().GetName(), source: topology.Format(c.wanted.GetTopology())}
 	for _, n := range after.Nodes {
 		line := &v1.NodeStatus{Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState()}
 		for _, a := range n.GetAssignments() {

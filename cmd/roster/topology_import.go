@@ -16,6 +16,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/draft"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
@@ -51,11 +52,11 @@ housekeeping, indexing and push. The plan then changes these, and nothing else.`
 		"let Roster end quiet sessions of imap and managesieve to even them out; they get a drain_idle of 30s unless you give one")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
-			return fmt.Errorf("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
+			return exit.Usagef("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
 		}
 		inRange := with.DrainIdle >= time.Second && with.DrainIdle <= 24*time.Hour
 		if cmd.Flags().Changed("drain-idle") && !inRange {
-			return errors.New("--drain-idle must be a duration from 1s to 24h, such as 30s")
+			return exit.Usagef("--drain-idle must be a duration from 1s to 24h, such as 30s")
 		}
 		if err := mayCreate(path, replace); err != nil {
 			return err
@@ -98,7 +99,7 @@ func (sh *shell) draft(ctx context.Context, link *connect.Link, name string, wit
 		return nil, fmt.Errorf("%w: there is nothing to import\n  fix: write `mode: observe` into an agent's config; `roster node list` shows which agents observe", err)
 	}
 	for _, warning := range with.Warnings(response.GetNodes()) {
-		say(sh.err, "Warning: %s.", warning)
+		say(sh.noteStream(), "Warning: %s.", warning)
 	}
 	return made, err
 }

@@ -6,14 +6,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
+	"roster/internal/consent"
 	v1 "roster/proto/roster/v1"
 )
 
 func newTopologyPlan(sh *shell) *cobra.Command {
 	var input offlineFlags
-	var detailed, wide bool
+	var check, detailed, wide bool
+	var allowed consent.Given
 	request := &v1.PlanTopologyRequest{}
 	cmd := &cobra.Command{
 		Use:   "plan [-f FILE | --revision N] [--nodes FILE [--from FILE]]",
@@ -27,15 +30,21 @@ the moves of a wave:
     +  start a service
     ~  drain a service: its sessions end
     -  stop a service
-    =  move a node to another pool; its services do not change` + offlineHelp,
+    =  move a node to another pool; its services do not change
+
+With --check, the exit code is 1 if "roster topology apply" would refuse the topology. Add the
+--allow flags that apply will get. A refusal comes before the 2 of --detailed-exitcode.` + offlineHelp,
 		Example: `  roster topology plan -f mail.yaml
+  roster topology plan -f mail.yaml --check --allow-stop
   roster topology plan --revision 3
   roster topology plan -f new.yaml --nodes nodes.yaml --from old.yaml -o json`,
 	}
 	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().Uint64Var(&request.Revision, "revision", 0, "use this older `revision` of the topology instead of a file")
 	addStaleFlag(cmd, &request.Stale)
-	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan has changes")
+	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if apply would make a new revision, or if moves are left")
+	cmd.Flags().BoolVar(&check, "check", false, "fail if apply would refuse the topology")
+	addConsentFlags(cmd, &allowed)
 	addWideFlag(cmd, &wide)
 	exclude(cmd, "file", "revision")
 
@@ -44,12 +53,18 @@ the moves of a wave:
 		return call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, request)
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if check && input.file == "" && request.GetRevision() == 0 {
+			return exit.Usagef("--check needs a topology\n  fix: name its file with -f, or add --revision")
+		}
 		response, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).plan)
 		if err != nil {
 			return err
 		}
 		err = sh.print(response, func(look view.Look) string { return view.Plan(look, response, wide) })
-		return exitIfChanged(err, detailed && (len(response.GetChanges()) > 0 || len(response.GetPlan().GetWaves()) > 0))
+		if err == nil && check {
+			err = checkPlan(response, allowed)
+		}
+		return exitIfChanged(err, detailed && (makesRevision(response) || len(response.GetPlan().GetWaves()) > 0))
 	}
 	return cmd
 }
@@ -60,10 +75,12 @@ func addWideFlag(cmd *cobra.Command, wide *bool) {
 
 // plan returns the same answer as a member of a real cluster.
 func (c *simulatedCluster) plan() (*v1.PlanTopologyResponse, error) {
-	plan, err := c.Plan(c.wanted)
+	plan, err := c.Plan(c.wanted.GetTopology())
 	if err != nil {
 		return nil, explainImpossible(err)
 	}
 	c.lines.Mark(plan.GetConflicts())
-	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(c.from, c.wanted)}, nil
+	response := &v1.PlanTopologyResponse{Plan: plan}
+	response.Changes, response.TextChanged = topology.DiffRevisions(c.from, c.wanted)
+	return response, nil
 }

@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -66,9 +66,9 @@ them, the command compares it with the current topology.`,
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) (err error) {
 		switch {
 		case path == "" && len(args) == 0:
-			return fmt.Errorf("nothing to compare with\n  fix: name a revision, two, or a file with -f")
+			return exit.Usagef("nothing to compare with\n  fix: name a revision, two, or a file with -f")
 		case path != "" && len(args) == 2:
-			return fmt.Errorf("it cannot compare two revisions and a file\n  fix: leave out -f, or the second revision")
+			return exit.Usagef("it cannot compare two revisions and a file\n  fix: leave out -f, or the second revision")
 		}
 		for i, number := range []*uint64{&request.FromRevision, &request.ToRevision}[:len(args)] {
 			if *number, err = revision(args[i]); err != nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,7 +35,7 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 	exclude(cmd, "request-id", "all")
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 1 && (scope != "" || every) {
-			return errors.New("an id and --scope or --all exclude each other: leave one out")
+			return exit.Usagef("an id and --scope or --all exclude each other: leave one out")
 		}
 		if every {
 			return sh.unfreezeAll(ctx, link)
@@ -43,11 +43,11 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 		request := &v1.DeleteFreezeRequest{Scope: scope}
 		switch {
 		case len(args) == 1 && isScope(args[0]):
-			return fmt.Errorf("%q is a scope, not an id\n  fix: write --scope %[1]s", args[0])
+			return exit.Usagef("%q is a scope, not an id\n  fix: write --scope %[1]s", args[0])
 		case len(args) == 1:
 			request.Id = args[0]
 		case scope == "":
-			return errors.New("no freeze is named\n  fix: add its id, --scope SCOPE or --all; `roster freeze list` shows them")
+			return exit.Usagef("no freeze is named\n  fix: add its id, --scope SCOPE or --all; `roster freeze list` shows them")
 		}
 		request.RequestId = write.id(link)
 		response, err := call(ctx, sh, v1.NewFreezeServiceClient(link).DeleteFreeze, request)

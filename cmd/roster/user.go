@@ -14,6 +14,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/contexts"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/proto/english"
 	filev1 "roster/proto/roster/file/v1"
@@ -133,5 +134,5 @@ func (r *userRole) get() (identity.Role, error) {
 	if role := identity.Role(r.word); role.IsUser() {
 		return role, nil
 	}
-	return "", fmt.Errorf("--role is %q\n  fix: choose %s", r.word, english.Or(identity.UserRoles()))
+	return "", exit.Usagef("--role is %q\n  fix: choose %s", r.word, english.Or(identity.UserRoles()))
 }

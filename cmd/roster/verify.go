@@ -61,7 +61,7 @@ The exit codes are those of monitoring plugins:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			v.useDevAccount(sh.usesDev)
 			if err := v.validate(); err != nil {
-				return err
+				return exit.Usage(err)
 			}
 			if v.watch {
 				return v.keepVerifying(cmd.Context())
@@ -116,7 +116,7 @@ func (v *verifier) once(ctx context.Context, link *connect.Link, _ []string) err
 	v.config.Progress = v.sh.progressLine()
 	round, err := verify.New(v.config).Round(ctx, link)
 	if client.Reason(err) == client.NoLeader {
-		err = fmt.Errorf("%s\n  fix: add --stale to test the nodes that a member knew last", exit.Sentence(err))
+		err = exit.Reworded(err, fmt.Errorf("%s\n  fix: add --stale to test the nodes that a member knew last", exit.Sentence(err)), nil)
 	}
 	v.config.Progress("")
 	if err != nil {

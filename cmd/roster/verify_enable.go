@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/client/identity"
+	"roster/cmd/internal/exit"
 )
 
 func newVerifyEnable(sh *shell) *cobra.Command {
@@ -30,7 +31,7 @@ FLAGS are those of "roster verify". They are saved in ` + verifyUnit.envFile() +
 		RunE: func(cmd *cobra.Command, args []string) error {
 			tokens := cmd.ArgsLenAtDash()
 			if tokens != 0 && tokens != 1 {
-				return errors.New("the flags of `roster verify` follow after --\n  fix: roster verify enable TOKEN -- --user ADDRESS --password-file FILE")
+				return exit.Usagef("the flags of `roster verify` follow after --\n  fix: roster verify enable TOKEN -- --user ADDRESS --password-file FILE")
 			}
 			flags, err := readVerifierFlags(sh, args[tokens:])
 			if err != nil {
@@ -70,7 +71,7 @@ func readVerifierFlags(sh *shell, given []string) (verifierFlags, error) {
 		return cmd.Flags().Set(flag.Name, value)
 	})
 	if rest := cmd.Flags().Args(); err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%q is not a flag", rest[0])
+		err = exit.Usagef("%q is not a flag", rest[0])
 	}
 	if err != nil {
 		return verifierFlags{}, fmt.Errorf("%w\n  fix: `roster verify --help` lists the flags", err)

@@ -16,6 +16,7 @@ import (
 	"roster/cmd/internal/ask"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/terminal"
 )
 
 // writeFlags has the flags of all commands that write.
@@ -64,11 +65,10 @@ func (f *writeFlags) confirm(ctx context.Context, sh *shell, question, otherwise
 	if cluster := sh.connect.ClusterName(); cluster != "" {
 		question = "Cluster " + cluster + ": " + question
 	}
-	err := ask.Confirm(ctx, sh.in, sh.messageStream(), question)
-	if errors.Is(err, ask.ErrNoTerminal) {
-		return fmt.Errorf("%w: nothing was changed\n  %s", err, otherwise)
+	if !terminal.Is(sh.in) {
+		return fmt.Errorf("%w: nothing was changed\n  %s", ask.ErrNoTerminal, otherwise)
 	}
-	return err
+	return ask.Confirm(ctx, sh.in, sh.messageStream(), question)
 }
 
 // outcome adds an explanation to the error of a write. If its result is
@@ -77,8 +77,9 @@ func (f *writeFlags) outcome(err error) error {
 	if f.requestID == "" || !uncertain(err) {
 		return err
 	}
-	return exit.With(exit.Code(err), fmt.Errorf("%s\n  it may have been done or not: run it again with --request-id %s%s, it is done once",
-		exit.Sentence(err), f.requestID, f.again))
+	explained := fmt.Errorf("%s\n  it may have been done or not: run it again with --request-id %s%s, it is done once",
+		exit.Sentence(err), f.requestID, f.again)
+	return exit.With(exit.Code(err), exit.Reworded(err, explained, map[string]string{"request_id": f.requestID}))
 }
 
 // printResult prints the answer to a write as a sentence, or explains why it failed.

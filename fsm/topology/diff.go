@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"bytes"
 	"cmp"
 	"maps"
 	"slices"
@@ -22,6 +23,14 @@ func Diff(before, after *v1.Topology) []*v1.TopologyChange {
 	var d differences
 	d.message("", before.ProtoReflect(), after.ProtoReflect())
 	return d
+}
+
+// DiffRevisions is like Diff for two topologies with their files. onlyText reports that only the
+// files differ, for example in a comment. Applying such a file makes a revision too.
+func DiffRevisions(before, after *v1.TopologyRevision) (changes []*v1.TopologyChange, onlyText bool) {
+	changes = Diff(before.GetTopology(), after.GetTopology())
+	sameText := bytes.Equal(strictyaml.UTF8(before.GetSource()), strictyaml.UTF8(after.GetSource()))
+	return changes, len(changes) == 0 && !sameText
 }
 
 type differences []*v1.TopologyChange

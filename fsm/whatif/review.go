@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,6 +47,11 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 		return nil, err
 	}
 	return plan, nil
+}
+
+// Contradicts reports whether the error of a plan is a fault of the topology, and not one of Roster.
+func Contradicts(err error) bool {
+	return errors.Is(err, placement.ErrImpossible) || errors.Is(err, ErrDNS) || errors.Is(err, ErrUsers)
 }
 
 func restartsServices(n *v1.Node) bool {

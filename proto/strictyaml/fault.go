@@ -2,7 +2,9 @@ package strictyaml
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -49,6 +51,17 @@ func (e *Error) Error() string {
 		b.WriteString("\n  fix: " + e.Fix)
 	}
 	return b.String()
+}
+
+// Args returns the place and the rule as the arguments of a reason. It leaves out
+// what the fault does not have.
+func (e *Error) Args() map[string]string {
+	args := map[string]string{"file": e.File, "path": e.Path, "rule": e.Rule}
+	if e.Line > 0 {
+		args["line"], args["column"] = strconv.Itoa(e.Line), strconv.Itoa(e.Column)
+	}
+	maps.DeleteFunc(args, func(_, value string) bool { return value == "" })
+	return args
 }
 
 // Errors are the faults of one file, in the order of the file. errors.As finds

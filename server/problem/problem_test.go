@@ -4,9 +4,12 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"strconv"
+	"strings"
 	"testing"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -43,6 +46,15 @@ func TestARefusalBecomesAnErrorAndNeverSuccess(t *testing.T) {
 	}
 	if Is(nil, NotFound) || Is(nil, "") {
 		t.Error("no error has a reason")
+	}
+}
+
+func TestARefusalHasItsArgumentsUnlessTheyAreLong(t *testing.T) {
+	args := map[string]string{"nodes": strings.Repeat("mail-1,", maxArgsSize), "schema": "5"}
+	err := FromRefusal(&storev1.Refusal{Code: uint32(codes.Aborted), Reason: &v1.Reason{Code: "SCHEMA", Args: args, Text: "m"}})
+	got := status.Convert(err).Details()[0].(*errdetails.ErrorInfo).GetMetadata()
+	if !maps.Equal(got, map[string]string{"schema": "5"}) {
+		t.Errorf("got %.100v", got)
 	}
 }
 

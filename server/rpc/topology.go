@@ -3,6 +3,7 @@ package rpc
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 
@@ -47,7 +48,15 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 		return nil, err
 	}
 	topology.Lines(r.GetFileName(), wanted.GetSource()).Mark(plan.GetConflicts())
-	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(state.Topology().GetTopology(), wanted.GetTopology())}, nil
+	response := &v1.PlanTopologyResponse{Plan: plan, UpgradeNeeded: upgradeNeeded(state, wanted.GetTopology())}
+	response.Changes, response.TextChanged = topology.DiffRevisions(state.Topology(), wanted)
+	return response, nil
+}
+
+// upgradeNeeded returns why members or agents are too old for a topology, or nil.
+func upgradeNeeded(state *fsm.State, wanted *v1.Topology) *v1.Reason {
+	command := &storev1.Command{Command: &storev1.Command_ApplyTopology{ApplyTopology: &storev1.ApplyTopology{Topology: wanted}}}
+	return state.RefuseNewerSchema(command).GetRefusal().GetReason()
 }
 
 // wantedTopology returns the topology that a request asks about, with its source. It is a
@@ -69,7 +78,11 @@ func parse(state *fsm.State, fileName string, source []byte) (*v1.Topology, erro
 	fileName = cmp.Or(fileName, "topology")
 	parsed, err := topology.ParseFor(fileName, source, state.Cluster().GetName())
 	if err != nil {
-		return nil, problem.New(codes.InvalidArgument, problem.BadTopology, "%s", err.Error())
+		why := &v1.Reason{Code: string(problem.BadTopology), Text: err.Error()}
+		if first, is := errors.AsType[*topology.Error](err); is {
+			why.Args = first.Args()
+		}
+		return nil, problem.FromRefusal(&storev1.Refusal{Code: uint32(codes.InvalidArgument), Reason: why})
 	}
 	return parsed, nil
 }

@@ -1,4 +1,4 @@
-// Package exit owns the program's exit codes and the text of errors for users.
+// Package exit owns the program's exit codes and the form of errors for users and scripts.
 // It knows gRPC's codes, and must not know any command. It has no state; all
 // functions are safe for concurrent use.
 package exit

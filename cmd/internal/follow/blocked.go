@@ -167,5 +167,5 @@ func blockedError(what string, why *v1.Reason, more []string) error {
 			text += "\n  " + sentence
 		}
 	}
-	return exit.With(exit.Blocked, errors.New(text))
+	return exit.BlockedBy(why, errors.New(text))
 }

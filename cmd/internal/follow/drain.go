@@ -46,7 +46,7 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 			left, shown = view.Left(node, s), s
 			progress(s, left, nil)
 			if node.GetSettings().GetDrain() == nil {
-				return node, exit.With(exit.Blocked, fmt.Errorf("%s serves again: %w", id, ErrUndrained))
+				return node, superseded(fmt.Errorf("%s serves again: %w", id, ErrUndrained), map[string]string{"node": id})
 			}
 			if empty(node) || unassigned(node) && unassignedReads >= maxUnassignedReads {
 				return node, nil
@@ -103,7 +103,7 @@ func drainWaitError(cause error, id string, left []string) error {
 		still = "\n  " + strings.Join(left, "\n  ")
 	}
 	if errors.Is(cause, context.DeadlineExceeded) {
-		return exit.With(exit.Deadline, fmt.Errorf("the wait has reached its --timeout, and %s is not empty%s\n  %s", id, still, drainHint(id)))
+		return exit.TimedOut(fmt.Errorf("the wait has reached its --timeout, and %s is not empty%s\n  %s", id, still, drainHint(id)))
 	}
 	return fmt.Errorf("%w%s\n  %s", ErrLeft, still, drainHint(id))
 }
@@ -135,7 +135,7 @@ func QueueMoved(ctx context.Context, id string, read ReadNode, progress Progress
 		}
 		err = fmt.Errorf("the queue of %s still moves: `roster queue list` shows how far it is, `roster queue move %[1]s --cancel` ends it", id)
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			err = exit.With(exit.Deadline, err)
+			err = exit.TimedOut(err)
 		}
 		return nil, err
 	}

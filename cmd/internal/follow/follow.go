@@ -52,7 +52,8 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			progress(s, nil, nil)
 			now := s.GetTopology().GetRevision()
 			if now > revision {
-				return s, exit.With(exit.Blocked, fmt.Errorf("revision %d is in force now, revision %d never settled: %w", now, revision, ErrReplaced))
+				replaced := fmt.Errorf("revision %d is in force now, revision %d never settled: %w", now, revision, ErrReplaced)
+				return s, superseded(replaced, map[string]string{"revision": reasons.Number(now), "expected": reasons.Number(revision)})
 			}
 			if now == revision && s.GetSettled() && !s.GetStale() {
 				return s, nil
@@ -101,5 +102,10 @@ func settleWaitError(cause error, revision uint64, last *v1.Status) error {
 	if sentences := reasons.Texts(reasons.Folded(last.GetSentences())); len(sentences) > 0 {
 		text += "\n  " + strings.Join(sentences, "\n  ")
 	}
-	return exit.With(exit.Deadline, errors.New(text))
+	return exit.TimedOut(errors.New(text), last.GetSentences()...)
+}
+
+// superseded returns the error of a wait whose goal a later order has replaced.
+func superseded(err error, args map[string]string) error {
+	return exit.With(exit.Blocked, exit.Because(codes.Aborted, &v1.Reason{Code: exit.Superseded, Args: args}, err))
 }

@@ -133,7 +133,8 @@ func (r Run) report(ctx context.Context, request *v1.ReportMaintenanceNodeReques
 			return nil
 		}
 		if !follow.Temporary(err) || !pause.For(ctx, follow.Interval) {
-			return exit.With(exit.Code(err), fmt.Errorf("the result of %s was not stored: %s", request.GetNode(), exit.Sentence(err)))
+			unstored := fmt.Errorf("the result of %s was not stored: %s", request.GetNode(), exit.Sentence(err))
+			return exit.With(exit.Code(err), exit.Reworded(err, unstored, nil))
 		}
 	}
 }

@@ -30,6 +30,10 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 		out.WriteString(look.Paint.Bold("Topology") + "\n")
 		out.WriteString(Changes(look, response.GetChanges()) + "\n")
 	}
+	if response.GetTextChanged() {
+		out.WriteString(look.Paint.Bold("Topology") + "\n")
+		out.WriteString("  " + look.Paint.Warn("~ only comments or layout: apply stores the file as a new revision") + "\n\n")
+	}
 	waves(out, look, "", plan.GetWaves(), plan.GetSlots(), wide)
 	shortages(out, look, plan)
 	for _, notice := range plan.GetNotices() {
@@ -50,6 +54,9 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	}
 	if len(plan.GetUnkept()) > 0 {
 		out.WriteString(look.Paint.Bad("Apply refuses it") + ": it would not keep what it promises.\n")
+	}
+	if why := response.GetUpgradeNeeded(); why != nil {
+		out.WriteString(look.Paint.Bad("Apply refuses it") + ": " + reasons.Text(why) + "\n")
 	}
 	if ended := endedServices(plan); len(ended) > 0 {
 		out.WriteString(look.Paint.Bad("No node will serve "+english.Or(ended)+" any more.") + "\n")
@@ -93,10 +100,10 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 		switch {
 		case slices.ContainsFunc(plan.GetShortages(), waiting):
 			return "Nothing can start or stop now."
-		case len(response.GetChanges()) == 0:
+		case len(response.GetChanges()) == 0 && !response.GetTextChanged():
 			return "Nothing to change."
 		}
-		return "Nothing starts, nothing stops."
+		return "Nothing starts, nothing stops." + basisLines(look, plan)
 	}
 	summary := plan.GetSummary()
 	text := fmt.Sprintf("%s, %s, in %s. ", english.Count(summary.GetStarts(), "start"), english.Count(summary.GetStops(), "stop"),
@@ -118,11 +125,19 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 	if longest := plan.GetMaxDuration(); longest != nil {
 		text += "\n" + takes(plan.GetExpectedDuration(), longest) + ", unless queued mail has to wait."
 	}
-	if plan.GetBasis() != "" {
-		text += "\nBasis: " + plan.GetBasis() // without colours, since scripts read it
-		text += "\n" + look.Paint.Dim("To apply exactly this plan or nothing, use `--plan "+plan.GetBasis()+"`. `--wide` shows every move.")
+	return text + basisLines(look, plan)
+}
+
+// basisLines returns the lines that say how to apply exactly this plan. A plan without a cluster has none.
+func basisLines(look Look, plan *v1.Plan) string {
+	if plan.GetBasis() == "" {
+		return ""
 	}
-	return text
+	hint := "To apply exactly this plan or nothing, use `--plan " + plan.GetBasis() + "`."
+	if len(plan.GetWaves()) > 0 {
+		hint += " `--wide` shows every move."
+	}
+	return "\nBasis: " + plan.GetBasis() + "\n" + look.Paint.Dim(hint) // the value has no colours, since scripts read it
 }
 
 // takesAtMost returns the sentence about the longest duration of some waves.

@@ -1423,7 +1423,13 @@ type PlanTopologyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Plan  *Plan                  `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
 	// Differences from the topology in force.
-	Changes       []*TopologyChange `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	Changes []*TopologyChange `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	// True if the file differs from the one in force only in its text, such as a
+	// comment. ApplyTopology stores it as a new revision.
+	TextChanged bool `protobuf:"varint,3,opt,name=text_changed,json=textChanged,proto3" json:"text_changed,omitempty"`
+	// Set if ApplyTopology would refuse the file because members or agents are
+	// too old for it. The code is SCHEMA or AGENTS_TOO_OLD.
+	UpgradeNeeded *Reason `protobuf:"bytes,4,opt,name=upgrade_needed,json=upgradeNeeded,proto3" json:"upgrade_needed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1468,6 +1474,20 @@ func (x *PlanTopologyResponse) GetPlan() *Plan {
 func (x *PlanTopologyResponse) GetChanges() []*TopologyChange {
 	if x != nil {
 		return x.Changes
+	}
+	return nil
+}
+
+func (x *PlanTopologyResponse) GetTextChanged() bool {
+	if x != nil {
+		return x.TextChanged
+	}
+	return false
+}
+
+func (x *PlanTopologyResponse) GetUpgradeNeeded() *Reason {
+	if x != nil {
+		return x.UpgradeNeeded
 	}
 	return nil
 }
@@ -2224,7 +2244,7 @@ var File_roster_v1_topology_proto protoreflect.FileDescriptor
 
 const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\xb7\x02\n" +
+	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\xb7\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -2345,10 +2365,12 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x14\n" +
 	"\x05drain\x18\x05 \x03(\tR\x05drain\x12\x18\n" +
-	"\aundrain\x18\x06 \x03(\tR\aundrain\"p\n" +
+	"\aundrain\x18\x06 \x03(\tR\aundrain\"\xcd\x01\n" +
 	"\x14PlanTopologyResponse\x12#\n" +
 	"\x04plan\x18\x01 \x01(\v2\x0f.roster.v1.PlanR\x04plan\x123\n" +
-	"\achanges\x18\x02 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\"\xba\x02\n" +
+	"\achanges\x18\x02 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\x12!\n" +
+	"\ftext_changed\x18\x03 \x01(\bR\vtextChanged\x128\n" +
+	"\x0eupgrade_needed\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\rupgradeNeeded\"\xba\x02\n" +
 	"\x14ApplyTopologyRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
@@ -2478,6 +2500,7 @@ var file_roster_v1_topology_proto_goTypes = []any{
 	(Grouping)(0),                         // 35: roster.v1.Grouping
 	(*timestamppb.Timestamp)(nil),         // 36: google.protobuf.Timestamp
 	(*Plan)(nil),                          // 37: roster.v1.Plan
+	(*Reason)(nil),                        // 38: roster.v1.Reason
 }
 var file_roster_v1_topology_proto_depIdxs = []int32{
 	8,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
@@ -2514,32 +2537,33 @@ var file_roster_v1_topology_proto_depIdxs = []int32{
 	36, // 31: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
 	37, // 32: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
 	27, // 33: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	14, // 34: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 35: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	14, // 36: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	27, // 37: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	6,  // 38: roster.v1.Store.WhereEntry.value:type_name -> roster.v1.LabelValues
-	6,  // 39: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
-	6,  // 40: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	6,  // 41: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	6,  // 42: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	15, // 43: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	17, // 44: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	19, // 45: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	21, // 46: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	23, // 47: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	25, // 48: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	16, // 49: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	18, // 50: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	20, // 51: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	22, // 52: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	24, // 53: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	26, // 54: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	49, // [49:55] is the sub-list for method output_type
-	43, // [43:49] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	38, // 34: roster.v1.PlanTopologyResponse.upgrade_needed:type_name -> roster.v1.Reason
+	14, // 35: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 36: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	14, // 37: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	27, // 38: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	6,  // 39: roster.v1.Store.WhereEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 40: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 41: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 42: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	6,  // 43: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	15, // 44: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	17, // 45: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	19, // 46: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	21, // 47: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	23, // 48: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	25, // 49: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	16, // 50: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	18, // 51: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	20, // 52: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	22, // 53: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	24, // 54: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	26, // 55: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	50, // [50:56] is the sub-list for method output_type
+	44, // [44:50] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }
@@ -2548,6 +2572,7 @@ func file_roster_v1_topology_proto_init() {
 		return
 	}
 	file_roster_v1_plan_proto_init()
+	file_roster_v1_reason_proto_init()
 	file_roster_v1_scale_proto_init()
 	file_roster_v1_user_group_proto_init()
 	file_roster_v1_topology_proto_msgTypes[6].OneofWrappers = []any{

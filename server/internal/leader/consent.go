@@ -2,7 +2,6 @@ package leader
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
@@ -143,7 +141,7 @@ func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
 
 // Fault returns the refusal for a command that cannot be planned.
 func Fault(err error) *storev1.Refusal {
-	if errors.Is(err, placement.ErrImpossible) || errors.Is(err, whatif.ErrDNS) || errors.Is(err, whatif.ErrUsers) {
+	if whatif.Contradicts(err) {
 		return refuse(problem.Conflict, "%s", err.Error())
 	}
 	return &storev1.Refusal{Code: uint32(codes.Internal), Reason: &v1.Reason{Code: string(problem.Internal), Text: err.Error()}}

@@ -307,6 +307,108 @@ func (x *WrittenFiles) GetExpireTime() *timestamppb.Timestamp {
 	return nil
 }
 
+// CommandError is the last line on stderr of a command that fails with
+// `-o json`. Its first three keys are those of an error over HTTP.
+type CommandError struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// gRPC's code in lower case, such as `failed_precondition`.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// Upper-case words such as `STALE_BASIS`. docs/reference/api.md lists them.
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// What the command says without `-o json`.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// The values that belong to the reason, by name. Lists are separated by
+	// commas.
+	Args map[string]string `protobuf:"bytes,4,rep,name=args,proto3" json:"args,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// What a wait still waited for when it ended.
+	Details  []*v1.Reason `protobuf:"bytes,5,rep,name=details,proto3" json:"details,omitempty"`
+	ExitCode uint32       `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	// Warnings and plans for people, which a command that succeeds prints on
+	// stderr.
+	Notes         string `protobuf:"bytes,7,opt,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommandError) Reset() {
+	*x = CommandError{}
+	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommandError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommandError) ProtoMessage() {}
+
+func (x *CommandError) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
+func (*CommandError) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CommandError) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *CommandError) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *CommandError) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *CommandError) GetArgs() map[string]string {
+	if x != nil {
+		return x.Args
+	}
+	return nil
+}
+
+func (x *CommandError) GetDetails() []*v1.Reason {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *CommandError) GetExitCode() uint32 {
+	if x != nil {
+		return x.ExitCode
+	}
+	return 0
+}
+
+func (x *CommandError) GetNotes() string {
+	if x != nil {
+		return x.Notes
+	}
+	return ""
+}
+
 // PageLink is what `roster ui` prints.
 type PageLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -317,7 +419,7 @@ type PageLink struct {
 
 func (x *PageLink) Reset() {
 	*x = PageLink{}
-	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	mi := &file_roster_file_v1_result_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +431,7 @@ func (x *PageLink) String() string {
 func (*PageLink) ProtoMessage() {}
 
 func (x *PageLink) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	mi := &file_roster_file_v1_result_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +444,7 @@ func (x *PageLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageLink.ProtoReflect.Descriptor instead.
 func (*PageLink) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{3}
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PageLink) GetUrl() string {
@@ -356,7 +458,7 @@ var File_roster_file_v1_result_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_result_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/file/v1/result.proto\x12\x0eroster.file.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\"\xaf\x01\n" +
+	"\x1broster/file/v1/result.proto\x12\x0eroster.file.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x16roster/v1/reason.proto\"\xaf\x01\n" +
 	"\fCreatedToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12(\n" +
@@ -388,7 +490,18 @@ const file_roster_file_v1_result_proto_rawDesc = "" +
 	"\x05files\x18\x01 \x03(\tR\x05files\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12;\n" +
 	"\vexpire_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x1c\n" +
+	"expireTime\"\xa9\x02\n" +
+	"\fCommandError\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12:\n" +
+	"\x04args\x18\x04 \x03(\v2&.roster.file.v1.CommandError.ArgsEntryR\x04args\x12+\n" +
+	"\adetails\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\adetails\x12\x1b\n" +
+	"\texit_code\x18\x06 \x01(\rR\bexitCode\x12\x14\n" +
+	"\x05notes\x18\a \x01(\tR\x05notes\x1a7\n" +
+	"\tArgsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x1c\n" +
 	"\bPageLink\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03urlB$Z\"roster/proto/roster/file/v1;filev1b\x06proto3"
 
@@ -404,24 +517,29 @@ func file_roster_file_v1_result_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_result_proto_rawDescData
 }
 
-var file_roster_file_v1_result_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_roster_file_v1_result_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_roster_file_v1_result_proto_goTypes = []any{
 	(*CreatedToken)(nil),          // 0: roster.file.v1.CreatedToken
 	(*MemberFolder)(nil),          // 1: roster.file.v1.MemberFolder
 	(*WrittenFiles)(nil),          // 2: roster.file.v1.WrittenFiles
-	(*PageLink)(nil),              // 3: roster.file.v1.PageLink
-	(v1.TokenKind)(0),             // 4: roster.v1.TokenKind
-	(*timestamppb.Timestamp)(nil), // 5: google.protobuf.Timestamp
+	(*CommandError)(nil),          // 3: roster.file.v1.CommandError
+	(*PageLink)(nil),              // 4: roster.file.v1.PageLink
+	nil,                           // 5: roster.file.v1.CommandError.ArgsEntry
+	(v1.TokenKind)(0),             // 6: roster.v1.TokenKind
+	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
+	(*v1.Reason)(nil),             // 8: roster.v1.Reason
 }
 var file_roster_file_v1_result_proto_depIdxs = []int32{
-	4, // 0: roster.file.v1.CreatedToken.kind:type_name -> roster.v1.TokenKind
-	5, // 1: roster.file.v1.CreatedToken.expire_time:type_name -> google.protobuf.Timestamp
-	5, // 2: roster.file.v1.WrittenFiles.expire_time:type_name -> google.protobuf.Timestamp
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	6, // 0: roster.file.v1.CreatedToken.kind:type_name -> roster.v1.TokenKind
+	7, // 1: roster.file.v1.CreatedToken.expire_time:type_name -> google.protobuf.Timestamp
+	7, // 2: roster.file.v1.WrittenFiles.expire_time:type_name -> google.protobuf.Timestamp
+	5, // 3: roster.file.v1.CommandError.args:type_name -> roster.file.v1.CommandError.ArgsEntry
+	8, // 4: roster.file.v1.CommandError.details:type_name -> roster.v1.Reason
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_result_proto_init() }
@@ -436,7 +554,7 @@ func file_roster_file_v1_result_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_result_proto_rawDesc), len(file_roster_file_v1_result_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
