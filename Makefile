@@ -48,7 +48,8 @@ faults: setup ## break clusters of real processes and check what users saw; SCEN
 lint: ## check the format, the code, the scripts and the proto files
 	@scripts/lint.sh
 
-generate: ## generate Go code, the JSON gateway and OpenAPI from proto/
+generate: ## generate Go code, the JSON gateway, OpenAPI and the Python stubs from proto/
+	scripts/generate-python.sh
 	$(TOOL) buf generate
 	$(TOOL) buf generate --template buf.gen.http.yaml
 

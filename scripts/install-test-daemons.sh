@@ -2,7 +2,7 @@
 # Installs the Debian packages that Roster's tests use: Dovecot (IMAP), Postfix (SMTP),
 # Apache (WebDAV), HAProxy, nginx, swaks to send mail by hand, ip, iptables and nft for tests in
 # network namespaces, systemd-nspawn to boot whole systems there, mmdebstrap to install
-# Debian in a folder, Chromium for the web page, Prometheus for promtool, and gRPC for the Python example.
+# Debian in a folder, Chromium for the web page, Prometheus for promtool, and gRPC for the Python client.
 #
 # It installs only missing packages, and needs root and apt-get. Without them, it prints a
 # message and exits with 0. Tests that need a missing daemon are skipped with a reason.
@@ -20,8 +20,8 @@ packages=(make gcc libc6-dev shellcheck pyflakes3 openssl dovecot-imapd dovecot-
 packages+=(postgresql mariadb-server slapd dovecot-{pgsql,mysql,ldap,sqlite,sieve,auth-lua} postfix-{pgsql,mysql,ldap,sqlite} sqlite3 opendkim rspamd postgrey fail2ban)
 # The fences of the manual, a simulated IPMI board, and a simulated hypervisor.
 packages+=(fence-agents ipmitool openipmi libvirt-clients)
-# `make lint` checks the types of the Python examples.
-packages+=(mypy mypy-protobuf)
+# The types of the Python client, and what its tests install into a virtual environment.
+packages+=(mypy mypy-protobuf python3-setuptools python3-venv python3-wheel python3-yaml)
 
 missing=()
 for package in "${packages[@]}"; do

@@ -20,8 +20,9 @@ if installed shellcheck; then
   # SC2148 asks for a first line "#!", which scripts that are embedded in Go do not have.
   git ls-files .ci/run '*.sh' ':!*/templates/*' | xargs shellcheck --external-sources --severity=warning --exclude=SC2148
 fi
-if installed pyflakes3; then git ls-files '*.py' | xargs pyflakes3; fi
-if installed mypy && installed protoc-gen-mypy; then scripts/check-python-types.sh; fi
+if installed pyflakes3; then git ls-files '*.py' ':!*_pb2*' | xargs pyflakes3; fi
+if installed mypy; then scripts/check-python-types.sh; fi
+scripts/generate-python.sh --check
 go mod tidy -diff
 scripts/mutants.sh --check
 scripts/list-tests.sh promise >/dev/null # fails for a promise without a test

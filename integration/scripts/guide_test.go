@@ -50,6 +50,7 @@ func TestTheScriptsOfTheGuideGoOnWhenMembersFail(t *testing.T) {
 	s.awaitAddresses(followers, s.imap)
 	s.restart(s.Members[0])
 
+	s.applyWhileTheLeaderIsKilled()
 	s.cancelDrain()
 	s.killMembersDuringDrain(followers)
 
@@ -100,6 +101,19 @@ func (s *fixture) followGuide(r *reader, revision int) {
 		t.Errorf("%s: mail-3 still accepts clients after the drain", r.language)
 	}
 	s.undrain()
+}
+
+// applyWhileTheLeaderIsKilled starts each script before the election. All apply the same new file.
+func (s *fixture) applyWhileTheLeaderIsKilled() {
+	for _, r := range s.readers {
+		must(s.t, os.WriteFile(filepath.Join(r.dir, "mail.yaml"), []byte("name: last"+unnamedTopology), 0o600))
+	}
+	leader := s.Leader(stepBound)
+	leader.Kill()
+	for _, j := range s.startAll("Apply a topology") {
+		must(s.t, j.prints(fmt.Sprintln("revision", len(s.readers)+2)))
+	}
+	s.restart(leader)
 }
 
 func (s *fixture) cancelDrain() {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,30 +24,53 @@ type reader struct {
 	page     manual.Page
 	// own replaces the guide's addresses and its path of the clone.
 	own *strings.Replacer
+	// activation is typed again in each new shell.
+	activation string
 }
 
 // newReader follows the guide until the script is ready.
 func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
 	t.Helper()
-	root, err := filepath.Abs("../..")
-	must(t, err)
-	bin := t.TempDir()
-	must(t, os.Symlink(cluster.Binary(t), filepath.Join(bin, "roster")))
-	must(t, os.Symlink(systemPython, filepath.Join(bin, "python3")))
+	root, path := clone(t), pathWithTools(t)
+	// pip builds in the folder that it installs, and a test adds no file to the tree.
+	packageCopy := t.TempDir()
+	must(t, os.CopyFS(packageCopy, os.DirFS(pythonPackage(t))))
 	r := &reader{
 		t: t, language: language, dir: t.TempDir(),
-		env:  append(adminOf(c), "PATH="+bin+":"+os.Getenv("PATH")),
+		env:  append(adminOf(c), path),
 		page: manual.Read(t, root, "docs/operate/scripts.md"),
-		own: strings.NewReplacer("~/roster", root,
+		own: strings.NewReplacer("~/roster/client/python", packageCopy, "~/roster", root,
 			"m1.example.org:7401", c.Members[0].Address,
 			"m2.example.org:7401", c.Members[1].Address,
 			"m3.example.org:7401", c.Members[2].Address),
 	}
 	r.startShell(r.block("Create a certificate", "sh")).wait().ok(t)
 	r.dir = filepath.Join(r.dir, "deploy")
-	r.env = []string{"PATH=" + bin + ":" + os.Getenv("PATH")} // from here on, only the new certificate is known
+	r.env = []string{path} // from here on, only the new certificate is known
+	if language == "Python" {
+		r.env = append(r.env, offlinePip(t)...)
+	}
 	r.start(language).wait().ok(t)
+	r.activation = activation.FindString(r.block(language, "sh"))
 	return r
+}
+
+// activation matches the line that makes a shell use a virtual environment.
+var activation = regexp.MustCompile(`(?m)^\. .*/activate\n`)
+
+// clone returns the folder of the checkout.
+func clone(t *testing.T) string {
+	root, err := filepath.Abs("../..")
+	must(t, err)
+	return root
+}
+
+// pathWithTools returns the variable PATH with `roster` and Debian's Python.
+func pathWithTools(t *testing.T) string {
+	bin := t.TempDir()
+	must(t, os.Symlink(cluster.Binary(t), filepath.Join(bin, "roster")))
+	must(t, os.Symlink(systemPython, filepath.Join(bin, "python3")))
+	return "PATH=" + bin + ":" + os.Getenv("PATH")
 }
 
 // adminOf returns the variables with all members and the certificate of the first admin.
@@ -79,7 +103,7 @@ func (r *reader) block(heading, language string) string {
 // start types the commands after a heading.
 func (r *reader) start(heading string) *job {
 	r.t.Helper()
-	return r.startShell(r.block("Name all members", "sh") + r.block(heading, "sh"))
+	return r.startShell(r.activation + r.block("Name all members", "sh") + r.block(heading, "sh"))
 }
 
 // job is a running shell.

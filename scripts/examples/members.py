@@ -1,4 +1,4 @@
-"""Calls a Roster cluster through any member that answers.
+"""Keeps scripts working that were written before the package roster.client. New scripts use that package.
 
 ROSTER_MEMBERS has the members' addresses, separated by commas. If the cluster has
 certificates, ROSTER_CA, ROSTER_CERT and ROSTER_KEY are the files of a user's certificate.
@@ -7,19 +7,31 @@ from __future__ import annotations
 
 import os
 import pathlib
-import random
-import time
-from collections import deque
+import sys
 from collections.abc import Callable, Iterator
 from typing import Protocol, TypeVar
 
 import grpc
 
-# A member can hang with open connections, or be cut off from the others and learn of no
-# changes. So each call and each watch moves to the next member after this time.
-ATTEMPT_SECONDS = 10
+# If the package is not installed, it comes from the clone that has this file. A copy of this file
+# takes it from ~/roster, where the guide has the clone.
+_folder = pathlib.Path(__file__).resolve().parent
+_clone = str(_folder.parents[1]) if _folder.match("scripts/examples") else os.path.expanduser("~/roster")
+sys.path.append(os.path.join(_clone, "client", "python"))
+try:
+    from roster.client import Client, Config
+except ModuleNotFoundError as missing:
+    if missing.name not in ("roster", "roster.client"):
+        raise
+    raise ImportError(
+        "members.py needs the package roster.client; "
+        "fix: run `pip install CLONE/client/python`, or set PYTHONPATH=CLONE/client/python"
+    ) from None
+
 # A call fails if no member has answered it for this time.
 GIVE_UP_SECONDS = 60
+# These two are only for scripts that import them. The package has its own rules.
+ATTEMPT_SECONDS = 10
 TEMPORARY = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.CANCELLED)
 
 
@@ -49,39 +61,22 @@ def connect(address: str) -> grpc.Channel:
 
 
 class Members:
-    """Has a channel to each member. The first one is in use."""
+    """Calls the members in ROSTER_MEMBERS. It uses no context, and compares host names with certificates."""
 
     def __init__(self) -> None:
-        addresses = os.environ.get("ROSTER_MEMBERS", "127.0.0.1:7401").split(",")
-        self._channels = deque(connect(address.strip()) for address in addresses)
+        addresses = [address.strip() for address in os.environ.get("ROSTER_MEMBERS", "127.0.0.1:7401").split(",")]
+        self._client = Client(Config(addresses, follow_members=False, dial=connect))
 
     def call(
         self, method: Callable[[grpc.Channel], grpc.UnaryUnaryMultiCallable[Request, Answer]], request: Request
     ) -> Answer:
-        """Repeats a request until a member answers. A write needs a request_id, so that it is done only once."""
-        give_up = time.monotonic() + GIVE_UP_SECONDS
-        while True:
-            try:
-                return method(self._channels[0])(request, timeout=ATTEMPT_SECONDS)
-            except grpc.RpcError as error:
-                if error.code() not in TEMPORARY or time.monotonic() > give_up:
-                    raise
-            self._use_next()
+        """Repeats a request until a member answers."""
+        return method(self._client)(request, timeout=GIVE_UP_SECONDS)
 
     def watch(
         self, method: Callable[[grpc.Channel], grpc.UnaryStreamMultiCallable[Position, Change]], request: Position
     ) -> Iterator[Change]:
         """Yields changes until a member refuses the watch. It keeps its position in the request."""
-        while True:
-            try:
-                for change in method(self._channels[0])(request, timeout=ATTEMPT_SECONDS):
-                    yield change
-                    request.after_index, request.epoch = change.index, change.epoch
-            except grpc.RpcError as error:
-                if error.code() not in TEMPORARY:
-                    raise
-            self._use_next()
-
-    def _use_next(self) -> None:
-        self._channels.rotate(-1)
-        time.sleep(random.uniform(0.1, 0.5))  # so that many clients do not arrive together
+        for change in method(self._client)(request):
+            yield change
+            request.after_index, request.epoch = change.index, change.epoch

@@ -206,8 +206,11 @@ func UnderRace() bool {
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
-// ScriptTools skips the test without jq and gRPC for Python, which the examples need.
+// ScriptTools skips the test without jq and the packages for Python, which the examples and the Python client need.
 func ScriptTools(t testing.TB) {
 	t.Helper()
-	installed(t, "/usr/bin/jq", "/usr/bin/protoc", "/usr/bin/grpc_python_plugin", "/usr/lib/python3/dist-packages/grpc")
+	installed(t, "/usr/bin/jq", "/usr/bin/protoc", "/usr/bin/grpc_python_plugin", "/usr/bin/openssl", "/usr/share/python-wheels")
+	for _, module := range []string{"grpc", "google/protobuf", "yaml", "wheel"} {
+		installed(t, "/usr/lib/python3/dist-packages/"+module)
+	}
 }

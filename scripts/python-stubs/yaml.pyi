@@ -1,0 +1,19 @@
+from typing import Any
+
+class YAMLError(Exception): ...
+class SafeLoader: ...
+
+class Mark:
+    line: int
+    column: int
+
+class Node:
+    tag: str
+    value: Any
+    start_mark: Mark
+
+class ScalarNode(Node): ...
+class SequenceNode(Node): ...
+class MappingNode(Node): ...
+
+def compose(stream: bytes, Loader: type[SafeLoader]) -> Node | None: ...
