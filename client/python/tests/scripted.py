@@ -60,11 +60,11 @@ class Case(unittest.TestCase):
         return client
 
 
-def refuse(context, code, reason):
+def refuse(context, code, reason, message="refused by the test"):
     info = ErrorInfo(reason=reason, domain="roster").SerializeToString()
     status = Status(details=[Detail(type_url="type.googleapis.com/google.rpc.ErrorInfo", value=info)])
     context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
-    context.abort(code, "refused by the test")
+    context.abort(code, message)
 
 
 def wait_for_end(context):

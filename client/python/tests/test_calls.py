@@ -111,6 +111,14 @@ class Choice(Case):
         self.assertEqual(caught.exception.reason, "INTERNAL")
         self.assertEqual(sum(len(member.requests) for member in members), 1)
 
+    def test_a_long_refusal_keeps_its_reason(self):
+        def answer(request, context):
+            refuse(context, grpc.StatusCode.INVALID_ARGUMENT, "BAD_TOPOLOGY", "x" * 40000)
+
+        with self.assertRaises(RosterError) as caught:
+            NodeServiceStub(self.client(self.members(1, answer))).CordonNode(CORDON)
+        self.assertEqual(caught.exception.reason, "BAD_TOPOLOGY")
+
     def test_no_leader_and_no_member_are_told_apart(self):
         (member,) = self.members(1, no_leader)
         client = self.client([member])

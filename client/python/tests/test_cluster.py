@@ -50,6 +50,7 @@ class Cluster(unittest.TestCase):
         with self.assertRaises(kind) as caught:
             method(request)
         self.assertEqual(caught.exception.reason, reason)
+        return caught.exception
 
     def test_refusals_have_their_class_and_reason(self):
         self.assert_refused(roster.NotFound, "NOT_FOUND", self.nodes.GetNode, node_pb2.GetNodeRequest(id="none"))
@@ -62,6 +63,11 @@ class Cluster(unittest.TestCase):
         reused = node_pb2.UncordonNodeRequest(id="mail-1", request_id=request_id)
         self.assert_refused(roster.AlreadyExists, "REQUEST_ID_REUSED", self.nodes.UncordonNode, reused)
         self.nodes.UncordonNode(UNCORDON)
+
+    def test_a_refusal_has_its_arguments(self):
+        stale = node_pb2.UpdateNodeRequest(id="mail-1", expected_generation=9999)
+        error = self.assert_refused(roster.Aborted, "STALE_GENERATION", self.nodes.UpdateNode, stale)
+        self.assertIn("9999", error.arguments.values())
 
     def test_a_wrong_clock_does_not_matter(self):
         with mock.patch("roster.client._ids.time", mock.Mock(time=lambda: 2**33, monotonic=lambda: 0)):

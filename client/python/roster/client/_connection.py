@@ -24,6 +24,8 @@ _MAX_MESSAGE = 64 << 20
 _OPTIONS: list[tuple[str, int | str]] = [
     ("grpc.max_receive_message_length", _MAX_MESSAGE),
     ("grpc.max_send_message_length", _MAX_MESSAGE),
+    # An error travels in headers. That of a file with many mistakes is over gRPC's limit of 8 KiB.
+    ("grpc.max_metadata_size", 1 << 20),
     # This package repeats calls itself, since it knows which writes are safe to repeat.
     ("grpc.enable_retries", 0),
     ("grpc.service_config_disable_resolution", 1),

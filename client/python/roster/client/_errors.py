@@ -18,12 +18,13 @@ class ConfigError(ValueError):
 class RosterError(grpc.RpcError):
     """A call has failed. Compare `reason`, such as STALE_REVISION, since the message may change.
 
-    The reason is empty if no member gave one. docs/reference/api.md lists the reasons.
+    The reason is empty if no member gave one. docs/reference/api.md lists the reasons. Some have `arguments`.
     """
 
     def __init__(self, code: grpc.StatusCode, message: str, reason: str = "", trailers: Metadata = ()) -> None:
         super().__init__(code, message, reason, trailers)
         self.reason = reason
+        self.arguments = dict(_error_info(trailers).metadata)
         self._code = code
         self._message = message
         self._trailers = trailers
@@ -133,16 +134,16 @@ def from_grpc(error: grpc.RpcError) -> RosterError:
     if isinstance(error, RosterError):
         return error
     trailers = tuple((key, value) for key, value in error.trailing_metadata() or ())
-    return new_error(error.code(), error.details() or "", _reason(trailers), trailers)
+    return new_error(error.code(), error.details() or "", _error_info(trailers).reason, trailers)
 
 
-def _reason(trailers: Metadata) -> str:
+def _error_info(trailers: Metadata) -> ErrorInfo:
     status = dict(trailers).get("grpc-status-details-bin")
     if not isinstance(status, bytes):
-        return ""
+        return ErrorInfo()
     try:
         details = Status.FromString(status).details
         infos = [ErrorInfo.FromString(d.value) for d in details if d.type_url.endswith("/google.rpc.ErrorInfo")]
     except DecodeError:
-        return ""
-    return next((info.reason for info in infos if info.domain == "roster"), "")
+        return ErrorInfo()
+    return next((info for info in infos if info.domain == "roster"), ErrorInfo())

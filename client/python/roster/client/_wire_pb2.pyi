@@ -82,14 +82,31 @@ global___Detail = Detail
 class ErrorInfo(google.protobuf.message.Message):
     """See google.rpc.ErrorInfo."""
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    class MetadataEntry(google.protobuf.message.Message):
+        DESCRIPTOR: google.protobuf.descriptor.Descriptor
+        KEY_FIELD_NUMBER: builtins.int
+        VALUE_FIELD_NUMBER: builtins.int
+        key: typing.Text
+        value: typing.Text
+        def __init__(self,
+            *,
+            key: typing.Text = ...,
+            value: typing.Text = ...,
+            ) -> None: ...
+        def ClearField(self, field_name: typing_extensions.Literal["key",b"key","value",b"value"]) -> None: ...
+
     REASON_FIELD_NUMBER: builtins.int
     DOMAIN_FIELD_NUMBER: builtins.int
+    METADATA_FIELD_NUMBER: builtins.int
     reason: typing.Text
     domain: typing.Text
+    @property
+    def metadata(self) -> google.protobuf.internal.containers.ScalarMap[typing.Text, typing.Text]: ...
     def __init__(self,
         *,
         reason: typing.Text = ...,
         domain: typing.Text = ...,
+        metadata: typing.Optional[typing.Mapping[typing.Text, typing.Text]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["domain",b"domain","reason",b"reason"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["domain",b"domain","metadata",b"metadata","reason",b"reason"]) -> None: ...
 global___ErrorInfo = ErrorInfo

@@ -14,11 +14,12 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 from roster.v1 import plan_pb2 as roster_dot_v1_dot_plan__pb2
+from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 from roster.v1 import scale_pb2 as roster_dot_v1_dot_scale__pb2
 from roster.v1 import user_group_pb2 as roster_dot_v1_dot_user__group__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\xf8\x01\n\x08Topology\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x1e\n\x05pools\x18\x03 \x03(\x0b\x32\x0f.roster.v1.Pool\x12$\n\x08services\x18\x04 \x03(\x0b\x32\x12.roster.v1.Service\x12!\n\x06policy\x18\x05 \x01(\x0b\x32\x11.roster.v1.Policy\x12%\n\x08survives\x18\x06 \x01(\x0b\x32\x13.roster.v1.Survives\x12\x1b\n\x03\x64ns\x18\x07 \x01(\x0b\x32\x0e.roster.v1.Dns\x12 \n\x06stores\x18\x08 \x03(\x0b\x32\x10.roster.v1.Store\"\x87\x01\n\x05Store\x12\x0c\n\x04name\x18\x01 \x01(\t\x12*\n\x05where\x18\x02 \x03(\x0b\x32\x1b.roster.v1.Store.WhereEntry\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"\x86\x02\n\x03\x44ns\x12\x0c\n\x04zone\x18\x01 \x01(\t\x12&\n\x03ttl\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0cname_servers\x18\x03 \x03(\t\x12\x30\n\tbalancers\x18\x04 \x03(\x0b\x32\x1d.roster.v1.Dns.BalancersEntry\x12\x10\n\x08services\x18\x05 \x03(\t\x12%\n\x07records\x18\x06 \x03(\x0b\x32\x14.roster.v1.DnsRecord\x1aH\n\x0e\x42\x61lancersEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"6\n\tDnsRecord\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04type\x18\x02 \x01(\t\x12\r\n\x05value\x18\x03 \x01(\t\"\x1d\n\x0bLabelValues\x12\x0e\n\x06values\x18\x01 \x03(\t\"\x18\n\x07Percent\x12\r\n\x05value\x18\x01 \x01(\r\"\xa8\x03\n\x04Pool\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08services\x18\x02 \x03(\t\x12\x0f\n\x05\x63ount\x18\x03 \x01(\rH\x00\x12\x10\n\x06weight\x18\x04 \x01(\rH\x00\x12\r\n\x03\x61ll\x18\x05 \x01(\x08H\x00\x12!\n\x05scale\x18\x0e \x01(\x0b\x32\x10.roster.v1.ScaleH\x00\x12)\n\x05where\x18\x06 \x03(\x0b\x32\x1a.roster.v1.Pool.WhereEntry\x12\r\n\x05nodes\x18\x07 \x03(\t\x12\x0f\n\x07\x65xclude\x18\x08 \x03(\t\x12\x0e\n\x06spread\x18\t \x03(\t\x12\x10\n\x08priority\x18\n \x01(\x05\x12\x15\n\x08stand_in\x18\x0b \x01(\x08H\x01\x88\x01\x01\x12\x0e\n\x06shared\x18\x0c \x01(\x08\x12\x10\n\x03min\x18\r \x01(\rH\x02\x88\x01\x01\x12\"\n\x05users\x18\x0f \x01(\x0e\x32\x13.roster.v1.Grouping\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\x42\x06\n\x04sizeB\x0b\n\t_stand_inB\x06\n\x04_min\"\xe2\x02\n\x07Service\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\x05\x66loor\x18\x02 \x01(\rH\x00\x88\x01\x01\x12 \n\x06\x66loors\x18\x03 \x03(\x0b\x32\x10.roster.v1.Floor\x12\x30\n\rdrain_timeout\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x32\n\x08requires\x18\x05 \x03(\x0b\x32 .roster.v1.Service.RequiresEntry\x12-\n\ndrain_idle\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x64omains\x18\x07 \x03(\t\x12\x1a\n\x12rebalance_sessions\x18\x08 \x01(\x08\x1aG\n\rRequiresEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\x42\x08\n\x06_floor\"\x93\x01\n\x05\x46loor\x12\x0b\n\x03min\x18\x01 \x01(\r\x12\x0b\n\x03per\x18\x02 \x01(\t\x12*\n\x05where\x18\x03 \x03(\x0b\x32\x1b.roster.v1.Floor.WhereEntry\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"\xcd\x03\n\x06Policy\x12&\n\nmax_moving\x18\x01 \x01(\x0b\x32\x12.roster.v1.Percent\x12-\n\ndown_after\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\rreplace_after\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12/\n\x0creturn_after\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12+\n\x0fsafe_mode_above\x18\x05 \x01(\x0b\x32\x12.roster.v1.Percent\x12\x30\n\rsafe_mode_max\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12%\n\x06repair\x18\x07 \x01(\x0e\x32\x15.roster.v1.Automation\x12(\n\trebalance\x18\x08 \x01(\x0e\x32\x15.roster.v1.Automation\x12)\n\x07rollout\x18\t \x01(\x0b\x32\x18.roster.v1.RolloutPolicy\x12.\n\x0b\x64rain_delay\x18\n \x01(\x0b\x32\x19.google.protobuf.Duration\"l\n\rRolloutPolicy\x12\x0e\n\x06\x63\x61nary\x18\x01 \x01(\r\x12\'\n\x04\x62\x61ke\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\"\n\x07on_fail\x18\x03 \x01(\x0e\x32\x11.roster.v1.OnFail\"J\n\x08Survives\x12\r\n\x05nodes\x18\x01 \x01(\r\x12\r\n\x05zones\x18\x02 \x01(\r\x12\x0f\n\x07regions\x18\x03 \x01(\r\x12\x0f\n\x07members\x18\x04 \x01(\r\"\xbf\x01\n\x10TopologyRevision\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12%\n\x08topology\x18\x02 \x01(\x0b\x32\x13.roster.v1.Topology\x12\x0e\n\x06source\x18\x03 \x01(\x0c\x12\r\n\x05\x61\x63tor\x18\x04 \x01(\t\x12/\n\x0b\x63reate_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05index\x18\x06 \x01(\x04\x12\x13\n\x0brollback_of\x18\x07 \x01(\x04\"y\n\x13PlanTopologyRequest\x12\x0e\n\x06source\x18\x01 \x01(\x0c\x12\x11\n\tfile_name\x18\x02 \x01(\t\x12\r\n\x05stale\x18\x03 \x01(\x08\x12\x10\n\x08revision\x18\x04 \x01(\x04\x12\r\n\x05\x64rain\x18\x05 \x03(\t\x12\x0f\n\x07undrain\x18\x06 \x03(\t\"a\n\x14PlanTopologyResponse\x12\x1d\n\x04plan\x18\x01 \x01(\x0b\x32\x0f.roster.v1.Plan\x12*\n\x07\x63hanges\x18\x02 \x03(\x0b\x32\x19.roster.v1.TopologyChange\"\xd9\x01\n\x14\x41pplyTopologyRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\x0c\x12\x11\n\tfile_name\x18\x03 \x01(\t\x12\x1e\n\x11\x65xpected_revision\x18\x04 \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x62\x61sis\x18\x05 \x01(\t\x12\x12\n\nallow_stop\x18\x06 \x01(\x08\x12\x16\n\x0e\x61llow_shortage\x18\x07 \x01(\x08\x12\x19\n\x11\x61llow_below_floor\x18\x08 \x01(\x08\x42\x14\n\x12_expected_revision\"I\n\x15\x41pplyTopologyResponse\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x0f\n\x07\x63hanged\x18\x03 \x01(\x08\"5\n\x12GetTopologyRequest\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05stale\x18\x02 \x01(\x08\"\x86\x01\n\x13GetTopologyResponse\x12-\n\x08revision\x18\x01 \x01(\x0b\x32\x1b.roster.v1.TopologyRevision\x12&\n\teffective\x18\x02 \x01(\x0b\x32\x13.roster.v1.Topology\x12\x18\n\x10\x65\x66\x66\x65\x63tive_source\x18\x03 \x01(\x0c\"T\n\x1cListTopologyRevisionsRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"h\n\x1dListTopologyRevisionsResponse\x12.\n\trevisions\x18\x01 \x03(\x0b\x32\x1b.roster.v1.TopologyRevision\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"s\n\x13\x44iffTopologyRequest\x12\x15\n\rfrom_revision\x18\x01 \x01(\x04\x12\x13\n\x0bto_revision\x18\x02 \x01(\x04\x12\x0e\n\x06source\x18\x03 \x01(\x0c\x12\x11\n\tfile_name\x18\x04 \x01(\t\x12\r\n\x05stale\x18\x05 \x01(\x08\"B\n\x14\x44iffTopologyResponse\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.roster.v1.TopologyChange\"\xcb\x01\n\x17RollbackTopologyRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x1e\n\x11\x65xpected_revision\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x62\x61sis\x18\x04 \x01(\t\x12\x12\n\nallow_stop\x18\x05 \x01(\x08\x12\x16\n\x0e\x61llow_shortage\x18\x06 \x01(\x08\x12\x19\n\x11\x61llow_below_floor\x18\x07 \x01(\x08\x42\x14\n\x12_expected_revision\";\n\x18RollbackTopologyResponse\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05index\x18\x02 \x01(\x04\"=\n\x0eTopologyChange\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x0e\n\x06\x62\x65\x66ore\x18\x02 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x03 \x01(\t*H\n\x06OnFail\x12\x17\n\x13ON_FAIL_UNSPECIFIED\x10\x00\x12\x11\n\rON_FAIL_PAUSE\x10\x01\x12\x12\n\x0eON_FAIL_REVERT\x10\x02*i\n\nAutomation\x12\x1a\n\x16\x41UTOMATION_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x41UTOMATION_AUTO\x10\x01\x12\x16\n\x12\x41UTOMATION_APPROVE\x10\x02\x12\x12\n\x0e\x41UTOMATION_OFF\x10\x03\x32\xb2\x04\n\x0fTopologyService\x12T\n\x0cPlanTopology\x12\x1e.roster.v1.PlanTopologyRequest\x1a\x1f.roster.v1.PlanTopologyResponse\"\x03\x90\x02\x01\x12R\n\rApplyTopology\x12\x1f.roster.v1.ApplyTopologyRequest\x1a .roster.v1.ApplyTopologyResponse\x12Q\n\x0bGetTopology\x12\x1d.roster.v1.GetTopologyRequest\x1a\x1e.roster.v1.GetTopologyResponse\"\x03\x90\x02\x01\x12o\n\x15ListTopologyRevisions\x12\'.roster.v1.ListTopologyRevisionsRequest\x1a(.roster.v1.ListTopologyRevisionsResponse\"\x03\x90\x02\x01\x12T\n\x0c\x44iffTopology\x12\x1e.roster.v1.DiffTopologyRequest\x1a\x1f.roster.v1.DiffTopologyResponse\"\x03\x90\x02\x01\x12[\n\x10RollbackTopology\x12\".roster.v1.RollbackTopologyRequest\x1a#.roster.v1.RollbackTopologyResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\xf8\x01\n\x08Topology\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x1e\n\x05pools\x18\x03 \x03(\x0b\x32\x0f.roster.v1.Pool\x12$\n\x08services\x18\x04 \x03(\x0b\x32\x12.roster.v1.Service\x12!\n\x06policy\x18\x05 \x01(\x0b\x32\x11.roster.v1.Policy\x12%\n\x08survives\x18\x06 \x01(\x0b\x32\x13.roster.v1.Survives\x12\x1b\n\x03\x64ns\x18\x07 \x01(\x0b\x32\x0e.roster.v1.Dns\x12 \n\x06stores\x18\x08 \x03(\x0b\x32\x10.roster.v1.Store\"\x87\x01\n\x05Store\x12\x0c\n\x04name\x18\x01 \x01(\t\x12*\n\x05where\x18\x02 \x03(\x0b\x32\x1b.roster.v1.Store.WhereEntry\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"\x86\x02\n\x03\x44ns\x12\x0c\n\x04zone\x18\x01 \x01(\t\x12&\n\x03ttl\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0cname_servers\x18\x03 \x03(\t\x12\x30\n\tbalancers\x18\x04 \x03(\x0b\x32\x1d.roster.v1.Dns.BalancersEntry\x12\x10\n\x08services\x18\x05 \x03(\t\x12%\n\x07records\x18\x06 \x03(\x0b\x32\x14.roster.v1.DnsRecord\x1aH\n\x0e\x42\x61lancersEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"6\n\tDnsRecord\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04type\x18\x02 \x01(\t\x12\r\n\x05value\x18\x03 \x01(\t\"\x1d\n\x0bLabelValues\x12\x0e\n\x06values\x18\x01 \x03(\t\"\x18\n\x07Percent\x12\r\n\x05value\x18\x01 \x01(\r\"\xa8\x03\n\x04Pool\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08services\x18\x02 \x03(\t\x12\x0f\n\x05\x63ount\x18\x03 \x01(\rH\x00\x12\x10\n\x06weight\x18\x04 \x01(\rH\x00\x12\r\n\x03\x61ll\x18\x05 \x01(\x08H\x00\x12!\n\x05scale\x18\x0e \x01(\x0b\x32\x10.roster.v1.ScaleH\x00\x12)\n\x05where\x18\x06 \x03(\x0b\x32\x1a.roster.v1.Pool.WhereEntry\x12\r\n\x05nodes\x18\x07 \x03(\t\x12\x0f\n\x07\x65xclude\x18\x08 \x03(\t\x12\x0e\n\x06spread\x18\t \x03(\t\x12\x10\n\x08priority\x18\n \x01(\x05\x12\x15\n\x08stand_in\x18\x0b \x01(\x08H\x01\x88\x01\x01\x12\x0e\n\x06shared\x18\x0c \x01(\x08\x12\x10\n\x03min\x18\r \x01(\rH\x02\x88\x01\x01\x12\"\n\x05users\x18\x0f \x01(\x0e\x32\x13.roster.v1.Grouping\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\x42\x06\n\x04sizeB\x0b\n\t_stand_inB\x06\n\x04_min\"\xe2\x02\n\x07Service\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\x05\x66loor\x18\x02 \x01(\rH\x00\x88\x01\x01\x12 \n\x06\x66loors\x18\x03 \x03(\x0b\x32\x10.roster.v1.Floor\x12\x30\n\rdrain_timeout\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x32\n\x08requires\x18\x05 \x03(\x0b\x32 .roster.v1.Service.RequiresEntry\x12-\n\ndrain_idle\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x64omains\x18\x07 \x03(\t\x12\x1a\n\x12rebalance_sessions\x18\x08 \x01(\x08\x1aG\n\rRequiresEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\x42\x08\n\x06_floor\"\x93\x01\n\x05\x46loor\x12\x0b\n\x03min\x18\x01 \x01(\r\x12\x0b\n\x03per\x18\x02 \x01(\t\x12*\n\x05where\x18\x03 \x03(\x0b\x32\x1b.roster.v1.Floor.WhereEntry\x1a\x44\n\nWhereEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.roster.v1.LabelValues:\x02\x38\x01\"\xcd\x03\n\x06Policy\x12&\n\nmax_moving\x18\x01 \x01(\x0b\x32\x12.roster.v1.Percent\x12-\n\ndown_after\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\rreplace_after\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12/\n\x0creturn_after\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12+\n\x0fsafe_mode_above\x18\x05 \x01(\x0b\x32\x12.roster.v1.Percent\x12\x30\n\rsafe_mode_max\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12%\n\x06repair\x18\x07 \x01(\x0e\x32\x15.roster.v1.Automation\x12(\n\trebalance\x18\x08 \x01(\x0e\x32\x15.roster.v1.Automation\x12)\n\x07rollout\x18\t \x01(\x0b\x32\x18.roster.v1.RolloutPolicy\x12.\n\x0b\x64rain_delay\x18\n \x01(\x0b\x32\x19.google.protobuf.Duration\"l\n\rRolloutPolicy\x12\x0e\n\x06\x63\x61nary\x18\x01 \x01(\r\x12\'\n\x04\x62\x61ke\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\"\n\x07on_fail\x18\x03 \x01(\x0e\x32\x11.roster.v1.OnFail\"J\n\x08Survives\x12\r\n\x05nodes\x18\x01 \x01(\r\x12\r\n\x05zones\x18\x02 \x01(\r\x12\x0f\n\x07regions\x18\x03 \x01(\r\x12\x0f\n\x07members\x18\x04 \x01(\r\"\xbf\x01\n\x10TopologyRevision\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12%\n\x08topology\x18\x02 \x01(\x0b\x32\x13.roster.v1.Topology\x12\x0e\n\x06source\x18\x03 \x01(\x0c\x12\r\n\x05\x61\x63tor\x18\x04 \x01(\t\x12/\n\x0b\x63reate_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05index\x18\x06 \x01(\x04\x12\x13\n\x0brollback_of\x18\x07 \x01(\x04\"y\n\x13PlanTopologyRequest\x12\x0e\n\x06source\x18\x01 \x01(\x0c\x12\x11\n\tfile_name\x18\x02 \x01(\t\x12\r\n\x05stale\x18\x03 \x01(\x08\x12\x10\n\x08revision\x18\x04 \x01(\x04\x12\r\n\x05\x64rain\x18\x05 \x03(\t\x12\x0f\n\x07undrain\x18\x06 \x03(\t\"\xa2\x01\n\x14PlanTopologyResponse\x12\x1d\n\x04plan\x18\x01 \x01(\x0b\x32\x0f.roster.v1.Plan\x12*\n\x07\x63hanges\x18\x02 \x03(\x0b\x32\x19.roster.v1.TopologyChange\x12\x14\n\x0ctext_changed\x18\x03 \x01(\x08\x12)\n\x0eupgrade_needed\x18\x04 \x01(\x0b\x32\x11.roster.v1.Reason\"\xd9\x01\n\x14\x41pplyTopologyRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\x0c\x12\x11\n\tfile_name\x18\x03 \x01(\t\x12\x1e\n\x11\x65xpected_revision\x18\x04 \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x62\x61sis\x18\x05 \x01(\t\x12\x12\n\nallow_stop\x18\x06 \x01(\x08\x12\x16\n\x0e\x61llow_shortage\x18\x07 \x01(\x08\x12\x19\n\x11\x61llow_below_floor\x18\x08 \x01(\x08\x42\x14\n\x12_expected_revision\"I\n\x15\x41pplyTopologyResponse\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x0f\n\x07\x63hanged\x18\x03 \x01(\x08\"5\n\x12GetTopologyRequest\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05stale\x18\x02 \x01(\x08\"\x86\x01\n\x13GetTopologyResponse\x12-\n\x08revision\x18\x01 \x01(\x0b\x32\x1b.roster.v1.TopologyRevision\x12&\n\teffective\x18\x02 \x01(\x0b\x32\x13.roster.v1.Topology\x12\x18\n\x10\x65\x66\x66\x65\x63tive_source\x18\x03 \x01(\x0c\"T\n\x1cListTopologyRevisionsRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"h\n\x1dListTopologyRevisionsResponse\x12.\n\trevisions\x18\x01 \x03(\x0b\x32\x1b.roster.v1.TopologyRevision\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"s\n\x13\x44iffTopologyRequest\x12\x15\n\rfrom_revision\x18\x01 \x01(\x04\x12\x13\n\x0bto_revision\x18\x02 \x01(\x04\x12\x0e\n\x06source\x18\x03 \x01(\x0c\x12\x11\n\tfile_name\x18\x04 \x01(\t\x12\r\n\x05stale\x18\x05 \x01(\x08\"B\n\x14\x44iffTopologyResponse\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.roster.v1.TopologyChange\"\xcb\x01\n\x17RollbackTopologyRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x1e\n\x11\x65xpected_revision\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x62\x61sis\x18\x04 \x01(\t\x12\x12\n\nallow_stop\x18\x05 \x01(\x08\x12\x16\n\x0e\x61llow_shortage\x18\x06 \x01(\x08\x12\x19\n\x11\x61llow_below_floor\x18\x07 \x01(\x08\x42\x14\n\x12_expected_revision\";\n\x18RollbackTopologyResponse\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\r\n\x05index\x18\x02 \x01(\x04\"=\n\x0eTopologyChange\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x0e\n\x06\x62\x65\x66ore\x18\x02 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x03 \x01(\t*H\n\x06OnFail\x12\x17\n\x13ON_FAIL_UNSPECIFIED\x10\x00\x12\x11\n\rON_FAIL_PAUSE\x10\x01\x12\x12\n\x0eON_FAIL_REVERT\x10\x02*i\n\nAutomation\x12\x1a\n\x16\x41UTOMATION_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x41UTOMATION_AUTO\x10\x01\x12\x16\n\x12\x41UTOMATION_APPROVE\x10\x02\x12\x12\n\x0e\x41UTOMATION_OFF\x10\x03\x32\xb2\x04\n\x0fTopologyService\x12T\n\x0cPlanTopology\x12\x1e.roster.v1.PlanTopologyRequest\x1a\x1f.roster.v1.PlanTopologyResponse\"\x03\x90\x02\x01\x12R\n\rApplyTopology\x12\x1f.roster.v1.ApplyTopologyRequest\x1a .roster.v1.ApplyTopologyResponse\x12Q\n\x0bGetTopology\x12\x1d.roster.v1.GetTopologyRequest\x1a\x1e.roster.v1.GetTopologyResponse\"\x03\x90\x02\x01\x12o\n\x15ListTopologyRevisions\x12\'.roster.v1.ListTopologyRevisionsRequest\x1a(.roster.v1.ListTopologyRevisionsResponse\"\x03\x90\x02\x01\x12T\n\x0c\x44iffTopology\x12\x1e.roster.v1.DiffTopologyRequest\x1a\x1f.roster.v1.DiffTopologyResponse\"\x03\x90\x02\x01\x12[\n\x10RollbackTopology\x12\".roster.v1.RollbackTopologyRequest\x1a#.roster.v1.RollbackTopologyResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.topology_pb2', globals())
@@ -44,72 +45,72 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _TOPOLOGYSERVICE.methods_by_name['ListTopologyRevisions']._serialized_options = b'\220\002\001'
   _TOPOLOGYSERVICE.methods_by_name['DiffTopology']._options = None
   _TOPOLOGYSERVICE.methods_by_name['DiffTopology']._serialized_options = b'\220\002\001'
-  _ONFAIL._serialized_start=4138
-  _ONFAIL._serialized_end=4210
-  _AUTOMATION._serialized_start=4212
-  _AUTOMATION._serialized_end=4317
-  _TOPOLOGY._serialized_start=178
-  _TOPOLOGY._serialized_end=426
-  _STORE._serialized_start=429
-  _STORE._serialized_end=564
-  _STORE_WHEREENTRY._serialized_start=496
-  _STORE_WHEREENTRY._serialized_end=564
-  _DNS._serialized_start=567
-  _DNS._serialized_end=829
-  _DNS_BALANCERSENTRY._serialized_start=757
-  _DNS_BALANCERSENTRY._serialized_end=829
-  _DNSRECORD._serialized_start=831
-  _DNSRECORD._serialized_end=885
-  _LABELVALUES._serialized_start=887
-  _LABELVALUES._serialized_end=916
-  _PERCENT._serialized_start=918
-  _PERCENT._serialized_end=942
-  _POOL._serialized_start=945
-  _POOL._serialized_end=1369
-  _POOL_WHEREENTRY._serialized_start=496
-  _POOL_WHEREENTRY._serialized_end=564
-  _SERVICE._serialized_start=1372
-  _SERVICE._serialized_end=1726
-  _SERVICE_REQUIRESENTRY._serialized_start=1645
-  _SERVICE_REQUIRESENTRY._serialized_end=1716
-  _FLOOR._serialized_start=1729
-  _FLOOR._serialized_end=1876
-  _FLOOR_WHEREENTRY._serialized_start=496
-  _FLOOR_WHEREENTRY._serialized_end=564
-  _POLICY._serialized_start=1879
-  _POLICY._serialized_end=2340
-  _ROLLOUTPOLICY._serialized_start=2342
-  _ROLLOUTPOLICY._serialized_end=2450
-  _SURVIVES._serialized_start=2452
-  _SURVIVES._serialized_end=2526
-  _TOPOLOGYREVISION._serialized_start=2529
-  _TOPOLOGYREVISION._serialized_end=2720
-  _PLANTOPOLOGYREQUEST._serialized_start=2722
-  _PLANTOPOLOGYREQUEST._serialized_end=2843
-  _PLANTOPOLOGYRESPONSE._serialized_start=2845
-  _PLANTOPOLOGYRESPONSE._serialized_end=2942
-  _APPLYTOPOLOGYREQUEST._serialized_start=2945
-  _APPLYTOPOLOGYREQUEST._serialized_end=3162
-  _APPLYTOPOLOGYRESPONSE._serialized_start=3164
-  _APPLYTOPOLOGYRESPONSE._serialized_end=3237
-  _GETTOPOLOGYREQUEST._serialized_start=3239
-  _GETTOPOLOGYREQUEST._serialized_end=3292
-  _GETTOPOLOGYRESPONSE._serialized_start=3295
-  _GETTOPOLOGYRESPONSE._serialized_end=3429
-  _LISTTOPOLOGYREVISIONSREQUEST._serialized_start=3431
-  _LISTTOPOLOGYREVISIONSREQUEST._serialized_end=3515
-  _LISTTOPOLOGYREVISIONSRESPONSE._serialized_start=3517
-  _LISTTOPOLOGYREVISIONSRESPONSE._serialized_end=3621
-  _DIFFTOPOLOGYREQUEST._serialized_start=3623
-  _DIFFTOPOLOGYREQUEST._serialized_end=3738
-  _DIFFTOPOLOGYRESPONSE._serialized_start=3740
-  _DIFFTOPOLOGYRESPONSE._serialized_end=3806
-  _ROLLBACKTOPOLOGYREQUEST._serialized_start=3809
-  _ROLLBACKTOPOLOGYREQUEST._serialized_end=4012
-  _ROLLBACKTOPOLOGYRESPONSE._serialized_start=4014
-  _ROLLBACKTOPOLOGYRESPONSE._serialized_end=4073
-  _TOPOLOGYCHANGE._serialized_start=4075
-  _TOPOLOGYCHANGE._serialized_end=4136
-  _TOPOLOGYSERVICE._serialized_start=4320
-  _TOPOLOGYSERVICE._serialized_end=4882
+  _ONFAIL._serialized_start=4228
+  _ONFAIL._serialized_end=4300
+  _AUTOMATION._serialized_start=4302
+  _AUTOMATION._serialized_end=4407
+  _TOPOLOGY._serialized_start=202
+  _TOPOLOGY._serialized_end=450
+  _STORE._serialized_start=453
+  _STORE._serialized_end=588
+  _STORE_WHEREENTRY._serialized_start=520
+  _STORE_WHEREENTRY._serialized_end=588
+  _DNS._serialized_start=591
+  _DNS._serialized_end=853
+  _DNS_BALANCERSENTRY._serialized_start=781
+  _DNS_BALANCERSENTRY._serialized_end=853
+  _DNSRECORD._serialized_start=855
+  _DNSRECORD._serialized_end=909
+  _LABELVALUES._serialized_start=911
+  _LABELVALUES._serialized_end=940
+  _PERCENT._serialized_start=942
+  _PERCENT._serialized_end=966
+  _POOL._serialized_start=969
+  _POOL._serialized_end=1393
+  _POOL_WHEREENTRY._serialized_start=520
+  _POOL_WHEREENTRY._serialized_end=588
+  _SERVICE._serialized_start=1396
+  _SERVICE._serialized_end=1750
+  _SERVICE_REQUIRESENTRY._serialized_start=1669
+  _SERVICE_REQUIRESENTRY._serialized_end=1740
+  _FLOOR._serialized_start=1753
+  _FLOOR._serialized_end=1900
+  _FLOOR_WHEREENTRY._serialized_start=520
+  _FLOOR_WHEREENTRY._serialized_end=588
+  _POLICY._serialized_start=1903
+  _POLICY._serialized_end=2364
+  _ROLLOUTPOLICY._serialized_start=2366
+  _ROLLOUTPOLICY._serialized_end=2474
+  _SURVIVES._serialized_start=2476
+  _SURVIVES._serialized_end=2550
+  _TOPOLOGYREVISION._serialized_start=2553
+  _TOPOLOGYREVISION._serialized_end=2744
+  _PLANTOPOLOGYREQUEST._serialized_start=2746
+  _PLANTOPOLOGYREQUEST._serialized_end=2867
+  _PLANTOPOLOGYRESPONSE._serialized_start=2870
+  _PLANTOPOLOGYRESPONSE._serialized_end=3032
+  _APPLYTOPOLOGYREQUEST._serialized_start=3035
+  _APPLYTOPOLOGYREQUEST._serialized_end=3252
+  _APPLYTOPOLOGYRESPONSE._serialized_start=3254
+  _APPLYTOPOLOGYRESPONSE._serialized_end=3327
+  _GETTOPOLOGYREQUEST._serialized_start=3329
+  _GETTOPOLOGYREQUEST._serialized_end=3382
+  _GETTOPOLOGYRESPONSE._serialized_start=3385
+  _GETTOPOLOGYRESPONSE._serialized_end=3519
+  _LISTTOPOLOGYREVISIONSREQUEST._serialized_start=3521
+  _LISTTOPOLOGYREVISIONSREQUEST._serialized_end=3605
+  _LISTTOPOLOGYREVISIONSRESPONSE._serialized_start=3607
+  _LISTTOPOLOGYREVISIONSRESPONSE._serialized_end=3711
+  _DIFFTOPOLOGYREQUEST._serialized_start=3713
+  _DIFFTOPOLOGYREQUEST._serialized_end=3828
+  _DIFFTOPOLOGYRESPONSE._serialized_start=3830
+  _DIFFTOPOLOGYRESPONSE._serialized_end=3896
+  _ROLLBACKTOPOLOGYREQUEST._serialized_start=3899
+  _ROLLBACKTOPOLOGYREQUEST._serialized_end=4102
+  _ROLLBACKTOPOLOGYRESPONSE._serialized_start=4104
+  _ROLLBACKTOPOLOGYRESPONSE._serialized_end=4163
+  _TOPOLOGYCHANGE._serialized_start=4165
+  _TOPOLOGYCHANGE._serialized_end=4226
+  _TOPOLOGYSERVICE._serialized_start=4410
+  _TOPOLOGYSERVICE._serialized_end=4972
 # @@protoc_insertion_point(module_scope)

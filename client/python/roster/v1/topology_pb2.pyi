@@ -10,6 +10,7 @@ import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import google.protobuf.timestamp_pb2
 import roster.v1.plan_pb2
+import roster.v1.reason_pb2
 import roster.v1.scale_pb2
 import roster.v1.user_group_pb2
 import typing
@@ -773,19 +774,34 @@ class PlanTopologyResponse(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     PLAN_FIELD_NUMBER: builtins.int
     CHANGES_FIELD_NUMBER: builtins.int
+    TEXT_CHANGED_FIELD_NUMBER: builtins.int
+    UPGRADE_NEEDED_FIELD_NUMBER: builtins.int
     @property
     def plan(self) -> roster.v1.plan_pb2.Plan: ...
     @property
     def changes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TopologyChange]:
         """Differences from the topology in force."""
         pass
+    text_changed: builtins.bool
+    """True if the file differs from the one in force only in its text, such as a
+    comment. ApplyTopology stores it as a new revision.
+    """
+
+    @property
+    def upgrade_needed(self) -> roster.v1.reason_pb2.Reason:
+        """Set if ApplyTopology would refuse the file because members or agents are
+        too old for it. The code is SCHEMA or AGENTS_TOO_OLD.
+        """
+        pass
     def __init__(self,
         *,
         plan: typing.Optional[roster.v1.plan_pb2.Plan] = ...,
         changes: typing.Optional[typing.Iterable[global___TopologyChange]] = ...,
+        text_changed: builtins.bool = ...,
+        upgrade_needed: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["plan",b"plan"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["changes",b"changes","plan",b"plan"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["plan",b"plan","upgrade_needed",b"upgrade_needed"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["changes",b"changes","plan",b"plan","text_changed",b"text_changed","upgrade_needed",b"upgrade_needed"]) -> None: ...
 global___PlanTopologyResponse = PlanTopologyResponse
 
 class ApplyTopologyRequest(google.protobuf.message.Message):
