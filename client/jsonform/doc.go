@@ -1,5 +1,6 @@
 // Package jsonform converts every message to one JSON form, and the same form in YAML.
-// The CLI prints it with -o json, and HTTP answers with it.
+// The CLI prints it with -o json, and HTTP answers with it. Unmarshal reads it back, and
+// ValueSchema describes it.
 //
 //   - Keys are proto names in snake_case, in the order of the .proto file.
 //   - Every field is printed. An empty list is [], an empty map is {}, and zero values
@@ -19,5 +20,6 @@
 //
 // The same message always gives the same bytes. The package must not know what any
 // message means. It keeps no state. Every function may be called concurrently, as long
-// as nothing changes the message. Begin reading at Marshal.
+// as nothing changes the message. Begin reading at Marshal. The interface form keeps the
+// printing, the reading and the description of each kind of value together.
 package jsonform

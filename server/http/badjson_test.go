@@ -20,33 +20,34 @@ func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
 		code       int
 		place, fix string
 	}{
-		"minutes":                 {"NodeService/DrainNode", `{"timeout": "10m"}`, 400, "timeout", `"600s"`},
-		"a duration of an answer": {"NodeService/DrainNode", `{"timeout": "1h30m"}`, 400, "timeout", `"5400s"`},
-		"a duration as a number":  {"NodeService/DrainNode", `{"timeout": 30}`, 400, "timeout", `"30s"`},
-		"no duration at all":      {"NodeService/DrainNode", `{"timeout": "soon"}`, 400, "timeout", "unit s"},
-		"a day as a time":         {"EventService/ListEvents", `{"start_time": "2030-01-31"}`, 400, "start_time", "T12:00:00Z"},
-		"a byte order mark":       {"ClusterService/GetStatus", "\ufeff{}", 400, "byte order mark", "without BOM"},
-		"UTF-16":                  {"ClusterService/GetStatus", "\xff\xfe{\x00}\x00", 400, "UTF-16", "UTF-8"},
-		"Latin-1":                 {"NodeService/GetNode", "{\"id\": \"\xe4\"}", 400, "body", "UTF-8"},
-		"only a line break":       {"ClusterService/GetStatus", "\n", 400, "empty", "{}"},
-		"a source as text":        {"TopologyService/ApplyTopology", `{"source": "name: x\n"}`, 400, "source", "base64 -w0"},
-		"a topology as the body":  {"TopologyService/ApplyTopology", "name: x\n", 400, "body", "base64 -w0"},
-		"a list as the body":      {"NodeService/GetNode", `["node-1"]`, 400, "body", "id"},
-		"a comma too many":        {"NodeService/GetNode", "{\n \"id\": \"a\",\n}", 400, "line 3, column 1", "comma"},
-		"two objects":             {"NodeService/GetNode", `{} {}`, 400, "column 4", "one complete object"},
-		"a misspelt key":          {"NodeService/CordonNode", `{"request_di": "a"}`, 400, "request_di", `"request_id"`},
-		"an unknown key":          {"NodeService/GetNode", `{"colour": "a"}`, 400, "colour", "stale"},
-		"a key twice":             {"NodeService/CordonNode", `{"request_id": "a", "requestId": "b"}`, 400, "requestId", "remove"},
-		"a boolean in quotes":     {"NodeService/GetNode", `{"stale": "true"}`, 400, "stale", "without quotes"},
-		"a negative number":       {"NodeService/CordonNode", `{"expected_generation": -1}`, 400, "expected_generation", "sign"},
-		"one, not a list":         {"WhatIfService/Simulate", `{"fail": "node-3"}`, 400, "fail", `["node-3"]`},
-		"null in a list":          {"WhatIfService/Simulate", `{"fail": ["a", null]}`, 400, "fail[1]", "quotes"},
-		"deep inside":             {"NodeService/UpdateNodes", `{"updates": [{}, {"set_labels": {"rack": 1}}]}`, 400, `updates[1].set_labels["rack"]`, "quotes"},
-		"the word of an enum":     {"AuthorityService/CreateToken", `{"kind": "agent"}`, 400, "kind", `write "TOKEN_KIND_AGENT"`},
-		"no word of an enum":      {"AuthorityService/CreateToken", `{"kind": "x"}`, 400, "kind", `"TOKEN_KIND_MEMBER"`},
-		"a key in the query":      {"NodeService/GetNode?id=a", `{}`, 400, "id", "body"},
-		"a misspelt call":         {"NodeService/GetNod", `{}`, 404, "GetNod", "NodeService/GetNode"},
-		"too much":                {"NodeService/GetNode", strings.Repeat(" ", maxBody+1), 400, "4 MiB", "less"},
+		"a duration as a number": {"NodeService/DrainNode", `{"timeout": 30}`, 400, "timeout", `"30s"`},
+		"no duration at all":     {"NodeService/DrainNode", `{"timeout": "soon"}`, 400, "timeout", `"1h30m"`},
+		"days":                   {"NodeService/DrainNode", `{"timeout": "2d"}`, 400, "timeout", `"48h"`},
+		"a day as a time":        {"EventService/ListEvents", `{"start_time": "2030-01-31"}`, 400, "start_time", "T12:00:00Z"},
+		"a byte order mark":      {"ClusterService/GetStatus", "\ufeff{}", 400, "byte order mark", "without BOM"},
+		"UTF-16":                 {"ClusterService/GetStatus", "\xff\xfe{\x00}\x00", 400, "UTF-16", "UTF-8"},
+		"Latin-1":                {"NodeService/GetNode", "{\"id\": \"\xe4\"}", 400, "body", "UTF-8"},
+		"only a line break":      {"ClusterService/GetStatus", "\n", 400, "empty", "{}"},
+		"base64 with a blank":    {"TopologyService/ApplyTopology", `{"source": "bmFtZTog eAo="}`, 400, "source", "base64 -w0"},
+		"base64 that is cut":     {"TopologyService/ApplyTopology", `{"source": "base64:bmFtZ"}`, 400, "source", "base64 -w0"},
+		"a source as an object":  {"TopologyService/ApplyTopology", `{"source": {"name": "x"}}`, 400, "source", "one string"},
+		"a topology as the body": {"TopologyService/ApplyTopology", "name: x\n", 400, "body", "jq -Rs"},
+		"a list as the body":     {"NodeService/GetNode", `["node-1"]`, 400, "not an object", "id"},
+		"a comma too many":       {"NodeService/GetNode", "{\n \"id\": \"a\",\n}", 400, "line 3, column 1", "comma"},
+		"two objects":            {"NodeService/GetNode", `{} {}`, 400, "column 4", "one complete object"},
+		"a misspelt key":         {"NodeService/CordonNode", `{"request_di": "a"}`, 400, "request_di", `"request_id"`},
+		"an unknown key":         {"NodeService/GetNode", `{"colour": "a"}`, 400, "colour", "stale"},
+		"a key twice":            {"NodeService/CordonNode", `{"request_id": "a", "requestId": "b"}`, 400, "requestId", "remove"},
+		"a boolean in quotes":    {"NodeService/GetNode", `{"stale": "true"}`, 400, "stale", "without quotes"},
+		"a negative number":      {"NodeService/CordonNode", `{"expected_generation": -1}`, 400, "expected_generation", "sign"},
+		"one, not a list":        {"WhatIfService/Simulate", `{"fail": "node-3"}`, 400, "fail", `["node-3"]`},
+		"null in a list":         {"WhatIfService/Simulate", `{"fail": ["a", null]}`, 400, "fail[1]", "quotes"},
+		"deep inside":            {"NodeService/UpdateNodes", `{"updates": [{}, {"set_labels": {"rack": 1}}]}`, 400, `updates[1].set_labels["rack"]`, "quotes"},
+		"an enum in capitals":    {"AuthorityService/CreateToken", `{"kind": "AGENT"}`, 400, "kind", `write "agent"`},
+		"no word of an enum":     {"AuthorityService/CreateToken", `{"kind": "x"}`, 400, "kind", `"member"`},
+		"a key in the query":     {"NodeService/GetNode?id=a", `{}`, 400, "id", "body"},
+		"a misspelt call":        {"NodeService/GetNod", `{}`, 404, "GetNod", "NodeService/GetNode"},
+		"too much":               {"NodeService/GetNode", strings.Repeat(" ", maxBody+1), 400, "4 MiB", "less"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, body := p.call(t, "POST", callPrefix+c.call, asJSON, c.body)
@@ -75,13 +76,22 @@ func TestTheErrorOfAStreamHasTheKeysOfOtherErrors(t *testing.T) {
 }
 
 func FuzzEveryRefusedBodyHasAFix(f *testing.F) {
-	for _, seed := range []string{``, `{`, `{"updates": [{"id": 1}]}`, `{"updates": [{"set_labels": {"a": "b", "a": "c"}}]}`, `{"updates": null, "x": {}}`} {
+	for _, seed := range []string{
+		``, `{`, `{"updates": [{"id": 1}]}`, `{"updates": [{"set_labels": {"a": "b", "a": "c"}}]}`, `{"updates": null, "x": {}}`,
+		`{"round": {"results": [{"step": "login", "duration": "1m"}]}}`, `{"kind": 1, "secret_hash": "abcd", "lifetime": "60s"}`,
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		err := marshaler{}.Unmarshal(body, &v1.UpdateNodesRequest{})
-		if (err == nil) != (protojson.Unmarshal(body, &v1.UpdateNodesRequest{}) == nil) || err != nil && !strings.Contains(err.Error(), "; fix: ") {
-			t.Error(err)
+		for _, request := range []proto.Message{&v1.UpdateNodesRequest{}, &v1.ReportVerifierRequest{}, &v1.CreateTokenRequest{}} {
+			released := proto.Clone(request)
+			err := marshaler{}.Unmarshal(body, request)
+			if err != nil && !strings.Contains(err.Error(), "; fix: ") {
+				t.Errorf("no fix: %v", err)
+			}
+			if protojson.Unmarshal(body, released) == nil && (err != nil || !proto.Equal(request, released)) {
+				t.Errorf("read as %v, %v, but releases read %v", request, err, released)
+			}
 		}
 	})
 }

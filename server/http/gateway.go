@@ -2,6 +2,7 @@ package http
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -124,6 +125,11 @@ func lostKey(request protoreflect.MessageDescriptor, query url.Values, body []by
 		}
 	}
 	return ""
+}
+
+// fieldFor returns the field that a key names, or nil.
+func fieldFor(d protoreflect.MessageDescriptor, key string) protoreflect.FieldDescriptor {
+	return cmp.Or(d.Fields().ByJSONName(key), d.Fields().ByTextName(key))
 }
 
 // notFoundUnlessCall lets API calls through, and answers other requests with 404. The 404

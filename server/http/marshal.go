@@ -1,6 +1,7 @@
 package http
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -8,14 +9,13 @@ import (
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"roster/client/jsonform"
 )
 
-// marshaler is a runtime.Marshaler that writes the same JSON as the CLI. It reads the JSON of protobuf,
-// and refuses unknown fields. Otherwise a misspelt field would be ignored without an error.
+// marshaler is a runtime.Marshaler that writes the same JSON as the CLI. It reads that JSON and
+// protobuf's, and refuses unknown fields. Otherwise a misspelt field would be ignored without an error.
 type marshaler struct{}
 
 func (marshaler) ContentType(any) string { return "application/json" }
@@ -46,8 +46,8 @@ func (marshaler) Unmarshal(data []byte, v any) error {
 	if !ok {
 		return fmt.Errorf("read JSON into %T", v)
 	}
-	if protojson.Unmarshal(data, m) != nil {
-		return explainBody(data, m.ProtoReflect().Descriptor())
+	if err := jsonform.Unmarshal(data, m); err != nil {
+		return cmp.Or(explainBody(data, m.ProtoReflect().Descriptor()), err)
 	}
 	return nil
 }
