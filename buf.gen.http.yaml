@@ -15,7 +15,6 @@ plugins:
     out: server/http/internal/gateway
     opt: [module=roster/proto/roster/v1, standalone=true, generate_unbound_methods=true, warn_on_unbound_methods=false]
     types: [roster.v1.DebugService, roster.v1.IncidentService, roster.v1.VerifyService]
-  - local: [go, tool, -modfile=tools.mod, protoc-gen-openapiv2]
-    out: server/http/gateway
-    opt: [generate_unbound_methods=true, json_names_for_fields=false, allow_merge=true, merge_file_name=roster, omit_enum_default_value=true, enums_as_ints=false]
+  - local: [go, run, ./server/http/protoc-gen-openapi]
+    out: server/http
     strategy: all

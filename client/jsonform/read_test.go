@@ -16,20 +16,24 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// drawFile returns bytes that cannot be taken for base64: a text with a colon, or no text at all.
-func drawFile(t *rapid.T) []byte {
-	start := rapid.SampledFrom([]string{"name: ", "\ufeffname: ", "\xff\xfe"}).Draw(t, "start")
-	return []byte(start + text(t))
+// fillForAPI sets random fields of a message. No bytes can be taken for base64: they are a text
+// with a colon, or no text at all.
+func fillForAPI(t *rapid.T, m protoreflect.Message) {
+	fill(t, m, 4)
+	replace(m, protoreflect.BytesKind, func(protoreflect.FieldDescriptor) protoreflect.Value {
+		start := rapid.SampledFrom([]string{"name: ", "\ufeffname: ", "\xff\xfe"}).Draw(t, "start")
+		return protoreflect.ValueOfBytes([]byte(start + text(t)))
+	})
 }
 
-// replaceBytes draws each value of bytes in a message again.
-func replaceBytes(t *rapid.T, m protoreflect.Message) {
+// replace replaces each value of one kind that is set in a message.
+func replace(m protoreflect.Message, kind protoreflect.Kind, other func(protoreflect.FieldDescriptor) protoreflect.Value) {
 	replaced := func(fd protoreflect.FieldDescriptor, v protoreflect.Value) protoreflect.Value {
-		if fd.Kind() == protoreflect.BytesKind {
-			return protoreflect.ValueOfBytes(drawFile(t))
+		if fd.Kind() == kind {
+			return other(fd)
 		}
 		if fd.Message() != nil {
-			replaceBytes(t, v.Message())
+			replace(v.Message(), kind, other)
 		}
 		return v
 	}
@@ -53,25 +57,31 @@ func replaceBytes(t *rapid.T, m protoreflect.Message) {
 	}
 }
 
-// Each case has every message of the API, so also each one that is a part of a request.
+func readsBack(t *rapid.T, mt protoreflect.MessageType) {
+	m := mt.New()
+	fillForAPI(t, m)
+	printed, err := MarshalCompact(m.Interface())
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := mt.New().Interface()
+	if err := Unmarshal(printed, read); err != nil || !proto.Equal(read, m.Interface()) {
+		t.Fatalf("%s %s is read as %v, %v", mt.Descriptor().Name(), printed, read, err)
+	}
+}
+
+// Each case has every request with its parts, and one other message. No request has a percentage
+// or label values, so each case also has a topology.
 func TestWhatIsPrintedCanBeReadBack(t *testing.T) {
+	all := messages()
 	rapid.Check(t, func(t *rapid.T) {
-		for _, mt := range messages() {
-			if mt.Descriptor().ParentFile().Package() != "roster.v1" {
-				continue
-			}
-			m := mt.New()
-			fill(t, m, 2)
-			replaceBytes(t, m)
-			printed, err := MarshalCompact(m.Interface())
-			if err != nil {
-				t.Fatal(err)
-			}
-			read := mt.New().Interface()
-			if err := Unmarshal(printed, read); err != nil || !proto.Equal(read, m.Interface()) {
-				t.Fatalf("%s %s is read as %v, %v", mt.Descriptor().Name(), printed, read, err)
+		for _, mt := range all {
+			if strings.HasSuffix(string(mt.Descriptor().Name()), "Request") && mt.Descriptor().ParentFile().Package() == "roster.v1" {
+				readsBack(t, mt)
 			}
 		}
+		readsBack(t, (&v1.Topology{}).ProtoReflect().Type())
+		readsBack(t, all[rapid.IntRange(0, len(all)-1).Draw(t, "message")])
 	})
 }
 
@@ -93,11 +103,11 @@ func TestEachDurationCanBeReadBack(t *testing.T) {
 func TestTheTwoFormsCanBeMixed(t *testing.T) {
 	all := messages()
 	rapid.Check(t, func(t *rapid.T) {
-		m := drawMessage(t, all)
+		m := all[rapid.IntRange(0, len(all)-1).Draw(t, "message")].New()
 		if messageForms[m.Descriptor().FullName()] != nil {
 			return
 		}
-		replaceBytes(t, m)
+		fillForAPI(t, m)
 		var mixed, released map[string]json.RawMessage
 		printed, _ := Marshal(m.Interface())
 		protobuf, _ := protojson.MarshalOptions{UseProtoNames: true}.Marshal(m.Interface())

@@ -18,7 +18,7 @@ func examples(t *testing.T, d *devCluster) {
 			t.Skip("needs curl: it is not installed")
 		}
 		r := run(t, env, "examples/curl.sh", "node-1").ok(t)
-		for _, want := range []string{`"state": "ok"`, `"nodes": [`, `"generation": `, `"code": "invalid_argument"`, `"kind":"node.cordoned"`, `"kind":"node.uncordoned"`} {
+		for _, want := range []string{`"state": "ok"`, `"nodes": [`, `"generation": `, `"changes": []`, `"code": "invalid_argument"`, `"kind":"node.cordoned"`, `"kind":"node.uncordoned"`} {
 			if !strings.Contains(r.stdout, want) {
 				t.Errorf("%s is missing in\n%s", want, r.stdout)
 			}

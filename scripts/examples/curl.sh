@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Shows how to call Roster's API with curl: JSON over HTTP, on a member's --http-listen
 # port. The script reads the status, cordons a node and uncordons it. It shows that a
-# write with a request id is safe to repeat, and how a refused call looks. Then it follows
-# events for a moment.
+# write with a request id is safe to repeat, that a request accepts the values of an answer,
+# and how a refused call looks. Then it follows events for a moment.
 #
 #   eval "$(scripts/dev-cluster.sh env)"; scripts/examples/curl.sh node-1
 #
@@ -49,6 +49,10 @@ echo "$first"
 
 echo "== and back; a write that is not repeated needs no request id"
 call NodeService/UncordonNode "{\"id\": \"$node\"}"
+
+echo "== what a script reads, it can send back: the topology's text, compared with itself"
+topology=$(call TopologyService/GetTopology '{}')
+call TopologyService/DiffTopology "{$(grep -m1 -o '"source": ".*"' <<<"$topology")}"
 
 echo "== a misspelt key is refused, not left out"
 if call NodeService/GetNode "{\"nmae\": \"$node\"}"; then

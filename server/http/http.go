@@ -145,7 +145,7 @@ func (c Config) routes() (http.Handler, error) {
 	mux.HandleFunc("GET /healthz", document(plainText, []byte("ok\n")))
 	mux.HandleFunc("GET /readyz", c.readyz)
 	mux.Handle("GET /metrics", c.requireClusterCaller(requireRole(v1.ClusterService_GetStatus_FullMethodName, c.metrics())))
-	mux.HandleFunc("GET /openapi.json", document("application/json", openAPIDocument))
+	mux.HandleFunc("GET /openapi.json", c.openAPI)
 	mux.HandleFunc("GET /alerts.rules.yaml", document("application/yaml", alertRules))
 	mux.HandleFunc("GET /grafana.json", document("application/json", grafanaDashboard))
 	err := routePage(mux, c.API, c.requireClusterCaller)

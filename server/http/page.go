@@ -60,11 +60,6 @@ func withPolicy(next http.Handler) http.Handler {
 	})
 }
 
-// openAPIDocument describes the JSON API.
-//
-//go:embed gateway/roster.swagger.json
-var openAPIDocument []byte
-
 // alertRules are the alerting rules for Prometheus. They use the terms of `roster status`.
 //
 //go:embed alerts.rules.yaml

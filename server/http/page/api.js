@@ -29,7 +29,8 @@ export function requestID(time) {
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-// encode returns the content of a file as requests need it. In answers it is plain text.
+// encode returns a text in base64. A request may have the text itself, but an unfinished file such
+// as "name" would then be read as base64.
 export function encode(text) {
   return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
 }
