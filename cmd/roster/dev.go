@@ -17,6 +17,7 @@ import (
 	"roster/cmd/internal/dev"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/mailbox"
+	"roster/cmd/internal/nodelist"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
 	"roster/internal/slice"
@@ -124,13 +125,13 @@ func (f devFlags) loadNodes(in io.Reader) ([]*v1.Node, error) {
 	if f.nodes == "" {
 		return topology.ParseNodes("example nodes", topology.ExampleNodes())
 	}
-	nodes, generated, err := readNodes(in, f.nodes)
-	if generated {
-		for _, n := range nodes {
+	list, err := readNodes(in, f.nodes)
+	if list.Origin == nodelist.Invented {
+		for _, n := range list.Nodes {
 			n.Claims.Services = nil // they can run what the topology has
 		}
 	}
-	return nodes, err
+	return list.Claimed(), err
 }
 
 // topology returns the named file, or a topology of the model. For the default

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/nodelist"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
@@ -36,7 +38,8 @@ const offlineHelp = `
 The answer is for the cluster with its current topology, or with the topology of -f FILE.
 
 With --nodes, the command contacts no cluster. It uses the nodes that you give, and the
-topology of -f. A file of nodes has lines such as "- {id: node-1, region: a, zone: a1}".`
+topology of -f. A file of nodes has lines such as "- {id: node-1, region: a, zone: a1}".
+It can also be the output of "roster node list" with -o json or -o yaml.`
 
 // otherTopologyUsage describes -f for commands that otherwise use the current topology.
 const otherTopologyUsage = "use this topology `file` instead of the current topology; - reads standard input"
@@ -47,8 +50,8 @@ var liveOnly = []string{"context", "member", "ca", "cert", "key", "cluster-id", 
 func (o *offlineFlags) addTo(cmd *cobra.Command, file string) {
 	addFileFlag(cmd, &o.file, file)
 	cmd.Flags().StringVar(&o.nodes, "nodes", "", "`file` that lists the nodes, or a number of example nodes; the command then contacts no cluster")
-	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
-	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: `file` with the old topology, which says what the nodes run now (default: they run no services)")
+	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
+	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: `file` with the old topology, which says what the nodes run now (default: no services, or those in the output of node list)")
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }
 
@@ -93,7 +96,7 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if o.file == "" {
 		return nil, exit.Usagef("--nodes needs a topology\n  fix: name its file with -f")
 	}
-	nodes, _, err := readNodes(sh.in, o.nodes)
+	list, err := readNodes(sh.in, o.nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -104,14 +107,27 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if c.from, _, err = sh.readTopology(o.from); err != nil {
 		return nil, err
 	}
-	topology.AddTasks(nodes, c.wanted.GetTopology())
-	topology.AddTasks(nodes, c.from.GetTopology())
+	c.Cluster, err = c.assemble(list, time.Now().UTC())
+	return c, explainImpossible(err)
+}
+
+// assemble returns some nodes as a cluster that has settled on the topology of --from.
+func (c *simulatedCluster) assemble(list nodelist.List, now time.Time) (*whatif.Cluster, error) {
 	var serves *v1.Topology
 	if c.from != nil {
 		serves = topology.Effective(c.from.GetTopology())
 	}
-	c.Cluster, err = whatif.Offline(nodes, serves, time.Now().UTC())
-	return c, explainImpossible(err)
+	if list.Origin != nodelist.Recorded {
+		topology.AddTasks(list.Nodes, c.wanted.GetTopology())
+		topology.AddTasks(list.Nodes, c.from.GetTopology())
+		return whatif.Offline(list.Nodes, serves, now)
+	}
+	// These nodes keep their states, drains and slots.
+	recorded := &whatif.Cluster{Nodes: list.Nodes, Now: now}
+	if serves == nil {
+		return recorded, nil
+	}
+	return recorded.Under(serves)
 }
 
 // readTopology reads and parses a topology file. Without a path it returns nothing.
@@ -173,22 +189,25 @@ func explainImpossible(err error) error {
 }
 
 // readNodes reads the value of --nodes. It is a number of example nodes in
-// three regions, a file that lists nodes, or - for stdin. generated is true for
-// example nodes.
-func readNodes(in io.Reader, value string) (nodes []*v1.Node, generated bool, err error) {
+// three regions, a file that lists nodes, or - for stdin.
+func readNodes(in io.Reader, value string) (nodelist.List, error) {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
 		if err != nil || n < 1 || n > topology.MaxSampleNodes {
-			return nil, false, exit.Usagef("--nodes %s is out of range: 1 to %d nodes, or a file that lists them", value, topology.MaxSampleNodes)
+			return nodelist.List{}, exit.Usagef("--nodes %s is out of range: 1 to %d nodes, or a file that lists them", value, topology.MaxSampleNodes)
 		}
-		return topology.SampleNodes(int(n)), true, nil
+		return nodelist.List{Nodes: topology.SampleNodes(int(n)), Origin: nodelist.Invented}, nil
 	}
-	name, source, err := readInput(in, value)
+	if value == "-" {
+		return nodelist.Read("stdin", in)
+	}
+	file, err := os.Open(value)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, false, fmt.Errorf("--nodes %s is neither a number nor a file that is there\n  fix: write a number, as --nodes 10, or a file that lists nodes, as `- {id: node-1, region: a}`", value)
+		neither := fmt.Errorf("--nodes %s is neither a number nor a file that is there\n  fix: write a number, as --nodes 10, or a file that lists nodes, as `- {id: node-1, region: a}`", value)
+		return nodelist.List{}, exit.Reworded(err, neither, nil)
 	case err != nil:
-		return nil, false, fmt.Errorf("read the nodes: %w", err)
+		return nodelist.List{}, fmt.Errorf("read the nodes: %w", err)
 	}
-	nodes, err = topology.ParseNodes(name, source)
-	return nodes, false, err
+	defer file.Close()
+	return nodelist.Read(value, file)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +43,7 @@ With --check, the exit code is 1 if "roster topology apply" would refuse the top
 	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().Uint64Var(&request.Revision, "revision", 0, "use this older `revision` of the topology instead of a file")
 	addStaleFlag(cmd, &request.Stale)
-	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if apply would make a new revision, or if moves are left")
+	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan has moves, or if apply would make a new revision")
 	cmd.Flags().BoolVar(&check, "check", false, "fail if apply would refuse the topology")
 	addConsentFlags(cmd, &allowed)
 	addWideFlag(cmd, &wide)
@@ -52,11 +53,18 @@ With --check, the exit code is 1 if "roster topology apply" would refuse the top
 		request.FileName, request.Source = name, source
 		return call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, request)
 	}
+	simulated := func(c *simulatedCluster) (*v1.PlanTopologyResponse, error) {
+		serves := slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) > 0 })
+		if serves && c.from == nil {
+			say(sh.noteStream(), "Warning: these nodes run services. Name their topology with --from, or the plan may differ from the cluster's.")
+		}
+		return c.plan()
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if check && input.file == "" && request.GetRevision() == 0 {
 			return exit.Usagef("--check needs a topology\n  fix: name its file with -f, or add --revision")
 		}
-		response, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).plan)
+		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
 			return err
 		}

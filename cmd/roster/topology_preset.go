@@ -1,21 +1,24 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"roster/cmd/internal/exit"
+	"roster/cmd/internal/nodelist"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
+	"roster/proto/english"
+	v1 "roster/proto/roster/v1"
 )
 
 func newTopologyPreset(sh *shell) *cobra.Command {
 	var input offlineFlags
 	var with topology.PresetOptions
 	cmd := &cobra.Command{
-		Use:   "preset MODEL --nodes FILE|NUMBER",
+		Use:   "preset MODEL [--nodes FILE|NUMBER]",
 		Short: "Print a first topology for your nodes",
 		Long: `Print a first topology for your nodes. MODEL is one of these:
 
@@ -25,39 +28,40 @@ func newTopologyPreset(sh *shell) *cobra.Command {
     paired            nodes run related services together, such as imap and jmap
     geographic        each region has its own pools
 
-With a number of nodes, the command assumes that they are in three regions, and that each
-can run all services. With a file, it uses the regions and services in the file.`,
-		Example: `  roster topology preset weighted --nodes 10 > mail.yaml
+The command asks the cluster for its nodes, and uses their regions and services. With --nodes,
+it contacts no cluster. Give it a file that lists the nodes, such as the output of
+"roster node list -o json". With a number, it assumes that the nodes are in three regions, and
+that each can run all services.`,
+		Example: `  roster topology preset paired > mail.yaml
+  roster topology preset weighted --nodes 10 > mail.yaml
   roster topology preset geographic --nodes nodes.yaml`,
 		Args:      arguments(1, 1),
 		ValidArgs: topology.Models(),
 	}
-	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
+	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes (default: the nodes of the cluster)")
 	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
 	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
 	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end quiet sessions of imap to even them out")
-	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
+	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !input.enabled(cmd) {
-			return errors.New("--nodes is missing\n  fix: add a number, such as --nodes 10, or a file that lists the nodes")
-		}
 		if err := input.validate(cmd); err != nil {
 			return err
 		}
 		if !slices.Contains(topology.Models(), args[0]) {
 			_, err := topology.Preset(args[0], nil)
-			return err
+			return exit.Usage(err)
 		}
-		on, generated, err := readNodes(sh.in, input.nodes)
+		on, err := presetNodes(sh, cmd, &input)
 		if err != nil {
 			return err
 		}
-		source, err := with.Source(args[0], on, generated)
+		warnOfUnusable(sh, on.Nodes)
+		source, err := with.Source(args[0], on.Nodes, on.Origin == nodelist.Invented)
 		if err != nil {
 			return err
 		}
 		if sh.format == output.JSON {
-			top, err := with.Preset(args[0], on)
+			top, err := with.Preset(args[0], on.Nodes)
 			if err != nil {
 				return err
 			}
@@ -69,4 +73,38 @@ can run all services. With a file, it uses the regions and services in the file.
 		return nil
 	}
 	return cmd
+}
+
+// presetNodes returns the nodes of --nodes, or else those of the cluster.
+func presetNodes(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.List, error) {
+	if input.enabled(cmd) {
+		return readNodes(sh.in, input.nodes)
+	}
+	const otherwise = "--nodes is missing, so the command asked the cluster. To do without one, add a number, such as --nodes 10, or a file that lists the nodes"
+	link, err := sh.connect.Open()
+	if err != nil {
+		return nodelist.List{}, fmt.Errorf("%w\n  %s", err, otherwise)
+	}
+	defer link.Close()
+	listed, err := list(cmd.Context(), sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{})
+	if err == nil && len(listed.GetNodes()) == 0 {
+		err = exit.NotFoundf("no node has registered yet")
+	}
+	if err != nil {
+		return nodelist.List{}, fmt.Errorf("%w\n  %s", err, otherwise)
+	}
+	return nodelist.List{Nodes: listed.GetNodes(), Origin: nodelist.Recorded}, nil
+}
+
+// warnOfUnusable names the nodes that a preset counts although they would get no services now.
+func warnOfUnusable(sh *shell, nodes []*v1.Node) {
+	var unusable []string
+	for _, n := range nodes {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN || n.GetSettings().GetDrain() != nil || n.GetSettings().GetCordoned() {
+			unusable = append(unusable, n.GetId())
+		}
+	}
+	if len(unusable) > 0 {
+		say(sh.noteStream(), "Warning: the preset also counts nodes that are down, drained or cordoned: %s.", english.And(unusable))
+	}
 }

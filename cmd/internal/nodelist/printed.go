@@ -1,0 +1,111 @@
+package nodelist
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"roster/client/jsonform"
+	"roster/proto/naming"
+	"roster/proto/readable"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// maxPrintedSize limits the output of `node list`, in bytes.
+const maxPrintedSize = 256 << 20
+
+const saveAgain = "save the output of `roster node list -o json`"
+
+// printed is the output of `node list`, with each node as JSON.
+type printed struct {
+	Nodes         []json.RawMessage `json:"nodes"`
+	NextPageToken string            `json:"next_page_token"`
+}
+
+// readPrinted reads the output of `node list`, or the list under its key `nodes`.
+func readPrinted(name string, file io.Reader) ([]*v1.Node, error) {
+	text, err := io.ReadAll(io.LimitReader(file, maxPrintedSize+1))
+	if err != nil {
+		return nil, fmt.Errorf("read the nodes: %w", err)
+	}
+	if len(text) > maxPrintedSize {
+		return nil, &strictyaml.Error{File: name, Message: fmt.Sprintf("the file has over %d MiB", maxPrintedSize>>20), Fix: "use JSON, and remove its spaces with `jq -c`"}
+	}
+	nodes, err := parsePrinted(bytes.TrimPrefix(strictyaml.UTF8(text), []byte("\ufeff")))
+	if err != nil {
+		return nil, &strictyaml.Error{File: name, Message: readable.Text(err.Error()), Fix: saveAgain}
+	}
+	return nodes, nil
+}
+
+func parsePrinted(text []byte) (nodes []*v1.Node, err error) {
+	decode := decodeYAML
+	if startsWith(text, "{") || startsWith(text, "[") {
+		decode = decodeJSON
+	}
+	list, err := decode(text)
+	switch {
+	case err != nil:
+		return nil, err
+	case list.NextPageToken != "":
+		return nil, errors.New("this is only one page of the nodes")
+	case len(list.Nodes) == 0:
+		return nil, errors.New("the list has no node")
+	}
+	seen := map[string]bool{}
+	for i, one := range list.Nodes {
+		n, err := parseNode(one)
+		if err != nil {
+			return nil, fmt.Errorf("nodes[%d]: %w", i, err)
+		}
+		if seen[n.GetId()] {
+			return nil, fmt.Errorf("nodes[%d]: the node %s is listed twice", i, n.GetId())
+		}
+		seen[n.GetId()] = true
+		nodes = append(nodes, n)
+	}
+	return nodes, nil
+}
+
+func startsWith(text []byte, sign string) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(text), []byte(sign))
+}
+
+// decodeJSON reads the output of `-o json`.
+func decodeJSON(text []byte) (list printed, err error) {
+	if startsWith(text, "[") {
+		err = json.Unmarshal(text, &list.Nodes)
+	} else {
+		err = json.Unmarshal(text, &list)
+	}
+	if syntax, is := errors.AsType[*json.SyntaxError](err); is {
+		line := 1 + bytes.Count(text[:syntax.Offset], []byte("\n"))
+		return list, fmt.Errorf("line %d is not JSON: %w", line, err)
+	}
+	if err != nil {
+		return list, errors.New("the key `nodes` has no list of nodes")
+	}
+	return list, nil
+}
+
+// parseNode reads one record, and checks what planning depends on.
+func parseNode(text []byte) (*v1.Node, error) {
+	n := &v1.Node{}
+	if err := jsonform.Unmarshal(text, n); err != nil {
+		return nil, err
+	}
+	readable.Message(n)
+	if message, _ := naming.NodeID(n.GetId()); message != "" {
+		return nil, errors.New(message)
+	}
+	if n.GetClaims() == nil || n.GetState() == v1.NodeState_NODE_STATE_UNSPECIFIED {
+		return nil, fmt.Errorf("%s lacks the key `claims` or `state`", n.GetId())
+	}
+	if message, _ := naming.Capacity(n.GetCapacity()); message != "" {
+		return nil, errors.New(message)
+	}
+	return n, nil
+}
