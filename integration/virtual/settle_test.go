@@ -41,16 +41,24 @@ func (w *world) settle(zero time.Time) {
 	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
 	began := time.Now()
 	countsFrom := began.Add(aftermath)
-	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(countsFrom) {
-		before := time.Now()
-		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
-		// Only an order takes time. A status from before it does not show what it has set off.
-		if now := time.Now(); now.After(before) && now.After(countsFrom) {
-			countsFrom = now
+	awaitSettled := func() {
+		for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(countsFrom) {
+			before := time.Now()
+			w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
+			// Only an order takes time. A status from before it does not show what it has set off.
+			if now := time.Now(); now.After(before) && now.After(countsFrom) {
+				countsFrom = now
+			}
 		}
 	}
+	awaitSettled()
 	w.awaitFairShares()
+	wasSettled := w.settled(countsFrom)
 	w.readIncidents(zero)
+	// Reading takes seconds, in which a pool may begin to shrink. That must end within the same limit.
+	if wasSettled && !w.settled(countsFrom) {
+		awaitSettled()
+	}
 	w.locked(func() {
 		w.strandHeld()
 		w.log.note(judge.Fact{Kind: judge.Ended})
