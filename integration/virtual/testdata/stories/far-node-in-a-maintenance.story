@@ -7,7 +7,7 @@ host mail-3 region=a zone=a2
 1s wait for=4m
 expect event maintenance.node_done mail-1 from=110s
 expect event maintenance.node_done mail-2
-expect never reason DAEMON_FAILS
+expect never cause DAEMON_FAILS
 expect never working imap 1
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true}], services: [{name: imap, drain_timeout: 5s}]}

@@ -7,6 +7,6 @@ host mail-3 region=c zone=c2 start=100s
 2s power-off mail-1 for=200s
 expect working imap 0 from=10s until=90s
 expect always host mail-2 imap works from=115s until=200s
-expect never reason DAEMON_FAILS
+expect never cause DAEMON_FAILS
 -- t1 --
 {name: t1, pools: [{name: mail, services: [imap], count: 1}]}
