@@ -49,7 +49,8 @@ func TestHelpersOfTestsAreInTheRig(t *testing.T) {
 	}
 	for _, s := range all {
 		isInternal := slices.Contains(strings.Split(s.dir, "/"), "internal") && !within(s.dir, "integration")
-		if isInternal && !slices.Contains(imported, s.dir) {
+		isProgram := s.file.Name.Name == "main" // such as a generator; Go lets nothing import it
+		if isInternal && !isProgram && !slices.Contains(imported, s.dir) {
 			t.Errorf("no product code imports %s; fix: move it to %s, or delete it", s.dir, rig)
 		}
 	}
