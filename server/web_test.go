@@ -124,11 +124,13 @@ func TestTheHTTPPortShowsHealthToAllAndRaftsOwnSeries(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	g := startGroup(t, 1, certificatesOf(t, testCluster))
 	b := webClient{g, g.leader()}
-	for _, path := range []string{"/healthz", "/readyz"} {
-		if code, body := b.as("", "GET", path, ""); code != 200 {
-			t.Errorf("%s: %d %s", path, code, body)
-		}
+	if code, body := b.as("", "GET", "/healthz", ""); code != 200 {
+		t.Errorf("/healthz: %d %s", code, body)
 	}
+	g.until("the new leader to be ready", func() bool {
+		code, _ := b.as("", "GET", "/readyz", "")
+		return code == 200
+	})
 	if code, _ := b.as("", "GET", "/metrics", ""); code != 401 {
 		t.Errorf("/metrics without a certificate: %d", code)
 	}
