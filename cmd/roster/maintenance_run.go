@@ -295,5 +295,5 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 		return exit.BlockedBy(maintenance.Summary(m), errors.New(reasons.Text(maintenance.Summary(m))))
 	}
 	sh.printRest(m)
-	return exit.With(exit.Blocked, exit.Because(codes.Aborted, &v1.Reason{Code: exit.Superseded}, errors.New("the maintenance was aborted")))
+	return exit.Replaced(errors.New("the maintenance was aborted"), nil)
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -92,9 +91,9 @@ func checkFail(fail []string) error {
 		case what == "":
 			return exit.Usagef("--fail has an empty loss: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER, with commas between")
 		case found && name == "":
-			return exit.Usage(errors.New("--fail " + what + " names nothing: write it as " + kind + ":NAME"))
+			return exit.Usagef("--fail %s names nothing: write it as %s:NAME", what, kind)
 		case found && !slices.Contains(failKinds, kind+":"):
-			return exit.Usage(errors.New("--fail " + what + ": a loss is a node, zone, region or member, not a " + kind + "\n  fix: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER"))
+			return exit.Usagef("--fail %s: a loss is a node, zone, region or member, not a %s\n  fix: write NODE, node:NODE, zone:ZONE, region:REGION or member:MEMBER", what, kind)
 		}
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"roster/client"
 	"roster/proto/readable"
 	"roster/proto/spelling"
+	"roster/server/problem"
 )
 
 // problemBody is the body of the answer to a failed call.
@@ -49,12 +49,9 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 }
 
 func bodyOf(s *status.Status) problemBody {
-	code := strings.ToLower(laterWord.ReplaceAllString(s.Code().String(), "_$0")) // NotFound gives not_found
+	code := problem.CodeWord(s.Code())
 	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
 }
-
-// laterWord matches the first letter of each word but the first in a gRPC code.
-var laterWord = regexp.MustCompile(`\B[A-Z]`)
 
 // writeRoutingError answers a request that matches no API method.
 func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {

@@ -65,6 +65,11 @@ func TimedOut(err error, left ...*v1.Reason) error {
 	return With(Deadline, Because(codes.DeadlineExceeded, &v1.Reason{Code: WaitTimeout, Details: left}, err))
 }
 
+// Replaced returns the error of a wait whose goal a later order has replaced.
+func Replaced(err error, args map[string]string) error {
+	return With(Blocked, Because(codes.Aborted, &v1.Reason{Code: Superseded, Args: args}, err))
+}
+
 // Reworded returns err with the code and the reason of cause. args are further arguments.
 func Reworded(cause, err error, args map[string]string) error {
 	as := classify(cause)

@@ -46,7 +46,7 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 			left, shown = view.Left(node, s), s
 			progress(s, left, nil)
 			if node.GetSettings().GetDrain() == nil {
-				return node, superseded(fmt.Errorf("%s serves again: %w", id, ErrUndrained), map[string]string{"node": id})
+				return node, exit.Replaced(fmt.Errorf("%s serves again: %w", id, ErrUndrained), map[string]string{"node": id})
 			}
 			if empty(node) || unassigned(node) && unassignedReads >= maxUnassignedReads {
 				return node, nil

@@ -53,7 +53,7 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			now := s.GetTopology().GetRevision()
 			if now > revision {
 				replaced := fmt.Errorf("revision %d is in force now, revision %d never settled: %w", now, revision, ErrReplaced)
-				return s, superseded(replaced, map[string]string{"revision": reasons.Number(now), "expected": reasons.Number(revision)})
+				return s, exit.Replaced(replaced, map[string]string{"revision": reasons.Number(now), "expected": reasons.Number(revision)})
 			}
 			if now == revision && s.GetSettled() && !s.GetStale() {
 				return s, nil
@@ -103,9 +103,4 @@ func settleWaitError(cause error, revision uint64, last *v1.Status) error {
 		text += "\n  " + strings.Join(sentences, "\n  ")
 	}
 	return exit.TimedOut(errors.New(text), last.GetSentences()...)
-}
-
-// superseded returns the error of a wait whose goal a later order has replaced.
-func superseded(err error, args map[string]string) error {
-	return exit.With(exit.Blocked, exit.Because(codes.Aborted, &v1.Reason{Code: exit.Superseded, Args: args}, err))
 }
