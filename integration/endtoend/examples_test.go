@@ -24,7 +24,7 @@ func TestTheExamplesForDailyWorkShowWhatTheCommandsPrint(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
 	c := cluster.Dev(t)
-	for _, page := range []string{"monitoring", "what-if", "changing-the-topology", "drains", "members"} {
+	for _, page := range []string{"monitoring", "what-if", "changing-the-topology", "maintenance", "members"} {
 		runExamples(t, c, "service-specific", page)
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 const (
 	maintenancePage = "docs/operate/maintenance.md"
-	scriptsPage     = "docs/operate/maintenance-scripts.md"
 	// operatorsTools are what the page's script and playbook need.
 	operatorsTools = "jq uuid-runtime ansible-core python3-apt"
 )
@@ -106,16 +105,16 @@ type job struct {
 }
 
 func (s *site) followMaintenance() {
-	s.sh("store", "cat >maintain.sh", s.recipe(scriptsPage, "uuidgen"))
-	s.sh("store", "cat >maintain.yml", s.recipe(scriptsPage, "- hosts: localhost"))
-	s.sh("store", "cat >next-node.yml", s.recipe(scriptsPage, "Wait for a grant"))
+	s.sh("store", "cat >maintain.sh", s.recipe(maintenancePage, "uuidgen"))
+	s.sh("store", "cat >maintain.yml", s.recipe(maintenancePage, "- hosts: localhost"))
+	s.sh("store", "cat >next-node.yml", s.recipe(maintenancePage, "Wait for a grant"))
 	s.sh("store", "cat >upgrade.yml", "[{hosts: all, tasks: [{apt: {upgrade: safe, update_cache: true}}, {reboot: {}}]}]")
 	const script, playbook = "bash maintain.sh", "ansible-playbook maintain.yml"
 	for i, j := range []job{
 		{name: "a kernel", commands: s.recipe(maintenancePage, "--reboot -- ssh"), rebooted: s.nodes},
 		{name: "only if needed", commands: s.recipe(maintenancePage, "--no-reboot-code"), held: "mail-1", rebooted: []string{"mail-2"}},
 		{name: "the playbook", commands: playbook, held: "mail-2", rebooted: []string{"mail-1"}},
-		{name: "a playbook as the command", commands: s.recipe(scriptsPage, "--limit {node}"), rebooted: s.nodes},
+		{name: "a playbook as the command", commands: s.recipe(maintenancePage, "--limit {node}"), rebooted: s.nodes},
 		{name: "the script, while its member is away", commands: `(
 			until roster maintenance status | grep -q returning; do sleep 0.3; done
 			systemctl stop roster-server; sleep 4; systemctl start roster-server
