@@ -129,7 +129,7 @@ func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
 	if s == nil {
 		return
 	}
-	config, endpoint, _ := strings.Cut(recipe(t, "other-balancers", "static_resources"), "lb_endpoints:")
+	config, endpoint, _ := strings.Cut(recipe(t, "traffic", "static_resources"), "lb_endpoints:")
 	config = strings.Replace(config, "max_connect_attempts: 3", "", 1) + "lb_endpoints:" // a retry would hide a wrong choice
 	for range 3 {
 		config += strings.Replace(endpoint, "10.0.0.11", s.add("a").host.Address, 1)
@@ -165,7 +165,7 @@ func TestWithTheRuleForAzureAStoppedAgentSendsNoReset(t *testing.T) {
 		return os.IsTimeout(err)
 	}
 	without := waits()
-	host.Run("nft", recipe(t, "other-balancers", "health_checks {"))
+	host.Run("nft", recipe(t, "traffic", "health_checks {"))
 	if with := waits(); without || !with {
 		t.Errorf("a check waits without the rule: %t; with it: %t", without, with)
 	}
