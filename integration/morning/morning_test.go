@@ -38,7 +38,7 @@ func start(t *testing.T) (*cluster.Cluster, []*cluster.Agent) {
 }
 
 // The pages with the script for a webhook: the manual's, and that of release 0.4.0.
-const recipe, releasedRecipe = "../../docs/operate/incidents.md", "testdata/recipe-0.4.0.txt"
+const recipe, releasedRecipe = "../../docs/operate/monitoring.md", "testdata/recipe-0.4.0.txt"
 
 // startRecipe runs the script of a page as a viewer, and returns a function that ends it.
 func startRecipe(t *testing.T, c *cluster.Cluster, path, dir, webhook string, env ...string) (stop func()) {
