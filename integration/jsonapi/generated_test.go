@@ -49,7 +49,7 @@ func TestAGeneratedClientReadsStatusAppliesAndDrains(t *testing.T) {
 // The generator and its runtime have the versions of tools.mod.
 func buildExample(t *testing.T, folder, url string) (program string) {
 	var recipe string
-	for _, block := range manual.Read(t, root, "docs/reference/http.md").Blocks {
+	for _, block := range manual.Read(t, root, "docs/reference/api.md").Blocks {
 		if strings.Contains(block.Text, "oapi-codegen") {
 			recipe = strings.ReplaceAll(block.Text, "https://m1.example.org:7402", url)
 		}

@@ -74,7 +74,7 @@ func newPipeline(t *testing.T) *pipeline {
 	p.path = "PATH=" + bin + ":" + os.Getenv("PATH")
 	p.admin = &reader{
 		t: t, dir: t.TempDir(), env: append(adminOf(p.Cluster), p.path),
-		page: manual.Read(t, "../..", "docs/operate/pipelines.md"),
+		page: manual.Read(t, "../..", "docs/automate/pipelines.md"),
 		own: strings.NewReplacer(
 			"m1.example.org:7401,m2.example.org:7401,m3.example.org:7401", p.Members[0].Address,
 			"--timeout 1h", "--timeout "+stepBound.String()),

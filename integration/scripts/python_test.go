@@ -50,15 +50,14 @@ func runPythonTests(t *testing.T, env []string, modules ...string) {
 	t.Log(shell(t, filepath.Join(pythonPackage(t), "tests"), env, command).ok(t).stderr)
 }
 
-// runReference runs the page's blocks of Python as one script.
+// runReference runs the guide's blocks of Python as one script. The output of each block follows it.
 func runReference(t *testing.T, c *cluster.Cluster) {
 	var script, want string
-	for _, b := range manual.Read(t, clone(t), "docs/reference/python.md").Blocks {
-		switch b.Language {
-		case "python":
+	blocks := manual.Read(t, clone(t), "docs/automate/scripts.md").Blocks
+	for i, b := range blocks {
+		if b.Language == "python" {
 			script += b.Text
-		case "text":
-			want += b.Text
+			want += blocks[i+1].Text
 		}
 	}
 	dir := t.TempDir()

@@ -38,7 +38,7 @@ func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
 	r := &reader{
 		t: t, language: language, dir: t.TempDir(),
 		env:  append(adminOf(c), path),
-		page: manual.Read(t, root, "docs/operate/scripts.md"),
+		page: manual.Read(t, root, "docs/automate/scripts.md"),
 		own: strings.NewReplacer("~/roster/client/python", packageCopy, "~/roster", root,
 			"m1.example.org:7401", c.Members[0].Address,
 			"m2.example.org:7401", c.Members[1].Address,
