@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -22,7 +24,9 @@ func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
 	snapshot, recovery := filepath.Join(c.Dir, "snapshot"), filepath.Join(c.Dir, "mail.recovery")
 	c.CLI("member", "snapshot", "save", snapshot).OK(t)
 	admin := c.Admin()
-	shown := manual.Read(t, "../..", "docs/operate/backups.md").Examples()
+	shown := slices.DeleteFunc(manual.Read(t, "../..", "docs/operate/members.md").Examples(), func(e manual.Example) bool {
+		return !strings.Contains(e.Commands, "mail.recovery")
+	})
 	result := cluster.RunWith(t, passphrase, "ca", "export", recovery, "--member", c.Members[0].Address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key).OK(t)
 	shown[0].Check(t, result.Stdout)
 	c.Members[0].Kill()
