@@ -51,7 +51,7 @@ func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 	}
 	wantWords(t, result.Stdout, "last entry", "of term", "forgotten", gone[0].Name, gone[1].Name)
 	wantWords(t, result.Stderr, "nothing was changed", "--yes")
-	shown := manual.Read(t, "../..", "docs/troubleshoot/lost-quorum.md").Examples()
+	shown := manual.Read(t, "../..", "docs/troubleshoot/members.md").Examples()
 	shown[0].Check(t, result.Stdout)
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes").OK(t)
 	shown[1].Check(t, result.Stdout)
