@@ -9,9 +9,9 @@ import (
 	"roster/proto/reasons"
 )
 
-// The figures and fixes in docs/operate/what-if.md must match the example topology.
+// The figures and fixes in docs/reference/placement.md must match the example topology.
 func TestTheTablesInTheDocsAreTrue(t *testing.T) {
-	text, err := os.ReadFile("../../docs/operate/what-if.md")
+	text, err := os.ReadFile("../../docs/reference/placement.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,11 +38,11 @@ func testsOf(t *testing.T) map[string]bool {
 	return all
 }
 
-// testdata/failures.txt names the tests for each row of docs/troubleshoot/failures.md. If
-// such a test was renamed or deleted, nothing proves the fact any more.
+// testdata/failures.txt names the tests for each failure in the tables of docs/reference/placement.md.
+// If such a test was renamed or deleted, nothing proves the fact any more.
 func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 	const list = "integration/conventions/testdata/failures.txt"
-	text, tests := page(t, "docs/troubleshoot/failures.md"), testsOf(t)
+	text, tests := page(t, "docs/reference/placement.md"), testsOf(t)
 	proven, fact := map[string]bool{}, ""
 	for _, line := range strings.Split(page(t, list), "\n") {
 		if test, ok := strings.CutPrefix(line, "\t"); ok {

@@ -24,7 +24,7 @@ func TestTheExamplesForDailyWorkShowWhatTheCommandsPrint(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
 	c := cluster.Dev(t)
-	for _, page := range []string{"monitoring", "what-if", "changing-the-topology", "maintenance", "members"} {
+	for _, page := range []string{"operate/monitoring", "reference/placement", "operate/changing-the-topology", "operate/maintenance", "operate/members"} {
 		runExamples(t, c, "service-specific", page)
 	}
 }
@@ -42,17 +42,20 @@ func TestTheExamplesForLoadShowWhatTheCommandsPrint(t *testing.T) {
 		}
 		return nil
 	})
-	runExamples(t, c, "elastic", "load")
+	runExamples(t, c, "elastic", "operate/load")
 }
 
-// runExamples runs the examples of a page in docs/operate. Each begins when the topology is settled.
+// runExamples runs the examples of a page below docs. Each begins when the topology is settled.
 func runExamples(t *testing.T, c *cluster.Cluster, topology, page string) {
 	t.Helper()
-	examples := manual.Read(t, "../..", "docs/operate/"+page+".md").Examples()
+	examples := manual.Read(t, "../..", "docs/"+page+".md").Examples()
 	if len(examples) == 0 {
 		t.Errorf("%s has no example", page)
 	}
 	for _, example := range examples {
+		if strings.Contains(example.Commands, "mail.recovery") {
+			continue // backups need certificates, so integration/trust checks these examples
+		}
 		c.Settled(tourBound, topology)
 		result := c.Shell(asTyped.Replace(example.Commands)).OK(t)
 		example.Check(t, strings.ReplaceAll(result.Stdout, "node-", "mail-"))

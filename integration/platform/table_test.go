@@ -12,7 +12,7 @@ const (
 	avoided
 	// reported: clients fail, and status is not OK.
 	reported
-	// unseen: clients fail, but no check on a node can know. docs/concepts/checks.md lists these.
+	// unseen: clients fail, but no check on a node can know. docs/reference/health.md lists these.
 	unseen
 )
 

@@ -117,12 +117,12 @@ func TestACheckCountsOnceItHasPassedInTheGroup(t *testing.T) {
 }
 
 func TestTheManualHasEverySignalWithItsGrade(t *testing.T) {
-	page, err := os.ReadFile("../../docs/concepts/health.md")
+	page, err := os.ReadFile("../../docs/reference/health.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range signals {
-		if row := "(?m)^\\| `" + s.name + "` \\|[^|]+\\| " + enum.Word(s.ifFalse); !regexp.MustCompile(row).Match(page) {
+		if row := "(?m)^\\| `" + s.name + "` \\|[^|]+\\| `" + enum.Word(s.ifFalse) + "`"; !regexp.MustCompile(row).Match(page) {
 			t.Errorf("no row matches %s", row)
 		}
 	}
