@@ -11,16 +11,21 @@ const daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|s
 
 // dovecotAndPostfix follows the guide for running hosts, which must restart no daemon.
 var dovecotAndPostfix = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
-	{page: "mail-servers/postfix.md", language: "sh", then: func(s *site) {
+	{page: postfix, section: "Install"},
+	{page: postfix, section: "Submission", then: func(s *site) {
 		s.open("587", s.nodes...)
 		s.follow(manual.GuideBlock{Where: "each node", Text: daemons + " >before"})
 	}},
-	{page: adoption},
-	{page: adoption, section: "1."},
-	{page: adoption, section: "2."},
-	{page: adoption, section: "3."},
-	{page: adoption, section: "4."},
-	{page: adoption, section: "5.", then: func(s *site) {
+	installPackage, firstMember, moreMembers,
+	{page: joining, section: "1."},
+	{page: joining, section: "2.", then: func(s *site) {
+		for _, node := range s.nodes {
+			s.serve(node, 4)
+		}
+	}},
+	{page: joining, section: "3."},
+	{page: joining, section: "4."},
+	{page: joining, section: "5.", then: func(s *site) {
 		s.healthy()
 		s.follow(manual.GuideBlock{Where: "each node", Text: daemons + " | diff before -"})
 	}},
@@ -28,16 +33,16 @@ var dovecotAndPostfix = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, ste
 
 // adopting adopts five hosts on which daemons run, with one command each and no edited file.
 var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5"}, debian13: "mail-5", steps: []step{
-	{page: install},
-	{page: first, section: "1."},
-	{page: "mail-servers/dovecot.md", language: "sh", on: "mail-2"},
-	{page: "mail-servers/radicale.md", language: "sh", on: "mail-2"},
-	{page: "mail-servers/apache.md", language: "sh", on: "mail-1"},
-	{page: "mail-servers/cyrus.md", language: "sh", on: "mail-3"},
-	{page: "mail-servers/postfix.md", language: "sh", on: "mail-1 and mail-5"},
-	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-1", then: func(s *site) {
-		for _, b := range manual.Guide(s.t, "mail-servers/postfix.md") {
-			if b.Section != "" && b.Language == "sh" {
+	installPackage, firstMember,
+	{page: dovecot, language: "sh", on: "mail-2"},
+	{page: otherDaemon, section: "Radicale", language: "sh", on: "mail-2"},
+	{page: otherDaemon, section: "Apache", language: "sh", on: "mail-1"},
+	{page: otherDaemon, section: "Cyrus", language: "sh", on: "mail-3"},
+	{page: postfix, section: "Install", on: "mail-1 and mail-5"},
+	{page: postfix, section: "Submission", on: "mail-1 and mail-5"},
+	{page: postfix, section: "A second instance", language: "sh", on: "mail-1", then: func(s *site) {
+		for _, b := range manual.Guide(s.t, postfix) {
+			if strings.HasPrefix(b.Section, "A second instance") && b.Language == "sh" {
 				s.sh("mail-5", strings.ReplaceAll(b.Text, "postfix@postfix-out", "postfix@out"), "")
 			}
 		}
@@ -48,7 +53,7 @@ var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "ma
 		s.open("2525", "mail-1", "mail-5")
 		adopt(s)
 	}},
-	{page: "mail-servers/postfix.md", section: "A second instance", language: "yaml", on: "mail-1"},
+	{page: postfix, section: "A second instance", language: "yaml", on: "mail-1"},
 }}
 
 // stalwartUnderItsUnit starts the fake as 0.16, with the listeners of a new database.

@@ -17,14 +17,14 @@ import (
 	"roster/proto/reasons"
 )
 
-const containers = "mail-servers/stalwart-containers.md"
+const containers = "mail-servers/stalwart/containers.md"
 
 // inContainers follows the guide for containers, with Podman.
 func inContainers() guide {
 	var before []string
 	var stopClient func()
 	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "store", "lb"}, steps: []step{
-		{page: stalwart},
+		installPackage, firstMember, moreMembers,
 		{page: stalwart, section: "1.", then: (*site).configurePodman},
 		{page: containers, section: "1.", then: (*site).makeImages},
 		{page: stalwart, section: "3.", language: "json"},
@@ -43,7 +43,7 @@ func inContainers() guide {
 			}
 		}},
 		{page: stalwart, section: "7.", then: func(s *site) { stopClient = s.keepLoggingIn("lb") }},
-		{page: containers, section: "6.", then: func(s *site) {
+		{page: containers, section: "A new version", then: func(s *site) {
 			stopClient()
 			s.tasksArePlaced()
 			if now := s.startRoles(); slices.ContainsFunc(now, func(role string) bool { return slices.Contains(before, role) }) {

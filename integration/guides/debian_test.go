@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"roster/integration/rig/manual"
 	"roster/integration/rig/program"
 )
 
@@ -42,7 +41,7 @@ func prepare(t *testing.T) string {
 	}
 	installs := regexp.MustCompile(`(?m)^apt install (?:\./roster\.deb )?(.*)`)
 	for _, page := range pages(t) {
-		for _, b := range manual.Guide(t, page) {
+		for _, b := range blocks(t, page) {
 			for _, m := range installs.FindAllStringSubmatch(b.Text, -1) {
 				run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only"}, strings.Fields(m[1])...)...)
 			}

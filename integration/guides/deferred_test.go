@@ -9,8 +9,8 @@ import (
 
 // deferring has four mail nodes with deferred mail. The host store is also the receiver of that mail.
 var deferring = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "store"}, steps: []step{
-	{page: install},
-	{page: install, on: "store", then: func(s *site) {
+	installPackage,
+	{page: install, section: "1.", on: "store", then: func(s *site) {
 		s.setUpForMaintenance("jq")
 		s.patchWithDeferredMail()
 	}},

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,13 +22,29 @@ const docs = "../../docs"
 
 const (
 	install     = "start/install.md"
-	first       = "start/first-cluster.md"
-	adoption    = "start/adopting.md"
-	daily       = "mail-servers/stalwart-daily-work.md"
-	shared      = "mail-servers/README.md"
-	stalwart    = "mail-servers/stalwart.md"
-	stalwart015 = "mail-servers/stalwart-0.15.md"
+	production  = "start/production.md"
+	joining     = "mail-servers/README.md"
+	postfix     = "mail-servers/postfix.md"
+	dovecot     = "mail-servers/dovecot/local.md"
+	otherDaemon = "mail-servers/other.md"
+	stalwart    = "mail-servers/stalwart/new.md"
+	stalwart015 = "mail-servers/stalwart/0.15.md"
+	daily       = "mail-servers/stalwart/daily-work.md"
 )
+
+// notFollowed has the sections with blocks that no guide here follows.
+var notFollowed = map[string][]string{
+	// Package packages follows the first two. The page says that the others are not tested.
+	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
+	// Package stalwart follows these.
+	daily: {"Test messages", "Place the tasks", "Let only some nodes send"},
+}
+
+// blocks returns the blocks of a page that the guides must follow.
+func blocks(t *testing.T, page string) []manual.GuideBlock {
+	t.Helper()
+	return manual.Guide(t, page, notFollowed[page]...)
+}
 
 // step is a part of a page, and what must be true after it.
 type step struct {
@@ -39,8 +56,10 @@ type step struct {
 	// with selects the blocks that contain this text. Empty: all.
 	with string
 	// on replaces the hosts that the page names.
-	on   string
-	then func(*site)
+	on string
+	// otherOutput is true if the page shows the output for other daemons or hosts than the guide has.
+	otherOutput bool
+	then        func(*site)
 }
 
 func (s step) has(b manual.GuideBlock) bool {
@@ -58,27 +77,43 @@ type guide struct {
 	debian13 string
 }
 
+// These are the steps of the page on installing, which all guides share.
+var (
+	installPackage = step{page: install, section: "1."}
+	firstMember    = step{page: install, section: "2."}
+	moreMembers    = step{page: install, section: "3.", then: func(s *site) {
+		s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3)
+	}}
+	secondAdmin = step{page: install, section: "4."}
+)
+
 var guides = map[string]guide{
-	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
-		{page: first},
-		{page: first, section: "1."},
-		{page: first, section: "2.", then: func(s *site) { s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3) }},
-		{page: first, section: "3."},
-		{page: first, section: "4."},
-		{page: first, section: "5."},
-		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
-		{page: first, section: "7.", then: func(s *site) {
-			s.open("25", "mail-2", "mail-3")
-			s.until("mail-2", "roster status --all", `mail-3 .* stand-in: smtp-inbound`, 1)
+	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4"}, steps: []step{
+		installPackage, firstMember, moreMembers, secondAdmin,
+		{page: postfix, section: "Install"},
+		{page: joining, section: "1."},
+		{page: joining, section: "2.", otherOutput: true, then: func(s *site) {
+			for _, node := range s.nodes {
+				s.serve(node, 2)
+			}
+		}},
+		{page: joining, section: "3."},
+		{page: joining, section: "4.", then: (*site).activateOwnNodes},
+		{page: joining, section: "5.", otherOutput: true},
+		{page: production, section: "1.", then: func(s *site) { s.open("25", "mail-1", "mail-2", "mail-3") }},
+		{page: production, section: "3.", then: func(s *site) {
+			s.open("25", "mail-2", "mail-3", "mail-4")
+			s.until("mail-2", "roster status --all", `mail-4 .* stand-in: smtp-inbound`, 1)
 			s.sh("mail-2", "roster status\n", "")
 		}},
 	}},
-	"Dovecot":     preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
-	"Cyrus":       preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
-	"Apache":      preset("apache", "apache2", 1, "80"),
-	"Radicale":    preset("radicale", "radicale", 1, "5232"),
-	"Other":       preset("other", "exim4", 1, "25"),
-	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
+	"Dovecot":  inSection(dovecot, "", "dovecot", 2, "143", "993", "110", "995"),
+	"Cyrus":    inSection(otherDaemon, "Cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
+	"Apache":   inSection(otherDaemon, "Apache", "apache2", 1, "80"),
+	"Radicale": inSection(otherDaemon, "Radicale", "radicale", 1, "5232"),
+	"Other":    inSection(otherDaemon, "A daemon without", "exim4", 1, "25"),
+	"Postfix": preset([]step{{page: postfix, section: "Install"}, {page: postfix, section: "Submission"}},
+		step{page: postfix, section: "The entry"}, "postfix@-", 4, "25", "587"),
 	"Adopting":    adopting,
 	"Running":     dovecotAndPostfix,
 	"Pasted":      pasted,
@@ -96,31 +131,40 @@ func (g guide) and(more ...step) guide {
 	return g
 }
 
-// preset follows the page of a mail server and the shared steps, on one host. Then the agent
-// must act: it starts the daemon's unit again when that is stopped.
-func preset(name, unit string, services int, ports ...string) guide {
-	page := "mail-servers/" + name + ".md"
+// preset prepares a mail server on one host, and joins that host. entry selects the block with the
+// daemon's entry in the agent's config. Then the agent must act: it starts the daemon's unit again
+// when that is stopped.
+func preset(prepare []step, entry step, unit string, services int, ports ...string) guide {
 	answers := func(s *site) {
 		for _, port := range ports {
 			s.open(port, "mail-1")
 		}
 	}
-	return guide{hosts: []string{"mail-1"}, steps: []step{
-		{page: install},
-		{page: first, section: "1."},
-		{page: page, language: "sh", then: answers},
-		{page: shared, section: "1."},
-		{page: page, language: "yaml"},
-		{page: shared, section: "3.", then: func(s *site) { s.serve("mail-1", services) }},
-		{page: shared, section: "4."},
-		{page: shared, section: "5."},
-		{page: shared, section: "6.", then: func(s *site) {
+	prepare[len(prepare)-1].then = answers
+	return guide{hosts: []string{"mail-1"}}.and(installPackage, firstMember).and(prepare...).and([]step{
+		{page: joining, section: "1."},
+		entry,
+		{page: joining, section: "2.", otherOutput: true, then: func(s *site) { s.serve("mail-1", services) }},
+		{page: joining, section: "3."},
+		{page: joining, section: "4.", then: (*site).activateOwnNodes},
+		{page: joining, section: "5.", otherOutput: true, then: func(s *site) {
 			s.sh("mail-1", "systemctl stop "+unit, "")
 			s.until("mail-1", "systemctl is-active "+unit, "^active", 1)
 			answers(s)
 			s.healthy()
 		}},
-	}}
+	}...)
+}
+
+// inSection is a preset whose commands and entry are in one section of a page.
+func inSection(page, section, unit string, services int, ports ...string) guide {
+	prepare := []step{{page: page, section: section, language: "sh"}}
+	return preset(prepare, step{page: page, section: section, language: "yaml"}, unit, services, ports...)
+}
+
+// activateOwnNodes lets the next step activate the guide's nodes instead of the page's three.
+func (s *site) activateOwnNodes() {
+	s.changes = append(s.changes, "activate mail-1 mail-2 mail-3", "activate "+strings.Join(s.nodes, " "))
 }
 
 func stalwartGuide(version string) guide {
@@ -129,7 +173,7 @@ func stalwartGuide(version string) guide {
 		settings = step{page: stalwart015, section: "The config"}
 	}
 	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}}.and(
-		step{page: stalwart},
+		installPackage, firstMember, moreMembers,
 		step{page: stalwart, section: "1.", then: func(s *site) {
 			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
 		}},
@@ -197,9 +241,12 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 			s := boot(t, network, dir, g)
 			s.changes = changes
 			for _, step := range g.steps {
-				for _, b := range manual.Guide(t, step.page) {
+				for _, b := range blocks(t, step.page) {
 					if step.has(b) {
 						b.Where = cmp.Or(step.on, b.Where)
+						if step.otherOutput {
+							b.Output = ""
+						}
 						s.follow(b)
 					}
 				}
@@ -239,25 +286,27 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 
 func pages(t *testing.T) []string {
 	t.Helper()
-	all := []string{install, first, adoption}
-	files, err := filepath.Glob(filepath.Join(docs, "mail-servers", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files {
-		if name := filepath.Base(file); !strings.HasPrefix(name, "dovecot-") { // package users follows those, with clients
-			all = append(all, "mail-servers/"+name)
+	all := []string{install, production, dovecot} // package users follows the other pages on Dovecot, with clients
+	for _, folder := range []string{"mail-servers", "mail-servers/stalwart"} {
+		files, err := filepath.Glob(filepath.Join(docs, folder, "*.md"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, file := range files {
+			all = append(all, folder+"/"+filepath.Base(file))
 		}
 	}
 	return all
 }
 
-// Package users follows the guide for Dovecot's failover, but with a member of its own.
-func TestTheFailoverGuideStartsMembersWithTestedCommands(t *testing.T) {
-	tested := manual.Guide(t, adoption)
-	for i, b := range manual.Guide(t, "mail-servers/dovecot-failover.md")[:3] {
-		if want := tested[i]; b.Text != want.Text || b.Output != want.Output {
-			t.Errorf("got %+v, want %+v", b, want)
+// The guides here test the start of the members on one page, so no other guide may have its own.
+func TestOnlyThePageOnInstallingStartsMembers(t *testing.T) {
+	starts := regexp.MustCompile(`(?m)^roster (init|join) `)
+	for _, page := range manual.Pages(t, docs+"/..") {
+		for _, b := range page.Blocks {
+			if strings.HasPrefix(page.Path, "docs/mail-servers/") && starts.MatchString(b.Text) {
+				t.Errorf("%s:%d starts a member; fix: link to %s", page.Path, b.Number, install)
+			}
 		}
 	}
 }
@@ -269,15 +318,12 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 		steps = append(steps, g.steps...)
 	}
 	for _, step := range steps {
-		if !slices.ContainsFunc(manual.Guide(t, step.page), step.has) {
+		if !slices.ContainsFunc(blocks(t, step.page), step.has) {
 			t.Errorf("%s has no block in a section %q", step.page, step.section)
 		}
 	}
 	for _, page := range pages(t) {
-		for _, b := range manual.Guide(t, page) {
-			if page == daily && b.Section == "Test messages" {
-				continue // package stalwart follows it, with the real program
-			}
+		for _, b := range blocks(t, page) {
 			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
 				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.Section, b.Text)
 			}

@@ -18,8 +18,8 @@ const (
 
 // maintaining has two mail nodes. The host store is the operator's machine, and runs the member.
 var maintaining = guide{hosts: []string{"mail-1", "mail-2", "store"}, steps: []step{
-	{page: install},
-	{page: install, on: "store", then: func(s *site) {
+	installPackage,
+	{page: install, section: "1.", on: "store", then: func(s *site) {
 		s.setUpForMaintenance(operatorsTools)
 		s.followMaintenance()
 	}},

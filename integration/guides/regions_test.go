@@ -3,19 +3,21 @@ package guides
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/manual"
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/proto/reasons"
 )
 
 const (
-	inRegions = "mail-servers/stalwart-regions.md"
+	inRegions = "mail-servers/stalwart/regions.md"
 	// farBound is long enough for the real Stalwart, whose starts take over a minute in region c.
 	farBound = 10 * time.Minute
 )
@@ -50,7 +52,7 @@ func threeRegions() guide {
 	}
 	slices.Sort(g.hosts)
 	return g.and(
-		step{page: stalwart, with: "apt install", then: func(s *site) {
+		step{page: install, section: "1.", then: func(s *site) {
 			s.network.Join("10.0.0.53/24")
 			for _, r := range regions {
 				var hosts []*netns.Host
@@ -60,10 +62,10 @@ func threeRegions() guide {
 				links[r.name] = s.network.Site(r.roundTrip, hosts...)
 			}
 			s.changes = append(s.changes, "10.0.0.53", netns.Hub, "drain_delay: 10s", "drain_delay: 10s, replace_after: 30s, return_after: 5s")
+			s.changes = append(s.changes, "roster init", "roster init "+s.flagsOfInit())
 		}},
-		step{page: inRegions, section: "1.", with: "roster init"},
-		step{page: stalwart, with: "roster join"},
-		step{page: inRegions, section: "1.", with: "user create", then: func(s *site) { s.until("mail-2", "roster member list", `\b(leader|follower)\b`, 3) }},
+		firstMember, moreMembers,
+		step{page: install, section: "4.", then: func(s *site) { s.until("mail-2", "roster member list", `\b(leader|follower)\b`, 3) }},
 		step{page: stalwart, section: "1."},
 		step{page: stalwart, section: "2."},
 		step{page: stalwart, section: "3.", language: "json"},
@@ -95,6 +97,18 @@ func threeRegions() guide {
 			s.nameLeadsTo("smtp-inbound.c", regions[0], regions[1])
 		}},
 	)
+}
+
+// flagsOfInit returns the flags that the guide adds to the start of the first member.
+func (s *site) flagsOfInit() string {
+	sentence := regexp.MustCompile("Add `(.*?)` to `roster init`")
+	for _, line := range manual.Read(s.t, docs, inRegions).Prose {
+		if m := sentence.FindStringSubmatch(line.Text); m != nil {
+			return m[1]
+		}
+	}
+	s.t.Fatalf("%s adds no flags to `roster init`", inRegions)
+	return ""
 }
 
 // serveZone starts Knot with the manual's recipe and the guide's key, and a resolver.

@@ -110,12 +110,6 @@ func (s *site) follow(b manual.GuideBlock) {
 	}
 	// The block is written for the first of its hosts. The others use their own names.
 	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.Text) }
-	if b.PerNode {
-		for _, node := range s.nodes {
-			s.sh(hosts[0], ownNames("mail-1", node).Replace(b.Text), "")
-		}
-		return
-	}
 	for _, host := range hosts {
 		text := s.typed(host, own(host))
 		switch {

@@ -3,6 +3,7 @@ package guides
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,7 +13,7 @@ import (
 )
 
 const (
-	running = "mail-servers/stalwart-running.md"
+	running = "mail-servers/stalwart/running.md"
 	// mainPID prints the process of Stalwart's unit, or 0.
 	mainPID = "systemctl show --property=MainPID --value stalwart"
 )
@@ -21,8 +22,8 @@ const (
 func takeover() guide {
 	var sessions []*testmail.IMAP
 	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
-		{page: running},
-		{page: running, on: "lb"},
+		installPackage,
+		{page: install, section: "1.", on: "lb"},
 		{page: stalwart, section: "1."},
 		{page: stalwart, section: "2.", then: func(s *site) {
 			s.startUnderUnits()
@@ -30,13 +31,14 @@ func takeover() guide {
 				sessions = append(sessions, s.logIn(node))
 			}
 		}},
-		{page: running, section: "1.", then: func(s *site) {
+		firstMember,
+		{page: install, section: "3.", then: func(s *site) {
 			s.refusedJoinsChangeNothing()
 			// The next step must correct the store of this node, and add its balancer.
 			s.sh("mail-2", "umask 077; echo "+password+" >secret", "")
 			s.sh("mail-2", s.typed("mail-2", "roster agent join TOKEN --start --storage typo --admin boss@example.org --password-file secret\n"), "")
 		}},
-		{page: running, section: "2.", then: func(s *site) {
+		{page: running, section: "1.", then: func(s *site) {
 			s.repeatJoin("mail-2")
 			before := s.hosts["mail-5"].Run("sh", "-c", mainPID)
 			s.crash("mail-5", `^[1-9]`)
@@ -44,9 +46,9 @@ func takeover() guide {
 			s.until("mail-1", "roster topology import --tasks", "Warning", 0)
 			s.healthy()
 		}},
-		{page: running, section: "3."},
-		{page: running, section: "4.", then: (*site).healthy},
-		{page: running, section: "5.", then: func(s *site) {
+		{page: running, section: "2."},
+		{page: running, section: "3.", then: (*site).healthy},
+		{page: running, section: "4.", then: func(s *site) {
 			s.balancerServes(1) // only mail-5 has started since --trust
 			for _, session := range sessions {
 				if err := session.Do("NOOP"); err != nil {
@@ -60,7 +62,7 @@ func takeover() guide {
 			s.crash("mail-4", `^0`)
 			s.healthy()
 		}},
-		{page: running, section: "6.", then: func(s *site) {
+		{page: running, section: "5.", then: func(s *site) {
 			s.healthy()
 			s.balancerServes(5)
 			s.until("mail-1", "roster status -o json", `"model":\s*"unified"`, 1)
@@ -83,9 +85,10 @@ func takeover() guide {
 	}}
 }
 
-// commandsOf counts what the numbered steps let a reader type, on all hosts together.
+// commandsOf counts what a reader types on all hosts together, to start the members and in the numbered steps.
 func commandsOf(t *testing.T) (count int) {
-	for _, b := range manual.Guide(t, running) {
+	members := slices.DeleteFunc(blocks(t, install), func(b manual.GuideBlock) bool { return !firstMember.has(b) && !moreMembers.has(b) })
+	for _, b := range slices.Concat(members, blocks(t, running)) {
 		if !regexp.MustCompile(`^\d\.`).MatchString(b.Section) {
 			continue
 		}

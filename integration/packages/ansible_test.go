@@ -28,7 +28,7 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 	if !inside {
 		return
 	}
-	page := manual.Read(t, "../..", "docs/start/ansible.md")
+	page := manual.Read(t, "../..", "docs/start/install.md").Section(t, "With Ansible")
 	dir, blocks := t.TempDir(), page.Blocks
 	write := func(name, text string) {
 		path := filepath.Join(dir, name)

@@ -99,7 +99,9 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	}
 
 	recipe := "apt() { command apt --yes \"$@\"; }\n"
-	for _, block := range manual.Read(t, "../..", "docs/start/uninstall.md").Blocks {
+	dovecot := manual.Read(t, "../..", "docs/mail-servers/dovecot/shared-files.md").Section(t, "Remove Roster from the config")
+	uninstall := manual.Read(t, "../..", "docs/start/install.md").Section(t, "Uninstall")
+	for _, block := range append(dovecot.Blocks, uninstall.Blocks...) {
 		recipe += block.Text
 	}
 	sh(recipe, "started dovecot.service")

@@ -145,10 +145,7 @@ func (p *fixture) turnUsersOn() {
 		checked, _ := agentCheck(p.Hosts[0])
 		return allHave(wayOut, plan.String(), checked)
 	})
-	for _, block := range manual.Guide(p.T, "mail-servers/dovecot-failover.md") {
-		if block.Section != "If Postfix asks quota-status" {
-			continue
-		}
+	for _, block := range manual.Read(p.T, "../..", "docs/mail-servers/dovecot/shared-files.md").Section(p.T, "If Postfix asks quota-status").Blocks {
 		for _, h := range p.Hosts {
 			h.Sh(strings.ReplaceAll(block.Text, "/usr/bin/roster", "/run/program"))
 		}

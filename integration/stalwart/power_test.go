@@ -24,7 +24,7 @@ import (
 // a dead node.
 func limitsOfGuide(t *testing.T) (all []string) {
 	limit := regexp.MustCompile(`^ALTER SYSTEM SET (idle_in_transaction|tcp)_.*;`)
-	for _, block := range manual.Read(t, "../..", "docs/mail-servers/stalwart.md").Blocks {
+	for _, block := range manual.Read(t, "../..", "docs/mail-servers/stalwart/new.md").Blocks {
 		for line := range strings.Lines(block.Text) {
 			if statement := limit.FindString(line); statement != "" {
 				all = append(all, statement)

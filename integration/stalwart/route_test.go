@@ -17,7 +17,7 @@ import (
 
 // followGuarantee sends the calls of the manual, with this test's names.
 func followGuarantee(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/stalwart-tasks.md")
+	page, err := os.ReadFile("../../docs/mail-servers/stalwart/daily-work.md")
 	domains, err2 := program.Settings{Base: "http://" + front("jmap"), Password: password}.List("x:Domain")
 	if err != nil || err2 != nil {
 		t.Fatal(err, err2)

@@ -291,7 +291,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	if status.State != "ok" {
 		t.Errorf("status is %s: %v", status.State, status.Sentences)
 	}
-	shown := manual.Read(t, "../..", "docs/operate/stalwart-tasks.md").Examples()[0]
+	shown := manual.Read(t, "../..", "docs/mail-servers/stalwart/daily-work.md").Section(t, "Place the tasks").Examples()[0]
 	shown.Check(t, s.Shell(shown.Commands).OK(t).Stdout)
 	pause.For(t.Context(), 2*time.Second) // nothing shows when the nodes have reloaded their roles
 	before := s.purges()

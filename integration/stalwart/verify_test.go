@@ -135,7 +135,7 @@ func (s *verifiedSite) exemptOffice() {
 	s.t.Helper()
 	own := strings.NewReplacer("10.0.0.20", s.office.Address, "10.0.0.9", netns.Hub, "boss@example.org", fmt.Sprintf("'admin:%s'", password))
 	script := ""
-	for _, block := range manual.Read(s.t, "../..", "docs/mail-servers/stalwart-daily-work.md").Blocks {
+	for _, block := range manual.Read(s.t, "../..", "docs/mail-servers/stalwart/daily-work.md").Blocks {
 		if strings.Contains(block.Text, "call '") {
 			script += block.Text + "\n"
 		}

@@ -42,7 +42,7 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 func (s *fixture) followDaily(section string) {
 	s.t.Helper()
 	local := strings.NewReplacer("chgrp vmail", "chgrp nogroup", "vmail", "nobody", "ann@example.org", accounts.User(0))
-	for _, b := range manual.Guide(s.t, "mail-servers/dovecot-daily-work.md") {
+	for _, b := range manual.Guide(s.t, "mail-servers/dovecot/users.md") {
 		if b.Text = local.Replace(b.Text); b.Section == section {
 			(&reader{fixture: s, rest: []manual.GuideBlock{b}}).followTo("")
 		}

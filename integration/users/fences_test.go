@@ -63,8 +63,11 @@ func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
 		h.write("/root/"+name, text)
 	}
 	h.sh("chmod +x chassis; systemd-run --unit board ipmi_sim -n -c /root/board -f /root/commands -s /root")
-	for _, b := range manual.Guide(t, page) {
-		if b.File == "/etc/roster/fence" {
+	var forHypervisor manual.GuideBlock
+	for _, b := range guideBlocks(t) {
+		if b.Section == hypervisorSection {
+			forHypervisor = b
+		} else if b.File == "/etc/roster/fence" {
 			h.write(b.File, b.Text)
 		} else if strings.Contains(b.Text, "IPMI-PASSWORD") {
 			h.sh(b.Text)
@@ -82,11 +85,10 @@ func TestTheFencesOfTheManualWorkWithTheirRealPrograms(t *testing.T) {
 	h.fails(fence + "mail-2")
 
 	const hypervisor = "qemu+ssh://root@kvm.example.org/system"
-	b := manual.Guide(t, "mail-servers/dovecot-fences.md")[0]
-	if !strings.Contains(b.Text, hypervisor) {
-		t.Fatalf("the script names another hypervisor:\n%s", b.Text)
+	if !strings.Contains(forHypervisor.Text, hypervisor) {
+		t.Fatalf("the script names another hypervisor:\n%s", forHypervisor.Text)
 	}
-	h.write(b.File, strings.ReplaceAll(b.Text, hypervisor, "test:///root/machines"))
+	h.write(forHypervisor.File, strings.ReplaceAll(forHypervisor.Text, hypervisor, "test:///root/machines"))
 	h.sh(test + "mail-2")
 	h.fails(test + "mail-4")
 	h.sh(fence + "mail-2; " + fence + "mail-3; " + fence + "mail-4")

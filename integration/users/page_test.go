@@ -32,7 +32,17 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 	}
 }
 
-const page = "mail-servers/dovecot-failover.md"
+const page = "mail-servers/dovecot/shared-files.md"
+
+// guideBlocks returns the blocks of the page. Package packages follows the removal, and the page says that
+// the commands for SELinux are not tested.
+func guideBlocks(t *testing.T) []manual.GuideBlock {
+	t.Helper()
+	return manual.Guide(t, page, "With SELinux", "Remove Roster from the config")
+}
+
+// hypervisorSection has another fence than that of the guide's steps.
+const hypervisorSection = "A hypervisor"
 
 // fenceAgent hides the real program, which has its own test.
 const fenceAgent = "/usr/local/bin/fence_ipmilan"
@@ -48,10 +58,10 @@ func followPage(s *fixture, root string) {
 	power := s.powerSwitch(fenceAgent)
 	site.Exec(s.t, "cp", s.Admin().CA, s.Admin().Cert, s.shared)
 	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
-	r := &reader{fixture: s, rest: manual.Guide(s.t, page)}
-	// The site has its member already. Package platform follows the part on quota.
+	r := &reader{fixture: s, rest: guideBlocks(s.t)}
+	// The hypervisor's fence has its own test. Package platform follows the part on quota.
 	r.rest = slices.DeleteFunc(r.rest, func(b manual.GuideBlock) bool {
-		return b.Section == "Start the members" || b.Section == "If Postfix asks quota-status"
+		return b.Section == hypervisorSection || b.Section == "If Postfix asks quota-status"
 	})
 	s.start(s.nodes[0].address)
 
@@ -134,7 +144,7 @@ func (r *reader) trustNewHosts() {
 func (r *reader) firstSteps(h *host) []manual.GuideBlock {
 	r.token = r.Token("agent")
 	h.installSwitch(fenceAgent)
-	return slices.DeleteFunc(manual.Guide(r.t, page), func(b manual.GuideBlock) bool {
+	return slices.DeleteFunc(guideBlocks(r.t), func(b manual.GuideBlock) bool {
 		return b.Where != "each node" || !strings.ContainsAny(b.Section[:1], "123")
 	})
 }

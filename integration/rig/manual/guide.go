@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -23,7 +24,6 @@ type GuideBlock struct {
 	Language      string
 	Text          string
 	Where         string // as in the page: "mail-1", "mail-2 and mail-3", "each node" or "each balancer"
-	PerNode       bool   // it is typed "once for each node", with that node's name
 	File          string // empty for commands
 	Add           bool   // the text is added to the file
 	Shown         bool   // the text shows what a command has put into the file
@@ -36,8 +36,9 @@ var (
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )
 
-// Guide returns the blocks of a page below docs, in their order.
-func Guide(t *testing.T, page string) (all []GuideBlock) {
+// Guide returns the blocks of a page below docs, in their order. It leaves out pictures, and the
+// sections with the headings in except. These sections need not keep the rules of GuideBlock.
+func Guide(t *testing.T, page string, except ...string) (all []GuideBlock) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(docs, page))
 	if err != nil {
@@ -53,8 +54,11 @@ func Guide(t *testing.T, page string) (all []GuideBlock) {
 		if m := lastMatch(hostsInProse, prose); m != nil {
 			where = m[1]
 		}
-		b := GuideBlock{Page: page, Section: section, Where: where, PerNode: strings.Contains(prose, "once for each node")}
+		b := GuideBlock{Page: page, Section: section, Where: where}
 		b.Language, b.Text, _ = strings.Cut(parts[i], "\n")
+		if b.Language == "mermaid" || slices.Contains(except, section) {
+			continue
+		}
 		if b.Language == "text" && strings.Contains(prose, "You should see") {
 			all[len(all)-1].Output = b.Text
 			continue

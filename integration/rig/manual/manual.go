@@ -34,7 +34,7 @@ type Block struct {
 // repository.
 func Pages(t testing.TB, root string) (pages []Page) {
 	t.Helper()
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "scripts/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md", "scripts/*/*.md"} {
 		files, _ := filepath.Glob(filepath.Join(root, pattern)) // the patterns are valid
 		if len(files) == 0 {
 			t.Fatalf("there is no page %s", pattern)
