@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"text/template"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -17,7 +16,7 @@ const (
 	fixMark = "\x1f"
 )
 
-var markedTemplates = sync.OnceValue(func() map[string]*template.Template { return parseAll(fixMark) })
+var markedTemplates = sync.OnceValue(func() templateSet { return newTemplateSet(fixMark) })
 
 // quotesOthers has the codes that quote people or other servers. No part of such a text is Roster's advice.
 // All other quotes are from Roster's own programs.
@@ -42,7 +41,7 @@ func causeAndFixes(r *v1.Reason) (cause string, fixes []string) {
 	if r.GetCode() == Quoted || r.GetText() != "" || markedTemplates()[r.GetCode()] == nil {
 		return cutMessage(r)
 	}
-	t := markedTemplates()[r.GetCode()]
+	t := markedTemplates().find(r.GetCode())
 	var details []string
 	for _, detail := range r.GetDetails() {
 		if detail.GetCode() == Quoted && slices.Contains(quotesOthers, r.GetCode()) {

@@ -198,9 +198,9 @@ func Lacking(r *v1.Reason) *v1.Reason {
 
 // render fills in the template of a reason. If that is not possible, it returns the key.
 func render(r *v1.Reason) (string, error) {
-	t := templates()[r.GetCode()]
+	t := templates().find(r.GetCode())
 	if t == nil {
-		return Key(r), nil // the code is from another version of Roster
+		return Key(r), nil
 	}
 	return execute(t, r, Texts(r.GetDetails()))
 }
@@ -232,24 +232,39 @@ func Texts(rs []*v1.Reason) []string {
 	return texts
 }
 
-// templates returns the templates of all catalogs, by code. They are parsed at
-// the first use, because most commands need none.
-var templates = sync.OnceValue(func() map[string]*template.Template { return parseAll(beforeFix) })
+// templates returns the templates of all catalogs.
+var templates = sync.OnceValue(func() templateSet { return newTemplateSet(beforeFix) })
 
-// parseAll parses the catalogs, with a separator between each cause and its fix.
-func parseAll(separator string) map[string]*template.Template {
-	all := map[string]*template.Template{}
+// templateSet has a function for each code, which parses its template at the first call. A program
+// needs few templates, and all of them together take several megabytes.
+type templateSet map[string]func() *template.Template
+
+// find returns the template of a code, or nil if the code is from another version of Roster.
+func (s templateSet) find(code string) *template.Template {
+	if parse := s[code]; parse != nil {
+		return parse()
+	}
+	return nil
+}
+
+// newTemplateSet returns the templates of the catalogs, with a separator between each cause and its fix.
+func newTemplateSet(separator string) templateSet {
+	all := templateSet{}
 	for _, catalog := range catalogs {
 		for code, text := range catalog {
 			if all[code] != nil {
 				panic("two reasons have the code " + code)
 			}
-			if !strings.Contains(text, ".details") {
-				text += `{{with .details}}: {{join . "; "}}{{end}}`
-			}
-			text = strings.ReplaceAll(text, beforeFix, separator)
-			all[code] = template.Must(template.New(code).Funcs(functions).Option("missingkey=zero").Parse(text))
+			all[code] = sync.OnceValue(func() *template.Template { return parseTemplate(code, text, separator) })
 		}
 	}
 	return all
+}
+
+func parseTemplate(code, text, separator string) *template.Template {
+	if !strings.Contains(text, ".details") {
+		text += `{{with .details}}: {{join . "; "}}{{end}}`
+	}
+	text = strings.ReplaceAll(text, beforeFix, separator)
+	return template.Must(template.New(code).Funcs(functions).Option("missingkey=zero").Parse(text))
 }

@@ -192,7 +192,7 @@ func arguments(code string) (always, sometimes []string) {
 			}
 		}
 	}
-	walk(templates()[code].Root, false)
+	walk(templates().find(code).Root, false)
 	for _, name := range slices.Sorted(maps.Keys(needed)) {
 		if needed[name] {
 			always = append(always, name)
@@ -319,6 +319,15 @@ func TestADurationIsRoundedOnlyInTheText(t *testing.T) {
 		r := Filled(New(NotHeardFor, "duration", exact))
 		if !strings.HasSuffix(r.GetText(), " "+want) || r.GetArgs()["duration"] != exact {
 			t.Errorf("%s became %v", exact, r)
+		}
+	}
+}
+
+// A template is parsed only when it is needed, so a mistake in it would panic in a running member.
+func TestEachTemplateParses(t *testing.T) {
+	for code := range templates() {
+		if templates().find(code) == nil || markedTemplates().find(code) == nil {
+			t.Errorf("%s has no template", code)
 		}
 	}
 }
