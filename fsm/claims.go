@@ -143,5 +143,5 @@ func checkLabel(key, value string) error {
 	if value == "" {
 		return fmt.Errorf("label %q is empty; give it a value", key)
 	}
-	return checkText(fmt.Sprintf("value of label %q", key), value, maxLabelValue)
+	return checkText(`value of label "`+key+`"`, value, maxLabelValue)
 }

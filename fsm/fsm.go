@@ -27,6 +27,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"sync"
 
 	"github.com/hashicorp/go-memdb"
@@ -166,9 +167,7 @@ func (m *Machine) commit(d *draft) error {
 		txn.Abort()
 		return err
 	}
-	for _, record := range d.recorded {
-		m.seen[keyOf(record)] = record
-	}
+	maps.Copy(m.seen, d.recorded)
 	for _, record := range d.trimmed {
 		delete(m.seen, keyOf(record))
 	}

@@ -150,6 +150,6 @@ func (s *State) CheckRequestID(caller, requestID string, command *storev1.Comman
 // digestCommand returns a hash of a command. It shows whether two requests with
 // the same id are the same request.
 func digestCommand(c *storev1.Command) []byte {
-	sum := sha256.Sum256(canonical.Append(make([]byte, 0, 512), c.ProtoReflect()))
+	sum := sha256.Sum256(canonical.Append(make([]byte, 0, 128), c.ProtoReflect()))
 	return sum[:]
 }

@@ -47,9 +47,12 @@ func SchemaOf(c *storev1.Command) uint32 { return needOf(c).schema }
 // a command, because an older leader would drop the fields that it does not know. The
 // leader calls it before it writes the command.
 func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
-	// These are many or large, and no field of them needs newer agents.
-	if s.cluster.GetSchema() == Schema && (c.GetReportNode() != nil || c.GetRegisterNode() != nil || c.GetMoveAssignments() != nil) {
-		return nil
+	switch c.GetCommand().(type) {
+	case *storev1.Command_ReportNode, *storev1.Command_RegisterNode, *storev1.Command_MoveAssignments, *storev1.Command_UpdateNode:
+		// These are many or large, and no field of them needs newer agents.
+		if s.cluster.GetSchema() == Schema {
+			return nil
+		}
 	}
 	needs := needOf(c)
 	if needs.schema > max(schema1, s.cluster.GetSchema()) {

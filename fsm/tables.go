@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
@@ -216,7 +215,7 @@ func (s *stagedTable[T]) dropFunc(del func(*T) bool) (left int) {
 
 // flush writes the staged changes to the database.
 func (s *stagedTable[T]) flush(txn *memdb.Txn) error {
-	for _, k := range slices.Sorted(maps.Keys(s.rows)) {
+	for _, k := range sortedKeys(s.rows) {
 		row := s.rows[k]
 		if row != nil {
 			if err := txn.Insert(s.table.name, row); err != nil {
@@ -235,4 +234,11 @@ func (s *stagedTable[T]) flush(txn *memdb.Txn) error {
 
 // sortedKeys returns the keys of a map in order. This package must use it
 // wherever the order could affect the state, because Go's map order is random.
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string {
+	keys := make([]string, 0, len(m))
+	for key := range m {
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	return keys
+}

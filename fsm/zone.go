@@ -42,6 +42,9 @@ func (d *draft) keepNames(before, after *v1.Node) {
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
 		d.remember(&storev1.FormerPlace{Region: region})
 	}
+	if slices.Equal(before.GetAssignments(), after.GetAssignments()) {
+		return
+	}
 	for _, a := range before.GetAssignments() {
 		if a.GetPool() == "" || node.Assignment(after, a.GetService()) != nil {
 			continue
