@@ -14,7 +14,7 @@ import (
 
 // nodesPerCommand is the most nodes whose moves share a command. Members send the sets of one
 // entry while they apply the next. Any part of a wave is safe, and Apply checks each command.
-const nodesPerCommand = 1000
+const nodesPerCommand = 250
 
 // wave returns the commands for the moves of a step. They may be written in any order.
 func wave(state *fsm.State, step rollout.Step) (commands []*storev1.MoveAssignments) {
