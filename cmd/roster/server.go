@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"os/signal"
-	"runtime"
 	"syscall"
 	"time"
 
@@ -74,7 +73,6 @@ cluster's present schema. See docs/operate/upgrades.md.`,
 		}
 		config.RoundTripMS = timing.roundTrip
 		config.Version, config.Logger = buildVersion(), logger
-		defer runtime.KeepAlive(heapFloor())
 		member, err := server.New(config)
 		if err != nil {
 			return withPermanentExitCode(err)
@@ -93,14 +91,6 @@ func withPermanentExitCode(err error) error {
 	}
 	return err
 }
-
-// heapFloor returns memory that is never written to, so it uses no RAM. While
-// it is referenced, the heap grows by at least its size before the next garbage
-// collection. Go collects garbage whenever the heap has doubled. A member uses
-// only a few megabytes, so it would collect many times a second while a
-// thousand agents connect. Each time, all threads stop for a moment. On a busy
-// host, this delayed heartbeats between members by hundreds of milliseconds.
-func heapFloor() []byte { return make([]byte, 64<<20) }
 
 // addDNSFlags adds the flags of a member's DNS port.
 func addDNSFlags(cmd *cobra.Command, config *server.DNSConfig) {
