@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Reads a report of `apidiff -m`, and refuses new exported names in the packages that
-# docs/reference/compatibility.md calls "Roster itself". Each would have to be kept for ever.
+# docs/reference/api.md#compatibility calls "Roster itself". Each would have to be kept for ever.
 # scripts/accepted-names.txt lists the exceptions.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
@@ -10,7 +10,7 @@ may_export() { # may_export FOLDER
     internal/* | */internal/* | integration/* | scripts/*) return 0 ;;
     proto/roster/*) return 0 ;; # generated code
   esac
-  grep -q "^|.*\`roster/$1\`" docs/reference/compatibility.md # it is meant for other programs
+  grep -q "^|.*\`roster/$1\`" docs/reference/api.md # it is meant for other programs
 }
 
 added='^- (\./|package roster/)([^.:]+).*: added$'

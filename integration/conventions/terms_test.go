@@ -16,8 +16,8 @@ import (
 	_ "roster/proto/roster/v1"
 )
 
-// retired are the words that had several meanings, or none, before docs/reference/terms.md
-// defined the terms. Only whole words count, so "threshold" is allowed.
+// retired are words that had several meanings, or none, in early versions. The manual
+// does not use them. Only whole words count, so "threshold" is allowed.
 var retired = []string{
 	"hold", "holds", "holding", "loan", "loans", "loaned", "borrow", "borrowed", "borrows", "lend", "lent",
 	"seat", "seats", "reseat", "reseats", "unseat", "hands", "mend", "mends", "trouble", "troubles",
@@ -41,7 +41,7 @@ func TestNoNameOfTheAPIOrOfAFileIsARetiredTerm(t *testing.T) {
 	eachDescriptor(t, func(d protoreflect.Descriptor) {
 		names++
 		if usesRetired(string(d.Name())) {
-			t.Errorf("%s uses a retired term: see docs/reference/terms.md", d.FullName())
+			t.Errorf("%s uses a retired term: see docs/start/concepts.md", d.FullName())
 		}
 	})
 	if names < 1000 {
@@ -58,7 +58,7 @@ func TestNoCommandOrFlagIsARetiredTerm(t *testing.T) {
 	}
 	for _, m := range append(commands, flags...) {
 		if usesRetired(m[1]) {
-			t.Errorf("%q uses a retired term: see docs/reference/terms.md", m[1])
+			t.Errorf("%q uses a retired term: see docs/start/concepts.md", m[1])
 		}
 	}
 }

@@ -32,7 +32,7 @@ const (
 )
 
 // signals is the table of all signals. One that is true or does not apply has the grade good, and one
-// without a result has the grade unknown. docs/concepts/health.md shows this table.
+// without a result has the grade unknown. docs/reference/health.md shows this table.
 var signals = []signal{
 	{name: Heard, ifFalse: Gone, read: readHeard},
 	{name: Listens, ifFalse: Gone, read: readListens},

@@ -188,7 +188,7 @@ func (c *Config) notePlainToNodes(o Options, can abilities) {
 	case !can.verifiesNodes:
 		c.note(PlainToNodes, "%s; fix: use HAProxy with --node-tls", effect)
 	case o.trust.fault != nil:
-		c.note(PlainToNodes, "%s, since --node-tls fails: %s; fix: correct that, as docs/operate/web-tls.md says", effect, oneLine(o.trust.fault.Error()))
+		c.note(PlainToNodes, "%s, since --node-tls fails: %s; fix: correct that, as docs/operate/traffic.md#tls-for-jmap-and-webdav says", effect, oneLine(o.trust.fault.Error()))
 	default:
 		c.note(PlainToNodes, "%s; fix: use --node-tls, and give JMAP and WebDAV an endpoint with `tls: implicit` on each node", effect)
 	}

@@ -17,7 +17,7 @@ var rendererTexts = map[string]string{
 	RendererFailing:     `the balancer {{.name}} does not run the current file`,
 	RendererSilent:      "the balancer {{.name}} may have an old file, because its renderer has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
 	RendererLockedOut:   "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
-	BalancerSendsPlain:  "the balancer {{.name}} sends the passwords of JMAP and WebDAV to nodes without TLS; fix: follow docs/operate/web-tls.md; the note at the top of its config says what is missing",
+	BalancerSendsPlain:  "the balancer {{.name}} sends the passwords of JMAP and WebDAV to nodes without TLS; fix: follow docs/operate/traffic.md#tls-for-jmap-and-webdav; the note at the top of its config says what is missing",
 	RendererExists:      "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
 	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host is gone",
 	NoRenderer:          `no renderer has reported as {{.name}}`,

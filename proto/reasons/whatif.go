@@ -116,13 +116,13 @@ var whatIfTexts = map[string]string{
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
 		`{{if .own}}still sends what a node accepts itself, and some retries{{else}}runs whenever the daemon does{{end}}; ` +
-		`docs/concepts/placement.md says how to make other nodes send it`,
+		`docs/reference/placement.md says how to make other nodes send it`,
 	PublishesSettings: `each move of a Stalwart task publishes all saved settings on all nodes at once, ` +
 		`and a start of Stalwart may do so too`,
 	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
 		`fix: upgrade that agent, and list {{.service}} in its config{{if eq .service "push"}}, with the driver stalwart{{end}}`,
 	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +
-		`fix: give it a role as docs/mail-servers/stalwart-containers.md says, or accept that with --allow-stop`,
+		`fix: give it a role as docs/mail-servers/stalwart/containers.md says, or accept that with --allow-stop`,
 	AlwaysOnNeedsFloor: `{{.service}} delivers the mail for mailboxes too, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
 	AlwaysOnNeedsPool:  `{{.service}} delivers the mail for mailboxes too, so {{nodes . "needs" "need"}} it as long as anything is served there; fix: add it to a pool`,
 

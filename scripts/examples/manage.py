@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Manages a cluster through the gRPC API. docs/operate/scripts.md sets it up."""
+"""Manages a cluster through the gRPC API. docs/automate/scripts.md sets it up."""
 import contextlib
 import importlib
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Manages a cluster with roster's command line and jq. docs/operate/scripts.md sets it up.
+# Manages a cluster with roster's command line and jq. docs/automate/scripts.md sets it up.
 # Each command of roster tries all members of ROSTER_MEMBERS, also while it waits.
 set -eu -o pipefail
 

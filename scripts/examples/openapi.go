@@ -1,7 +1,7 @@
 //go:build ignore
 
 // This program calls Roster with a client that oapi-codegen has made from /openapi.json. It reads
-// the status, applies a topology, and drains a node. docs/reference/http.md says how to make
+// the status, applies a topology, and drains a node. docs/reference/api.md#http says how to make
 // client.go. Put both files into a new module, and run this beside ca.pem and certificate.pem:
 //
 //	go mod init example && go mod tidy

@@ -2,7 +2,7 @@
 """Shows how to call Roster's API from Python. It runs in the source tree, and needs no pip.
 
 It reads the status, cordons a node, uncordons it, and prints the newest events.
-docs/operate/scripts.md has an example that runs outside the source tree.
+docs/automate/scripts.md has an example that runs outside the source tree.
 
     apt install python3-grpcio python3-protobuf
     eval "$(scripts/dev-cluster.sh env)"; scripts/examples/python.py node-1

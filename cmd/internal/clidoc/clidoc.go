@@ -27,7 +27,7 @@ func Markdown(root *cobra.Command) []byte {
 
 	var out strings.Builder
 	fmt.Fprintf(&out, "# Command line\n\n")
-	fmt.Fprintf(&out, "[Terms](terms.md) explains words such as *slot* and *floor*.\nTo update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
+	fmt.Fprintf(&out, "[How Roster works](../start/concepts.md) explains words such as *slot* and *floor*.\nTo update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
 	about, codes, _ := strings.Cut(root.Long, "Exit codes:")
 	prose(&out, about)
 	out.WriteString("| command | what it does |\n|---|---|\n")

@@ -1,4 +1,4 @@
-// Command manage manages a cluster with the Go client. docs/operate/scripts.md sets it up.
+// Command manage manages a cluster with the Go client. docs/automate/scripts.md sets it up.
 // The client tries all members, and continues a broken watch on another one.
 package main
 

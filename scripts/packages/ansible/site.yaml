@@ -1,7 +1,7 @@
 # Makes a cluster of the hosts in two groups: roster_members, three or five hosts, and
 # roster_agents, the mail nodes. A host can be in both. It can run again at any time; it
 # then adds new hosts and installs new versions.
-# See docs/start/ansible.md.
+# See docs/start/install.md#with-ansible.
 - hosts: roster_members:roster_agents
   become: true
   tasks:

@@ -59,7 +59,7 @@ func (s Running) Renewals(ctx context.Context) ([]acme.Renewal, error) {
 // PlanTrust returns the steps that trust the balancers as proxies, and exempt them and the node.
 func (s Running) PlanTrust(ctx context.Context, balancers, node []netip.Addr) ([]setup.Step, error) {
 	if !s.is016 {
-		return nil, errors.New("--trust needs Stalwart 0.16\n  fix: leave it out, and follow docs/mail-servers/stalwart-0.15.md")
+		return nil, errors.New("--trust needs Stalwart 0.16\n  fix: leave it out, and follow docs/mail-servers/stalwart/0.15.md")
 	}
 	return v016.PlanTrust(ctx, s.client, balancers, node)
 }

@@ -10,7 +10,7 @@ A Client is a grpc.Channel, so the generated stubs work on it:
         NodeServiceStub(client).CordonNode(CordonNodeRequest(id="mx1"))
 
 It finds the cluster as the `roster` command does. It repeats failed calls where that is safe, creates
-request ids, and continues watches after a broken stream. See docs/reference/python.md.
+request ids, and continues watches after a broken stream. See docs/automate/scripts.md#the-python-client.
 """
 from ._client import Client
 from ._config import Config

@@ -81,13 +81,13 @@ func (r Renewal) Try(ctx context.Context, dial Dial) error {
 		return r.blocked(ErrNoPort80, "give HAProxy's renderer --acme-http")
 	case r.servesOldCopy(ctx, dial):
 		return diagnosis.Errorf("Stalwart has renewed the certificate of %s, but %w; fix: renew the balancer's file of --https-cert, "+
-			"or let the nodes end TLS, as docs/operate/web-tls.md says", r.Name, ErrOldCopy)
+			"or let the nodes end TLS, as docs/operate/traffic.md#nodes-that-renew-their-certificates says", r.Name, ErrOldCopy)
 	}
 	return nil
 }
 
 func (r Renewal) blocked(cause error, fix string) error {
-	return diagnosis.Errorf("Stalwart cannot renew the certificate of %s, because %w; fix: %s, as docs/operate/web-tls.md says", r.Name, cause, fix)
+	return diagnosis.Errorf("Stalwart cannot renew the certificate of %s, because %w; fix: %s, as docs/operate/traffic.md#nodes-that-renew-their-certificates says", r.Name, cause, fix)
 }
 
 // endsBeforeStalwart reports whether the handshake of a challenge ends at a program that knows no challenges.

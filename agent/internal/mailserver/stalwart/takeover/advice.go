@@ -15,7 +15,7 @@ import (
 
 const postgreSQLAdvice = "Check four settings of PostgreSQL, or one dead node can stop all others: " +
 	"`idle_in_transaction_session_timeout = 5s`, `tcp_keepalives_idle = 2`, `tcp_keepalives_interval = 1` and " +
-	"`tcp_keepalives_count = 3`. docs/mail-servers/stalwart-running.md has the command."
+	"`tcp_keepalives_count = 3`. docs/mail-servers/stalwart/running.md has the command."
 
 // storeAdvice returns what the operator must check in the store of a process. Roster has no login there.
 func storeAdvice(process procfs.ID) []string {
@@ -32,7 +32,7 @@ func storeAdvice(process procfs.ID) []string {
 func renewalAdvice(ctx context.Context, server stalwart.Running, services []*v1.ServiceClaim) (advice []string) {
 	renewals, err := server.Renewals(ctx)
 	if err != nil {
-		return []string{fmt.Sprintf("Stalwart's settings for ACME are unknown: %v. If it uses ACME, read docs/operate/web-tls.md.", err)}
+		return []string{fmt.Sprintf("Stalwart's settings for ACME are unknown: %v. If it uses ACME, read docs/operate/traffic.md#nodes-that-renew-their-certificates.", err)}
 	}
 	for _, r := range renewals {
 		switch lacks := r.LacksPort(acme.HasTLSPort(services)); {
@@ -46,7 +46,7 @@ func renewalAdvice(ctx context.Context, server stalwart.Running, services []*v1.
 	}
 	if len(renewals) > 0 {
 		advice = append(advice, "Stalwart's renewals do not reach the balancer's file of --https-cert. Renew that file yourself, "+
-			"or let the nodes end TLS, as docs/operate/web-tls.md says.")
+			"or let the nodes end TLS, as docs/operate/traffic.md#nodes-that-renew-their-certificates says.")
 	}
 	return advice
 }

@@ -159,7 +159,7 @@ func (a api) applySettings(ctx context.Context) error {
 	}
 	err := a.Long(ctx, reload, readStore)
 	if err != nil && strings.Contains(err.Error(), "SpamPyzor") {
-		return fmt.Errorf("Stalwart applies no new settings, since DNS does not know the host of Pyzor: correct DNS, or turn Pyzor off as docs/mail-servers/stalwart.md says: %w", err)
+		return fmt.Errorf("Stalwart applies no new settings, since DNS does not know the host of Pyzor: correct DNS, or turn Pyzor off as docs/mail-servers/stalwart/new.md says: %w", err)
 	}
 	return err
 }

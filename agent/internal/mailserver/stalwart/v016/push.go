@@ -210,7 +210,7 @@ func (v *Series) senderArguments(ctx context.Context, shard int) (argv, env []st
 func shardSetting(shard int) string { return shardVariable + "=" + strconv.Itoa(shard) }
 
 // errNoCoordinator means that a sender would not hear of the changes in other processes.
-var errNoCoordinator = errors.New("the service push needs a coordinator in Stalwart: set x:Coordinator as docs/mail-servers/stalwart.md says")
+var errNoCoordinator = errors.New("the service push needs a coordinator in Stalwart: set x:Coordinator as docs/mail-servers/stalwart/new.md says")
 
 // leavePush returns the variables that make a serving process leave push to the senders. Without a
 // coordinator it goes on sending.

@@ -20,7 +20,7 @@ import (
 // exist, and refuses each reload until it does. The agent creates the role afterwards.
 
 // guide has the script that names a start role.
-const guide = "docs/mail-servers/stalwart-containers.md"
+const guide = "docs/mail-servers/stalwart/containers.md"
 
 // startRoleFile has a lastRole.
 const startRoleFile = "role.json"
