@@ -14,7 +14,7 @@ import (
 )
 
 // readVerbs are the first words in the names of methods that change nothing.
-var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch", "Simulate", "Survive", "Explain"}
+var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch", "Simulate", "Survive", "Explain", "Compare"}
 
 // idempotentWrites are the writes that need no request id.
 var idempotentWrites = []string{

@@ -51,6 +51,10 @@ func (o *offlineFlags) addTo(cmd *cobra.Command, file string) {
 	addFileFlag(cmd, &o.file, file)
 	cmd.Flags().StringVar(&o.nodes, "nodes", "", "`file` that lists the nodes, or a number of example nodes; the command then contacts no cluster")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
+	o.addFromFlag(cmd)
+}
+
+func (o *offlineFlags) addFromFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: `file` with the old topology, which says what the nodes run now (default: no services, or those in the output of node list)")
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }

@@ -23,7 +23,7 @@ func newTopology(sh *shell) *cobra.Command {
 		`The topology is a file that says which nodes run which services. Each topology that you
 apply gets a revision number, and Roster stores it.`,
 		newTopologyPlan(sh), newTopologyApply(sh), newTopologyGet(sh), newTopologyHistory(sh), newTopologyDiff(sh), newTopologyRollback(sh), newTopologyImport(sh),
-		newTopologyPreset(sh), newTopologyExport(sh))
+		newTopologyCompare(sh), newTopologyPreset(sh), newTopologyExport(sh))
 }
 
 // maxSourceSize is the largest file that is read. It protects the memory if the

@@ -54,10 +54,7 @@ With --check, the exit code is 1 if "roster topology apply" would refuse the top
 		return call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, request)
 	}
 	simulated := func(c *simulatedCluster) (*v1.PlanTopologyResponse, error) {
-		serves := slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) > 0 })
-		if serves && c.from == nil {
-			say(sh.noteStream(), "Warning: these nodes run services. Name their topology with --from, or the plan may differ from the cluster's.")
-		}
+		c.warnWithoutFrom(sh)
 		return c.plan()
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -79,6 +76,14 @@ With --check, the exit code is 1 if "roster topology apply" would refuse the top
 
 func addWideFlag(cmd *cobra.Command, wide *bool) {
 	cmd.Flags().BoolVar(wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
+}
+
+// warnWithoutFrom warns if the nodes run services, and their topology is not known.
+func (c *simulatedCluster) warnWithoutFrom(sh *shell) {
+	serves := slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) > 0 })
+	if serves && c.from == nil {
+		say(sh.noteStream(), "Warning: these nodes run services. Name their topology with --from, or the plan may differ from the cluster's.")
+	}
 }
 
 // plan returns the same answer as a member of a real cluster.

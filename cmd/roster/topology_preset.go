@@ -31,25 +31,20 @@ func newTopologyPreset(sh *shell) *cobra.Command {
 The command asks the cluster for its nodes, and uses their regions and services. With --nodes,
 it contacts no cluster. Give it a file that lists the nodes, such as the output of
 "roster node list -o json". With a number, it assumes that the nodes are in three regions, and
-that each can run all services.`,
+that each can run all services. "roster topology compare" helps to choose a model.`,
 		Example: `  roster topology preset paired > mail.yaml
   roster topology preset weighted --nodes 10 > mail.yaml
   roster topology preset geographic --nodes nodes.yaml`,
 		Args:      arguments(1, 1),
 		ValidArgs: topology.Models(),
 	}
-	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes (default: the nodes of the cluster)")
-	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
-	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
-	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end quiet sessions of imap to even them out")
-	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
+	addPresetFlags(cmd, &input, &with)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := input.validate(cmd); err != nil {
 			return err
 		}
-		if !slices.Contains(topology.Models(), args[0]) {
-			_, err := topology.Preset(args[0], nil)
-			return exit.Usage(err)
+		if err := checkModel(args[0]); err != nil {
+			return err
 		}
 		on, err := presetNodes(sh, cmd, &input)
 		if err != nil {
@@ -75,15 +70,38 @@ that each can run all services.`,
 	return cmd
 }
 
+// addPresetFlags adds the flags that say for which nodes a preset is written, and what it gets.
+func addPresetFlags(cmd *cobra.Command, input *offlineFlags, with *topology.PresetOptions) {
+	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes (default: the nodes of the cluster)")
+	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
+	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
+	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end quiet sessions of imap to even them out")
+	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
+}
+
+// checkModel returns an error if no model has this name.
+func checkModel(name string) error {
+	if slices.Contains(topology.Models(), name) {
+		return nil
+	}
+	_, err := topology.Preset(name, nil)
+	return exit.Usage(err)
+}
+
+// withoutNodesFlag adds to an error of the cluster that --nodes needs none.
+func withoutNodesFlag(err error) error {
+	return fmt.Errorf("%w\n  --nodes is missing, so the command asked the cluster. "+
+		"To do without one, add a number, such as --nodes 10, or a file that lists the nodes", err)
+}
+
 // presetNodes returns the nodes of --nodes, or else those of the cluster.
 func presetNodes(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.List, error) {
 	if input.enabled(cmd) {
 		return readNodes(sh.in, input.nodes)
 	}
-	const otherwise = "--nodes is missing, so the command asked the cluster. To do without one, add a number, such as --nodes 10, or a file that lists the nodes"
 	link, err := sh.connect.Open()
 	if err != nil {
-		return nodelist.List{}, fmt.Errorf("%w\n  %s", err, otherwise)
+		return nodelist.List{}, withoutNodesFlag(err)
 	}
 	defer link.Close()
 	listed, err := list(cmd.Context(), sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{})
@@ -91,7 +109,7 @@ func presetNodes(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.L
 		err = exit.NotFoundf("no node has registered yet")
 	}
 	if err != nil {
-		return nodelist.List{}, fmt.Errorf("%w\n  %s", err, otherwise)
+		return nodelist.List{}, withoutNodesFlag(err)
 	}
 	return nodelist.List{Nodes: listed.GetNodes(), Origin: nodelist.Recorded}, nil
 }

@@ -62,6 +62,11 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	if o.RebalanceSessions {
 		comment("They also end on a node that has far more than its share.")
 	}
+	// Released members find the list by the exact words of the comment that MarkGenerated writes.
+	// So those words stay, and this explains them.
+	comment(`To set more for a service, edit the list "services" below. If you add a second
+list "services" instead, Roster ignores this one, and so its drain_idle.
+The next line tells Roster that:`)
 	return []byte(out.String() + o.services()), nil
 }
 

@@ -17,7 +17,7 @@ type importRule struct {
 }
 
 // planner has the packages that choose placements and moves.
-const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/internal/traffic fsm/internal/users"
+const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/internal/compare fsm/internal/traffic fsm/internal/users"
 
 var importRules = []importRule{
 	// The top-level folders, the lowest first.

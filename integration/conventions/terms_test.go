@@ -92,7 +92,7 @@ func TestFieldsOfTheAPIHaveOneStyle(t *testing.T) {
 }
 
 func TestListsHavePagesAndReadsAreMarked(t *testing.T) {
-	reads := regexp.MustCompile(`^(Get|List|Watch|Plan[A-Z]|Diff|Check|Simulate|Survive|Explain)`)
+	reads := regexp.MustCompile(`^(Get|List|Watch|Plan[A-Z]|Diff|Check|Simulate|Survive|Explain|Compare)`)
 	eachDescriptor(t, func(d protoreflect.Descriptor) {
 		m, ok := d.(protoreflect.MethodDescriptor)
 		if !ok || !strings.HasPrefix(string(m.FullName()), "roster.v1.") {

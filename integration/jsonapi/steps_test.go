@@ -44,6 +44,7 @@ func (s *story) reads() {
 	s.call("LoadService/WatchLoad", object{"history_duration": "10m"}, "load.services.0")
 	s.call("WhatIfService/Simulate", object{"fail": []string{"node-1"}, "with_return": true}, "stages.0")
 	s.call("WhatIfService/Survive", nil, "losses.0")
+	s.call("ModelService/CompareModels", object{"load": []object{{"service": "imap", "metric": "sessions", "value": 100}}}, "models.0", "load.0")
 	s.call("WhatIfService/Explain", object{"service": "imap", "node": "node-4"}, "reason.code")
 	s.call("DebugService/GetProcess", nil, "goroutines")
 }

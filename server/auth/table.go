@@ -83,6 +83,8 @@ var table = map[string][]identity.Role{
 	v1.WhatIfService_Survive_FullMethodName:  readers,
 	v1.WhatIfService_Explain_FullMethodName:  readers,
 
+	v1.ModelService_CompareModels_FullMethodName: readers,
+
 	v1.FreezeService_CreateFreeze_FullMethodName: operators,
 	v1.FreezeService_DeleteFreeze_FullMethodName: operators,
 	v1.FreezeService_ListFreezes_FullMethodName:  readers,

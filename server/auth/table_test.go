@@ -57,7 +57,7 @@ func TestEveryMethodIsInTheTableAndNothingElseIs(t *testing.T) {
 }
 
 // verbs are the first words in the names of methods that change nothing.
-var verbs = []string{"Get", "List", "Watch", "Plan", "Diff", "Check", "Simulate", "Survive", "Explain"}
+var verbs = []string{"Get", "List", "Watch", "Plan", "Diff", "Check", "Simulate", "Survive", "Explain", "Compare"}
 
 // forAdmins are the public methods that only an admin may call.
 var forAdmins = []string{"CreateUser", "RevokeCertificates", "CreateToken", "RevokeToken", "RotateAuthority", "ExportAuthority", "ApplyTopology", "JoinMember", "RemoveMember", "SaveSnapshot", "GetProcess"}

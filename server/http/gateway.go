@@ -45,6 +45,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
 		gateway.RegisterBackendServiceHandlerClient(ctx, mux, v1.NewBackendServiceClient(api)),
 		internalgateway.RegisterDebugServiceHandlerClient(ctx, mux, v1.NewDebugServiceClient(api)),
+		internalgateway.RegisterModelServiceHandlerClient(ctx, mux, v1.NewModelServiceClient(api)),
 		internalgateway.RegisterIncidentServiceHandlerClient(ctx, mux, v1.NewIncidentServiceClient(api)),
 		internalgateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
 		gateway.RegisterUserGroupServiceHandlerClient(ctx, mux, v1.NewUserGroupServiceClient(api)),

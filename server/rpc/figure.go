@@ -131,9 +131,15 @@ const figuresTimeout = 2 * time.Second
 func (m *Member) figuresFor(ctx context.Context, sizes []*v1.PoolSize) scale.Figures {
 	var all map[string][]*v1.Figure
 	if len(sizes) > 0 {
-		ctx, cancel := context.WithTimeout(ctx, figuresTimeout)
-		defer cancel()
-		all, _ = m.Figures(ctx)
+		all = m.figuresOrNone(ctx)
 	}
 	return func(node string) []*v1.Figure { return all[node] }
+}
+
+// figuresOrNone returns the figures by node. There are none if the leader does not answer in time.
+func (m *Member) figuresOrNone(ctx context.Context) map[string][]*v1.Figure {
+	ctx, cancel := context.WithTimeout(ctx, figuresTimeout)
+	defer cancel()
+	all, _ := m.Figures(ctx)
+	return all
 }

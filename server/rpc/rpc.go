@@ -121,6 +121,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterUserServiceServer(s, &users{Member: m})
 	v1.RegisterSafeModeServiceServer(s, &SafeMode{Member: m})
 	v1.RegisterRolloutServiceServer(s, &Rollouts{Member: m})
+	v1.RegisterModelServiceServer(s, &modelServer{Member: m})
 	v1.RegisterWhatIfServiceServer(s, &WhatIf{Member: m, Members: cluster})
 	v1.RegisterMaintenanceServiceServer(s, &maintenances{Member: m, members: MaintenanceMembers(m)})
 	v1.RegisterAgentServiceServer(s, m.Hub)

@@ -24,6 +24,10 @@ const (
 // Builtin lists the metrics that every agent measures.
 func Builtin() []string { return []string{Sessions, Connections, Queue, CPU} }
 
+// OfClients lists the metrics that follow the clients of a service to other nodes. The other
+// built-in ones belong to a daemon or a store.
+func OfClients() []string { return []string{Sessions, Connections} }
+
 // IsBuiltin reports whether every agent measures a metric.
 func IsBuiltin(name string) bool {
 	return name == Sessions || name == Connections || name == Queue || name == CPU

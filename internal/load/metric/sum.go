@@ -65,6 +65,18 @@ func (s *Sum) Total() float64 {
 // Nodes returns the number of nodes that had a figure.
 func (s *Sum) Nodes() uint32 { return s.nodes }
 
+// Share returns the figure that a node has for one service. Services that share a port all report
+// the clients of that port, so each gets an equal part of them.
+func Share(n *v1.Node, figures []*v1.Figure, metric, service string) (value float64, known bool) {
+	figures = slice.Filter(figures, func(f *v1.Figure) bool { return f.GetMetric() == metric })
+	own := slice.Find(figures, (*v1.Figure).GetService, service)
+	if own == nil {
+		return 0, false
+	}
+	sharing := slice.Filter(figures, func(f *v1.Figure) bool { return f == own || sameSource(n, own, f) })
+	return own.GetValue() / float64(len(sharing)), true
+}
+
 // sameSource reports whether two figures of a node and a metric measure the same thing.
 func sameSource(n *v1.Node, a, b *v1.Figure) bool {
 	if a.GetStore() != "" || b.GetStore() != "" {

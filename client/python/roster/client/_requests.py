@@ -9,7 +9,7 @@ from typing import Any
 from google.protobuf.message import Message
 
 # The first words in the names of methods that change nothing.
-_READ_VERBS = ("Get", "List", "Plan", "Diff", "Check", "Watch", "SaveSnapshot", "Simulate", "Survive", "Explain")
+_READ_VERBS = ("Get", "List", "Plan", "Diff", "Check", "Watch", "SaveSnapshot", "Simulate", "Survive", "Explain", "Compare")
 _IDEMPOTENT_WRITES = ("NextMaintenanceNodes", "ReportRenderer", "ReportVerifier")
 
 
