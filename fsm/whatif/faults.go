@@ -69,6 +69,10 @@ func (m *fixer) repair(key int) *v1.Reason {
 		ids := slice.Map(faulty[:min(len(faulty), maxFatalListed)], (*v1.Node).GetId)
 		fix = reasons.New(reasons.FixRepairService, "service", service, "nodes", reasons.List(ids),
 			"node", ids[0], "signal", health.Of(faulty[0], service).Cause)
+		isAssigned := func(n *v1.Node) bool { return node.Assignment(n, service) != nil }
+		if !slices.ContainsFunc(faulty, isAssigned) {
+			fix.Args["stand_in"] = "true"
+		}
 	}
 	m.repairOf[service] = fix
 	return fix

@@ -81,12 +81,16 @@ func followTour(t *testing.T, calls []call, expected effects) {
 // run types the command until it prints what the page shows, since the test does not sleep as a reader does.
 func (next call) run(t *testing.T, c *cluster.Cluster) {
 	t.Helper()
-	args := strings.Fields(strings.Replace(next.command, "-f ", "--yes -f ../../", 1))
 	await.Within(t, tourBound, time.Second, "the output of "+next.command, func() error {
-		result := c.CLI(args...)
+		result := c.Shell(withYes("roster " + next.command))
 		result.OK(t)
 		return manual.CompareOutput(next.shown, result.String())
 	})
+}
+
+// withYes answers the question of apply, as a reader does.
+func withYes(commands string) string {
+	return strings.ReplaceAll(commands, "topology apply ", "topology apply --yes ")
 }
 
 // verifyPasses demands that `roster verify` passes without flags, on exactly the ready nodes.

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"roster/fsm/placement"
@@ -37,9 +38,9 @@ func presentLoad(nodes []*v1.Node, figures map[string][]*v1.Figure) (load []*v1.
 				}
 			}
 		}
-		for service, total := range totals {
-			if !unknown[service] {
-				load = append(load, &v1.ServiceTotal{Service: service, Metric: name, Value: total})
+		for measured, total := range totals {
+			if !unknown[measured] {
+				load = append(load, &v1.ServiceTotal{Service: measured, Metric: name, Value: total})
 			}
 		}
 	}
@@ -58,10 +59,18 @@ func busiestNodes(services []served, load []*v1.ServiceTotal) (all []*v1.Busiest
 	return all
 }
 
+// nodeLoad is the load that one node would get.
+type nodeLoad struct {
+	id    string
+	value float64
+	// perCapacity is added up separately, so that nodes with the same services get exactly the same one.
+	perCapacity float64
+}
+
 // busiestNode spreads the totals of one metric over the ready nodes by their capacity, as a balancer
 // does. It returns nil if no node gets a known load.
 func busiestNode(services []served, totals []*v1.ServiceTotal) *v1.BusiestNode {
-	perCapacity := map[*v1.Node]float64{}
+	loads := map[string]nodeLoad{}
 	var unknown []string
 	for _, s := range services {
 		total := slice.Find(totals, (*v1.ServiceTotal).GetService, s.name)
@@ -76,21 +85,21 @@ func busiestNode(services []served, totals []*v1.ServiceTotal) *v1.BusiestNode {
 			capacity += capacityOf(n)
 		}
 		for _, n := range s.nodes {
-			perCapacity[n] += total.GetValue() / capacity
+			load := loads[n.GetId()]
+			load.id = n.GetId()
+			load.value += total.GetValue() * capacityOf(n) / capacity
+			load.perCapacity += total.GetValue() / capacity
+			loads[n.GetId()] = load
 		}
 	}
-	var busiest *v1.Node
-	for n, load := range perCapacity {
-		winsTie := load == perCapacity[busiest] && placement.Compare(n.GetId(), busiest.GetId()) < 0
-		if busiest == nil || load > perCapacity[busiest] || winsTie {
-			busiest = n
-		}
-	}
-	if busiest == nil {
+	if len(loads) == 0 {
 		return nil
 	}
+	busiest := slices.MaxFunc(slices.Collect(maps.Values(loads)), func(a, b nodeLoad) int {
+		return cmp.Or(cmp.Compare(a.perCapacity, b.perCapacity), cmp.Compare(a.value, b.value), placement.Compare(b.id, a.id))
+	})
 	slices.Sort(unknown)
-	return &v1.BusiestNode{Node: busiest.GetId(), Value: perCapacity[busiest] * capacityOf(busiest), UnknownServices: unknown}
+	return &v1.BusiestNode{Node: busiest.id, Value: busiest.value, UnknownServices: unknown}
 }
 
 func capacityOf(n *v1.Node) float64 { return float64(max(1, n.GetCapacity())) }

@@ -43,13 +43,14 @@ function one({ incident, steps, omitted_steps, time }) {
 function summary(incident, now) {
   const { id, kind, start_time, end_time, occurrences, causes } = incident;
   const row = (name, ...content) => [h("dt", null, name), h("dd", null, content)];
+  const length = roughly(seconds(incident, now));
   const title = `${kind === "planned" ? "Planned work" : "Incident"} ${id}`;
   return h("section", { class: "incident", "data-key": id },
     h("h2", null, h("a", { href: `#/incidents/${id}` }, title), " ", h("small", { class: end_time ? "dim" : "warn" }, end_time ? "over" : "not over")),
     h("dl", { class: end_time ? "finding over" : "finding" },
       row("Users", users(incident, now)),
       row("Cause", causes.map((cause) => cause.text).join("; ")),
-      row("Began", `${moment(start_time)}, and lasted ${roughly(seconds(incident, now))}`, occurrences > 1 && `; it happened ${occurrences} times`)));
+      row("Began", `${moment(start_time)}, and ${end_time ? `lasted ${length}` : `goes on: ${length} so far`}`, occurrences > 1 && `; it happened ${occurrences} times`)));
 }
 
 // users returns the worst effect, and when it lasted.

@@ -1,7 +1,8 @@
 // Draws which nodes serve what: nodes on the left, grouped by pool or region, and lines to
-// their services on the right.
+// their services on the right. The comparison of the models follows.
 
 import { h } from "./dom.js";
+import { models } from "./models.js";
 import { compare, count } from "./words.js";
 
 let by = "pool";
@@ -19,22 +20,23 @@ export function topology({ status }, draw) {
     by = event.target.value;
     draw();
   };
-  return h("section", null,
+  return [h("section", null,
     h("label", { class: "actions" }, "Group nodes by", h("select", { onchange: choose },
       h("option", { value: "pool" }, "pool"), h("option", { value: "region" }, "region"))),
     h("div", { class: "scroll" }, drawing(status)),
-    list(status));
+    list(status)),
+  models(status, draw)];
 }
 
 // list has the content of the drawing as text. Phones show it instead.
 function list(status) {
-  const note = { standin: " (stand-in)", draining: " (draining)" };
+  const note = { standin: " (stand-in)", draining: " (draining)", sick: " (sick)" };
   const services = (node) => [...new Set([...node.services, ...node.draining])].map((name) => name + (note[kind(node, name)] ?? "")).join(", ");
   return h("div", { class: "groups" }, groups(status.nodes).map(({ title, rows }) => [
     h("h3", null, title),
     h("dl", { class: "pairs" }, rows.map((nodes) => [
       h("dt", null, services(nodes[0]) || "nothing"),
-      h("dd", { class: nodes[0].state === "down" && "bad" }, fold(nodes)),
+      h("dd", { class: fault(nodes[0]) && "bad" }, fold(nodes)),
     ])),
   ]));
 }
@@ -56,7 +58,7 @@ function drawing(status) {
     boxes.map((box) => h("g", null,
       h("rect", { x: 0.5, y: box.y, width: boxWidth, height: row * (box.rows.length + 1), rx: 6 }),
       h("text", { x: 12, y: box.y + row * 0.65, class: "title" }, box.title),
-      box.rows.map(({ nodes, y }) => h("text", { x: 12, y: y + 4, class: nodes[0].state === "down" && "lost" }, fold(nodes))))),
+      box.rows.map(({ nodes, y }) => h("text", { x: 12, y: y + 4, class: fault(nodes[0]) && "lost" }, fold(nodes))))),
     services.map(({ name, y }) => h("g", null,
       h("rect", { x: serviceX, y: y - row / 2, width: width - serviceX - 1, height: row, rx: row / 2 }),
       h("text", { x: (serviceX + width) / 2, y: y + 4, class: "service" }, name))));
@@ -65,7 +67,7 @@ function drawing(status) {
 // groups returns the nodes by pool or region. Nodes that serve the same share a row.
 function groups(nodes) {
   const title = (node) => (by === "region" ? node.region && `region ${node.region}` : node.pools.join(" + ")) || `no ${by}`;
-  const does = (node) => JSON.stringify([node.services, node.stand_ins, node.draining, node.state === "down"]);
+  const does = (node) => JSON.stringify([node.services, node.stand_ins, node.draining, node.state === "down", sickServices(node)]);
   const sorted = [...nodes].sort((a, b) => compare(a.id, b.id));
   return [...Map.groupBy(sorted, title)].map(([title, members]) => ({ title, rows: [...Map.groupBy(members, does).values()] }));
 }
@@ -89,12 +91,25 @@ function serves(node, service) {
 function kind(node, service) {
   if (node.state === "down") return "lost";
   if (node.draining.includes(service)) return "draining";
+  if (sickServices(node).includes(service)) return "sick";
   return node.stand_ins.includes(service) ? "standin" : "";
+}
+
+// sickServices returns the services that a node should serve, and that fail a check or do not answer.
+function sickServices(node) {
+  const isSick = ({ grade }) => grade === "impaired" || grade === "gone";
+  return (node.health ?? []).filter(isSick).map(({ service }) => service);
+}
+
+// fault returns what is wrong with a node, or an empty text.
+function fault(node) {
+  if (node.state === "down") return "down";
+  return sickServices(node).length > 0 ? "sick" : "";
 }
 
 function fold(nodes) {
   const names = nodes.map((node) => node.id);
   const all = names.join("  ");
-  const down = nodes[0].state === "down" ? ": down" : "";
-  return (all.length <= 50 ? all : `${names[0]} … ${names.at(-1)}, ${count(names.length, "node")}`) + down;
+  const note = fault(nodes[0]) && `: ${fault(nodes[0])}`;
+  return (all.length <= 50 ? all : `${names[0]} … ${names.at(-1)}, ${count(names.length, "node")}`) + note;
 }

@@ -1,6 +1,7 @@
 // Shows what would happen if nodes, zones, regions or members were lost.
 
 import { call, encode, retryAfter } from "./api.js";
+import { dangers, fixText } from "./dangers.js";
 import { h } from "./dom.js";
 import { file } from "./plan.js";
 import { site } from "./site.js";
@@ -124,31 +125,5 @@ function effects({ answer, problem }, before) {
 }
 
 function fixes(loss) {
-  return loss.fixes.length > 0 && [h("h2", null, "To survive it"), h("ul", { class: "sentences" }, loss.fixes.map((reason) => h("li", null, reason.text)))];
-}
-
-// dangers lists the losses that the topology does not survive, each with its fixes.
-function dangers({ answer, problem }, toggle) {
-  if (problem) return h("pre", { class: "problem", role: "alert" }, problem);
-  if (!answer) return h("p", { class: "dim" }, "Computing the loss of each node, zone, region and member.");
-  const all = new Map([...answer.fatal, ...answer.fatal_at_once].map((loss) => [loss.kind + loss.lost, loss]));
-  const leftOut = answer.left_out.map((reason) => h("p", { class: "dim" }, reason.text));
-  if (all.size === 0) return [h("h2", null, "The cluster survives every single loss"), h("p", null, "If any one node, zone or region is lost, each service still has a ready node, and returns to its floor."), leftOut];
-  return [
-    h("h2", null, `${count(all.size, "loss")} would break a service`),
-    h("ul", { class: "dangers" }, [...all.values()].map((loss) => h("li", null,
-      h("button", { type: "button", onclick: () => loss.lost.forEach((name) => toggle(name.includes(":") ? name : `${loss.kind.replace(/s$/, "")}:${name}`)) }, `${loss.kind} ${loss.lost.join(", ")}`),
-      h("span", null, broken(loss)),
-      loss.fixes.map((reason) => h("p", { class: "dim" }, reason.text))))),
-    leftOut,
-  ];
-}
-
-function broken(loss) {
-  const stores = loss.unreachable.filter((reason) => reason.code === "STORE_LOST");
-  if (stores.length > 0) return stores.map((reason) => reason.text).join("; ");
-  const names = (services) => [...new Set(services.map((service) => service.service))].join(", ");
-  const none = loss.services.filter((service) => service.ready === 0 && service.before > 0);
-  const low = loss.services.filter((service) => service.recovered < service.floor);
-  return [none.length > 0 && `no ${names(none)} at first`, low.length > 0 && `${names(low)} below the floor after failover`].filter(Boolean).join("; ");
+  return loss.fixes.length > 0 && [h("h2", null, "To survive it"), h("ul", { class: "sentences" }, loss.fixes.map((reason) => h("li", null, fixText(reason))))];
 }

@@ -48,3 +48,8 @@ export function unit(metric) {
 export function nodeLink(id) {
   return h("a", { class: "node", href: `#/node/${id}` }, id);
 }
+
+// lossName returns the name of what is lost: `zone a1`, but only `node-1`.
+export function lossName(kind, name) {
+  return kind === "node" || kind === "nodes" ? name : `${kind} ${name}`;
+}
