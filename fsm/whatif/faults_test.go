@@ -34,6 +34,19 @@ func TestWithALostStoreSurviveCountsNoSpareAndAdvisesARepair(t *testing.T) {
 	}
 }
 
+func TestTheRepairOfANodeWithoutTheServiceIsAboutAStandIn(t *testing.T) {
+	c := offline(t, "name: x\npools: [{name: read, services: [imap], count: 1}]\n", []byte(`[{id: "n-[1-2]"}]`))
+	spare := proto.CloneOf(c.Nodes[1])
+	spare.Reports = []*v1.ServiceReport{{
+		Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, Signals: []*v1.Signal{{Name: health.IdleCheck, Value: health.False, Passed: true}},
+	}}
+	c.Nodes[1] = spare
+	fix := c.Survive(SurviveOptions{}).GetFatalAtOnce()[0].GetFixes()[0]
+	if fix.GetCode() != reasons.FixRepairService || fix.GetArgs()["stand_in"] == "" {
+		t.Error(fix)
+	}
+}
+
 func TestSurviveNamesTheReadyNodesThatItDoesNotCount(t *testing.T) {
 	got := peersWith(t, withNotice(""), 2).Survive(SurviveOptions{})
 	if why := slice.Find(got.GetLeftOut(), (*v1.Reason).GetCode, reasons.WorseNodesLeftOut); why.GetArgs()["count"] != "1" {

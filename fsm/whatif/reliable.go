@@ -33,6 +33,14 @@ func (c *Cluster) reliable() reliable {
 	return reliable{peers: health.Count(c.Nodes), floors: c.Floors, keys: c.floorKeys(), all: allGood}
 }
 
+// ReadyNodes returns the nodes that are ready for a service, as [Cluster.Survive] counts them before a loss.
+func (c *Cluster) ReadyNodes(service string) []*v1.Node {
+	r := c.reliable()
+	return slice.Filter(c.Nodes, func(n *v1.Node) bool {
+		return node.CountsForFloor(n, service) && (r.all || r.includes(n, service))
+	})
+}
+
 // without returns, by service, the ready nodes that do not count.
 func (r reliable) without(nodes []*v1.Node) uncounted {
 	out := nodesOfServers(r.stopped)

@@ -57,11 +57,11 @@ func TestThePageComparesTheModelsAsTheCommandDoesAndItsCommandsWork(t *testing.T
 	b.looksSound("models")
 	b.click("#models [name=rebalance_sessions]")
 	b.shows("#commands", "preset paired --rebalance-sessions > paired.yaml\nroster topology apply -f paired.yaml")
-	preset := c.CLI("topology", "preset", "paired", "--rebalance-sessions")
-	if shown := b.texts("#chosen details pre")[0]; strings.TrimSpace(shown) != strings.TrimSpace(preset.String()) {
+	preset := c.CLI("topology", "preset", "paired", "--rebalance-sessions").Stdout
+	if shown := b.texts("#chosen details pre")[0]; shown != preset {
 		t.Errorf("the page shows the file\n%s\nand the command writes\n%s", shown, preset)
 	}
-	c.CLI("topology", "apply", "--yes", "-f", c.File("paired.yaml", preset.String())).OK(t)
+	c.CLI("topology", "apply", "--yes", "-f", c.File("paired.yaml", preset)).OK(t)
 	b.shows(".models tr[data-key=paired] th", "now")
 	b.shows("#chosen", "Nothing to change.")
 }
@@ -119,7 +119,7 @@ func TestThePageShowsABrokenNodeAsSickAndEachFixOnce(t *testing.T) {
 		if slices.Contains(fixes[:i], fix) || strings.Contains(fix, "{") {
 			t.Errorf("this fix is repeated, or has YAML: %s", fix)
 		}
-		if strings.HasPrefix(fix, "repair") {
+		if strings.Contains(fix, "repair") {
 			repairs++
 		}
 	}

@@ -105,7 +105,7 @@ var whatIfTexts = map[string]string{
 
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
-	FixRepairService: "repair {{if .stand_in}}{{list .nodes}}, which could then stand in for {{.service}}{{else}}{{.service}} or its check on {{list .nodes}}{{end}}" +
+	FixRepairService: "{{if .stand_in}}to gain a stand-in for{{else}}repair{{end}} {{.service}}{{if .stand_in}}, repair{{else}} or its check on{{end}} {{list .nodes}}" +
 		"; see the signal \"{{.signal}}\" in `roster node get {{.node}}`",
 	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,

@@ -14,7 +14,6 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/internal/consent"
-	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -95,7 +94,7 @@ func (q question) answer(model string) (*v1.ModelComparison, error) {
 		Needs:            plan.GetNeeds(),
 		EndedServices:    q.cluster.Removes(settled.Topology),
 	}
-	services := readyNodes(preset, settled.Nodes)
+	services := readyNodes(settled)
 	for _, s := range services {
 		row.Services = append(row.Services, &v1.ServiceNodes{Service: s.name, Nodes: uint32(len(s.nodes))})
 	}
@@ -116,12 +115,12 @@ func obstaclesIn(plan *v1.Plan) (obstacles []*v1.Reason) {
 	if floorless := consent.Floorless(plan); floorless != nil {
 		obstacles = append(obstacles, floorless)
 	}
-	if slices.Contains(plan.GetNeeds(), consent.AllowShortage) {
-		for _, shortage := range plan.GetShortages() {
-			obstacles = append(obstacles, shortage.GetReason())
-		}
+	if !slices.Contains(plan.GetNeeds(), consent.AllowShortage) {
+		return obstacles
 	}
-	return obstacles
+	// A plan also lists here what its last wave waits for. Such an entry names no pool and no service.
+	lacksNodes := func(s *v1.Shortage) bool { return s.GetPool() != "" || s.GetService() != "" }
+	return append(obstacles, slice.Map(slice.Filter(plan.GetShortages(), lacksNodes), (*v1.Shortage).GetReason)...)
 }
 
 // served is a service with its ready nodes.
@@ -130,15 +129,13 @@ type served struct {
 	nodes []*v1.Node
 }
 
-// readyNodes returns the services of a preset, in the order of the known services. Tasks come last.
-func readyNodes(preset *v1.Topology, nodes []*v1.Node) (services []served) {
-	placed := topology.Placed(preset)
+// readyNodes returns the services of a settled cluster, in the order of the known services. Tasks come last.
+func readyNodes(settled *whatif.Cluster) (services []served) {
+	placed := topology.Placed(settled.Topology)
 	for _, name := range slices.Concat(topology.KnownServices(), background.All()) {
-		if !slices.Contains(placed, name) {
-			continue
+		if slices.Contains(placed, name) {
+			services = append(services, served{name: name, nodes: settled.ReadyNodes(name)})
 		}
-		works := func(n *v1.Node) bool { return health.Working(n, name) }
-		services = append(services, served{name: name, nodes: slice.Filter(nodes, works)})
 	}
 	return services
 }

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/effect"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/internal/slice"
@@ -118,6 +119,23 @@ func TestAModelWithFixedCountsDoesNotFitWhileANodeIsDrained(t *testing.T) {
 	}
 	if unified := row(response, "unified"); !unified.GetFits() || unified.GetServices()[0].GetNodes() != 9 {
 		t.Errorf("unified: %v", unified)
+	}
+}
+
+func TestASickNodeCountsAsItDoesForSurvive(t *testing.T) {
+	c := serving("unified", topology.SampleNodes(5))
+	sick := proto.CloneOf(c.Nodes[0])
+	for _, report := range sick.GetReports() {
+		report.CheckFailed = true
+	}
+	effect.Follow(c.Nodes[0], sick, c.Now)
+	c.Nodes[0] = sick
+	response := must(Models(c, &v1.CompareModelsRequest{}, nil, never))
+	if imap := row(response, "unified").GetServices()[0]; imap.GetNodes() != 4 {
+		t.Errorf("unified has %v", imap)
+	}
+	for _, m := range response.GetModels() {
+		checkRow(t, c, m)
 	}
 }
 

@@ -63,7 +63,7 @@ function table({ models, current_model }, choose) {
       services.map((name) => h("td", { class: "number", "data-label": name }, String(row.services.find(({ service }) => service === name)?.nodes ?? "–"))),
       lossKinds.map((name) => lossCell(name, row.losses.find(({ kind }) => kind === name))),
       h("td", { class: "line", "data-label": "moves" }, moves(row.moves)),
-      metrics.map((name) => h("td", { class: "number line", "data-label": `${unit(name)} of the busiest node` }, row.moves ? load(row.busiest.find(({ metric }) => metric === name)) : "–"))))));
+      metrics.map((name) => h("td", { class: "number line", "data-label": `busiest node, ${unit(name)}` }, row.moves ? load(row.busiest.find(({ metric }) => metric === name)) : "–"))))));
 }
 
 function lossCell(name, losses) {
