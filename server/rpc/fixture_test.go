@@ -113,6 +113,7 @@ func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
 	v1.RegisterClusterServiceServer(server, &Cluster{Member: m})
 	v1.RegisterTopologyServiceServer(server, &Topology{Member: m})
 	v1.RegisterRolloutServiceServer(server, &Rollouts{Member: m})
+	v1.RegisterModelServiceServer(server, &modelServer{Member: m})
 	v1.RegisterWhatIfServiceServer(server, &WhatIf{Member: m, Members: l.members})
 	v1.RegisterMaintenanceServiceServer(server, &maintenances{Member: m, members: noHostMembers{}})
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -12,6 +12,7 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -127,6 +128,7 @@ func TestASickNodeCountsAsItDoesForSurvive(t *testing.T) {
 	sick := proto.CloneOf(c.Nodes[0])
 	for _, report := range sick.GetReports() {
 		report.CheckFailed = true
+		report.Signals = []*v1.Signal{{Name: health.Works, Value: health.False, Passed: true}}
 	}
 	effect.Follow(c.Nodes[0], sick, c.Now)
 	c.Nodes[0] = sick
