@@ -105,7 +105,7 @@ func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
 	var err error
 	l.hub, err = session.New(session.Config{Machine: log.Machine, Proposer: toLeader, HasLeader: func() bool { return true }, Fresh: toLeader.Fresh})
 	mustDo(t, err)
-	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Hub: l.hub, Queries: NewQueryQueue()}
+	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Hub: l.hub, Queries: NewQueryQueue(), Peer: &Peer{}}
 	v1.RegisterNodeServiceServer(server, &Nodes{Member: m, Members: l.members})
 	v1.RegisterPlanServiceServer(server, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(server, &Freezes{Member: m})
