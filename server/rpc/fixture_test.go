@@ -105,7 +105,7 @@ func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
 	var err error
 	l.hub, err = session.New(session.Config{Machine: log.Machine, Proposer: toLeader, HasLeader: func() bool { return true }, Fresh: toLeader.Fresh})
 	mustDo(t, err)
-	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Hub: l.hub, Queries: NewQueryQueue()}
+	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Hub: l.hub, Queries: NewQueryQueue(), Peer: &Peer{}}
 	v1.RegisterNodeServiceServer(server, &Nodes{Member: m, Members: l.members})
 	v1.RegisterPlanServiceServer(server, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(server, &Freezes{Member: m})
@@ -113,6 +113,7 @@ func serveUntil(t *testing.T, cleanup func(func())) *testAPI {
 	v1.RegisterClusterServiceServer(server, &Cluster{Member: m})
 	v1.RegisterTopologyServiceServer(server, &Topology{Member: m})
 	v1.RegisterRolloutServiceServer(server, &Rollouts{Member: m})
+	v1.RegisterModelServiceServer(server, &modelServer{Member: m})
 	v1.RegisterWhatIfServiceServer(server, &WhatIf{Member: m, Members: l.members})
 	v1.RegisterMaintenanceServiceServer(server, &maintenances{Member: m, members: noHostMembers{}})
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
