@@ -20,8 +20,8 @@ func newAgentCheck(sh *shell) *cobra.Command {
 
 For each daemon, it shows the agent's config with all default values, the number of sessions
 and queued messages, whether each endpoint answers, and whether the daemon's check passes.
-Whatever the agent cannot observe is a fault. The command warns if the daemon could ban
-this host's own address because of the agent's probes.
+If the agent cannot read one of these, that is a fault. The command warns if the daemon could
+ban this host's own address because of the agent's probes.
 
 With "fence_test" in the config, it runs that test for each other node of the store.
 

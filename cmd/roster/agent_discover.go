@@ -71,8 +71,8 @@ func newAgentDiscover(sh *shell) *cobra.Command {
 		Use:   "discover",
 		Short: "Describe the mail daemons of this host as an agent's config",
 		Long: `Describe the mail daemons of this host as an agent's config, in observe mode. The command
-finds a running Stalwart, Dovecot, Postfix, Cyrus, Apache or Radicale. It asks for what they
-do not know, such as the store. It changes nothing, unless you add --write. Run it as root.`,
+finds a running Stalwart, Dovecot, Postfix, Cyrus, Apache or Radicale. It asks you for what
+it cannot find out, such as the store. It changes nothing, unless you add --write. Run it as root.`,
 		Example: "  roster agent discover --storage local --write",
 	}
 	addAgentConfigFlag(cmd, &path)

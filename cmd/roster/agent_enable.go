@@ -39,7 +39,7 @@ func newAgentEnable(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "enable",
 		Short: "Start the agent's unit, now and at each boot",
-		Long: `Start the agent's unit, now and at each boot. The agent has the rights to observe.
+		Long: `Start the agent's unit, now and at each boot. Without --act, the agent may only observe.
 
 With --act, the agent runs as root, and the gate closes unused ports during a boot. In observe
 mode, it still changes nothing until you run "roster node activate". No mail daemon restarts.`,

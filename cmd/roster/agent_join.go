@@ -37,9 +37,9 @@ the config file needs neither "tls" nor "members". The agent renews the certific
 
 If there is no config file, the command writes the one of "roster agent discover". With this
 file, the agent only reports: it does not start or stop anything. If you append your own list
-"daemons" to the file, it replaces the discovered one. If no flag describes the host and nobody
-answers the first question within 15 s, a daemon that needs an answer is only a comment in the
-file. The command then names the flags that are missing.
+"daemons" to the file, it replaces the discovered one. The command asks for what it cannot
+find out. If you give no flag about the host and no answer within 15 s, it stops asking. It then
+writes each incomplete daemon as a comment, and names the flags that are missing.
 
 With --start, every question needs an answer. The command then does the work of "roster agent
 enable", and waits until the agent reports: for 2 minutes, or --timeout.

@@ -21,7 +21,7 @@ func newAgentQuotaPolicy(sh *shell) *cobra.Command {
 		Long: `Pass Postfix's quota check to the user's node. Postfix starts this command.
 
 In a pool with users, Dovecot's quota-status answers only for the users of its own node. This
-command asks the right one, at the seventh port from peer_address (7436). Open that port between
+command asks the user's node, at the port of peer_address plus 6 (7436). Open that port between
 the nodes. On all nodes, add this line at the end of Dovecot's config, and reload Dovecot:
 
     !include /var/lib/roster/agent/dovecot-quota.conf

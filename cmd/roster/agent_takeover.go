@@ -108,11 +108,11 @@ func newAgentGiveBack(sh *shell) *cobra.Command {
 		Use:   "give-back",
 		Short: "Let Stalwart run under its own unit again",
 		Long: `Undo "roster agent join --take-over" on this host. The command shows what it will change, and
-asks. It needs root, and no member. Removing Roster's package runs it too.
+asks. It needs root, and works without the members. Removing Roster's package runs it too.
 
-The node stays in the cluster, with the driver systemd. A process that Roster has started
-first finishes its deliveries, for up to 2 minutes. Then it ends with its sessions, and the
-unit starts another one. The settings of --trust stay.`,
+The node stays in the cluster, with the driver systemd. If Roster has started Stalwart, that
+process gets up to 2 minutes to finish its deliveries. Then it ends, and so do its sessions.
+Stalwart's own unit starts a new process. The settings of --trust stay.`,
 	}
 	addAgentConfigFlag(cmd, &path)
 	flags.addYesTo(cmd)

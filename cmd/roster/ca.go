@@ -17,7 +17,8 @@ import (
 func newCA(sh *shell) *cobra.Command {
 	return group("ca", "Show, replace and export the cluster's own certificate authority",
 		`The cluster's own certificate authority issues the certificates of members, agents and
-users. "roster init" creates it. If you want to use another authority, see "roster certs".`,
+users. "roster init" creates it. To revoke a certificate, or to use an external authority, see
+"roster certs" instead. Neither command is about the certificates of your mail servers.`,
 		newCAStatus(sh), newCARotate(sh), newCAExport(sh))
 }
 

@@ -21,8 +21,8 @@ const certsBackdate = 5 * time.Minute
 
 func newCerts(sh *shell) *cobra.Command {
 	return group("certs", "Revoke certificates, or issue them from an external authority",
-		`Most clusters have their own certificate authority: see "roster ca". For them, you only need
-"roster certs revoke".
+		`Most clusters have their own certificate authority, which "roster ca" manages. For them, you only
+need "roster certs revoke". Neither command is about the certificates of your mail servers.
 
 The other commands are for clusters with an external authority. "roster certs ca" creates
 such an authority in a folder, and the others issue certificates from it. They never

@@ -42,9 +42,10 @@ such as --member replace single values of the context.
 If one of the variables ROSTER_MEMBERS, ROSTER_CA, ROSTER_CERT and ROSTER_KEY is set,
 commands use these variables instead of a context. Flags still have priority over them.
 
-Each command keeps the addresses of the present members, so a context works after its members
-were replaced. It writes them into the context. If you have edited that file, or the context
-names no member's own address, they go into ~/.config/roster/members.json.`,
+Each command saves the addresses of the present members, so a context still works after its
+members were replaced. The addresses usually go into the context. They go into
+~/.config/roster/members.json instead if you have edited the context's file, or if the context
+has only other addresses, such as that of a balancer.`,
 		newContextList(sh), newContextUse(sh))
 	cmd.Annotations = map[string]string{clidoc.Topic: "Contexts"}
 	return cmd

@@ -32,10 +32,10 @@ func newDebug(sh *shell) *cobra.Command {
 	d := &debugArchive{sh: sh}
 	cmd := &cobra.Command{
 		Use:   "debug [FILE]",
-		Short: "Write an archive for the report of a bug",
-		Long: `Write an archive for the report of a bug. It has versions, topology, nodes, incidents and the
-last 1000 events. For each member, it has status, goroutines and metrics. The command needs an
-admin. It works without a leader, and names the parts that it cannot get.
+		Short: "Write an archive that you can attach to a bug report",
+		Long: `Write an archive that you can attach to a bug report. It has versions, topology, nodes, incidents
+and the last 1000 events. For each member, it has status, goroutines and metrics. You need the
+role admin. The command works without a leader, and names the parts that it cannot get.
 
 The archive has no key, token or password of Roster, and no mail address of a user. It leaves
 out the output of your commands and the lines of logs, which can have passwords. It has names

@@ -48,7 +48,7 @@ The terminal shows the state of the cluster until you press Ctrl-C. To use other
 with this cluster, paste the printed "export" line into a second shell.
 
 So that you need not wait, a node counts as down after ` + dev.Timings.DownAfter.String() + `, and loses its slots after ` + dev.Timings.ReplaceAfter.String() + `.
-A stand-in leaves ` + dev.Timings.ReturnAfter.String() + ` after the repair. That holds whatever the topology says.
+A stand-in leaves ` + dev.Timings.ReturnAfter.String() + ` after the repair. These times replace those of the topology.
 
 With --dns-listen, member m1 answers DNS. A model gets the zone ` + devZone + `; a file
 needs its own "dns" key.
@@ -81,7 +81,7 @@ With -o json, the command prints one JSON object for each change.`,
 	cmd.AddCommand(
 		newDevControl(sh, "kill ID…", "Stop a node or a member of `roster dev` suddenly, as in a crash", "node-3", "m1"),
 		newDevControl(sh, "revive ID…", "Restart a node or a member that `roster dev kill` stopped", "node-3", "m1"),
-		newDevControl(sh, "break NODE…", "Cut a node of `roster dev` off from its mail store, while it still greets", "node-1"),
+		newDevControl(sh, "break NODE…", "Cut a node of `roster dev` off from its mail store, so that it becomes sick", "node-1"),
 		newDevControl(sh, "fix NODE…", "Give a node its mail store back after `roster dev break`", "node-1"),
 		newDevLoad(sh),
 	)

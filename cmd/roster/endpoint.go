@@ -21,7 +21,7 @@ func newEndpointForget(sh *shell) *cobra.Command {
 	var write writeFlags
 	cmd := &cobra.Command{
 		Use:     "forget NAME",
-		Short:   "Stop expecting reports from a balancer that is gone",
+		Short:   "Stop expecting reports from a balancer that no longer exists",
 		Example: "  roster endpoint forget lb-2",
 		Args:    arguments(1, 1),
 	}

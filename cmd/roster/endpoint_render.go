@@ -88,7 +88,7 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.BoolVar(&r.useNodeTLS, "node-tls", false, "with --https-cert, let HAProxy use TLS to the nodes, once it can verify them")
 	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "open HAProxy's port 80 for the HTTP-01 challenges of the nodes")
 	f.BoolVar(&r.options.Fragment, "fragment", false, "write a file that HAProxy reads after your own one")
-	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, to confirm reloads and end sessions on silent hosts")
+	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, to confirm reloads and end sessions on nodes that are down")
 	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
 	f.StringVar(&r.keeper.Target.Path, "out", "", "write to this `file`")
 	f.StringVar(&r.keeper.Target.Check, "check", "", "`command` that a new file must pass")

@@ -85,8 +85,8 @@ one line with one JSON object for each event.
 If the connection breaks, the command continues with another member. It does not miss or
 repeat an event.
 
-Scripts post incidents to chats, so the reason of an incident leaves out the output of commands.
-"roster incident get" shows it.`,
+The events of an incident leave out the output of your checks and commands, because scripts may
+post events to a chat. "roster incident get" shows that output.`,
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")

@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
@@ -67,6 +69,9 @@ With "user" and a login name, show the group and the node of that user of Doveco
 		if code := status.Code(err); request.GetService() == "user" && !input.enabled(cmd) && (code == codes.NotFound || code == codes.InvalidArgument) {
 			return sh.withLink(explainUser(sh, request.GetStale()))(cmd, args)
 		}
+		if err != nil && request.GetPool() != "" && !input.enabled(cmd) {
+			err = sh.explainIfNode(cmd.Context(), err, request.GetPool())
+		}
 		if err != nil {
 			return explainUnsupported(err)
 		}
@@ -75,4 +80,26 @@ With "user" and a login name, show the group and the node of that user of Doveco
 		})
 	}
 	return cmd
+}
+
+// explainIfNode adds the right commands to the error of `roster explain NODE`. It returns other errors unchanged.
+func (sh *shell) explainIfNode(ctx context.Context, refusal error, id string) error {
+	if code := status.Code(refusal); code != codes.NotFound && code != codes.InvalidArgument {
+		return refusal
+	}
+	link, err := sh.connect.Open()
+	if err != nil {
+		return refusal
+	}
+	defer link.Close()
+	response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: id, Stale: true})
+	if err != nil {
+		return refusal
+	}
+	service := "SERVICE"
+	if assigned := response.GetNode().GetAssignments(); len(assigned) > 0 {
+		service = assigned[0].GetService()
+	}
+	explained := fmt.Errorf("%s\n  %s is a node; did you mean `roster explain %s %[2]s` or `roster node get %[2]s`?", exit.Sentence(refusal), id, service)
+	return exit.With(exit.Code(refusal), exit.Reworded(refusal, explained, nil))
 }

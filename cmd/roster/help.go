@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,13 +9,25 @@ import (
 	"roster/cmd/internal/table"
 )
 
-// everyDay has the commands with which `roster --help` begins.
-var everyDay = []string{
-	"status", "top", "event list", "node list", "node get", "node drain", "node undrain", "maintenance run",
-	"topology plan", "topology apply", "freeze", "ui",
+// firstCommands are what a newcomer needs, in that order. `roster --help` begins with them.
+var firstCommands = []string{"dev", "init", "join", "agent", "topology", "status", "node", "ui"}
+
+// tasks has all other commands. Each task gets one line, so that the help fits on a screen.
+var tasks = []struct {
+	name     string
+	commands []string
+}{
+	{"See what happens, and why", []string{"top", "event", "incident", "explain", "assignment"}},
+	{"Test mail, or simulate a failure", []string{"verify", "survive", "simulate"}},
+	{"Work on hosts", []string{"maintenance", "queue"}},
+	{"Pause or approve changes", []string{"rollout", "plan", "freeze", "unfreeze", "safe-mode"}},
+	{"Set up balancers and DNS", []string{"endpoint"}},
+	{"Run and back up the members", []string{"server", "member"}},
+	{"Give access to the cluster", []string{"token", "user", "context", "ca", "certs"}},
+	{"Use this program", []string{"help", "completion", "version", "debug"}},
 }
 
-// shortenHelp makes the help of root begin with the usual commands. The help of the other commands
+// shortenHelp makes the help of root group its commands by task. The help of the other commands
 // only refers to the global flags.
 func shortenHelp(root *cobra.Command) {
 	const globalFlags = "Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}"
@@ -35,19 +46,21 @@ func shortenHelp(root *cobra.Command) {
 }
 
 func rootHelp(root *cobra.Command) string {
-	daily, others := table.New("", ""), table.New("", "")
-	daily.Indent, others.Indent = "  ", "  "
-	for _, path := range everyDay {
-		cmd, _, err := root.Find(strings.Fields(path))
+	first, others := table.New("", ""), table.New("", "")
+	first.Indent, others.Indent = "  ", "  "
+	for _, name := range firstCommands {
+		cmd, _, err := root.Find([]string{name})
 		must(err)
-		daily.Row(path, cmd.Short)
+		first.Row(name, cmd.Short)
 	}
-	for _, cmd := range root.Commands() {
-		if cmd.IsAvailableCommand() && !slices.Contains(everyDay, cmd.Name()) {
-			others.Row(cmd.Name(), cmd.Short)
-		}
+	for _, task := range tasks {
+		others.Row(task.name, strings.Join(task.commands, ", "))
 	}
 	about, codes, _ := strings.Cut(root.Long, "\n\n")
-	return fmt.Sprintf("%s\n\nEvery day:\n%s\nOther commands:\n%s\nFlags of every command:\n%s\n%s\n\"roster COMMAND --help\" explains a command.\n",
-		about, daily, others, root.PersistentFlags().FlagUsagesWrapped(100), codes)
+	return about + "\n\n" +
+		"Start here:\n" + first.String() + "\n" +
+		"More commands, by task:\n" + others.String() +
+		"\"roster COMMAND --help\" explains a command.\n\n" +
+		"Flags of every command:\n" + root.PersistentFlags().FlagUsagesWrapped(100) + "\n" +
+		codes + "\n"
 }

@@ -191,8 +191,8 @@ func checkEpoch(ctx context.Context, sh *shell, identity raftnode.Identity, dir 
 	if identity.Epoch == 0 || now == 0 || identity.Epoch == now {
 		return nil
 	}
-	return fmt.Errorf("%w: %s was made in epoch %d of cluster %s, which was recovered or restored since and is in epoch %d\n  fix: move %s away and run this again",
-		raftnode.ErrSuperseded, dir, identity.Epoch, identity.ClusterName, now, dir)
+	return fmt.Errorf("%w: %s was made before cluster %s was recovered or restored\n  fix: move %s away and run this again",
+		raftnode.ErrSuperseded, dir, identity.ClusterName, dir)
 }
 
 // connectForStatus reads the status on a new connection, since a join changes the

@@ -28,7 +28,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-const takeOverUsage = "also take nodes on which another user's command has no result; first make sure that it has ended"
+const takeOverUsage = "also work on nodes on which another user's command may still run; first make sure that it has ended"
 
 var queueChoices = map[string]v1.MaintenanceQueue{"wait": maintenance.WaitForQueue, "keep": maintenance.KeepQueue, "move": maintenance.MoveQueue}
 
@@ -55,8 +55,8 @@ By default, the work waits until the node's queue is empty, so deferred mail sto
 maintenance. With --queue keep, that mail stays on the disk, and is delivered afterwards. If the
 work erases the disk, use --queue move, which hands the mail to other nodes.
 
-A node is taken only if "roster node ok-to-stop --drain" says yes. Nodes that cannot be drained
-are named before anything begins. Freezes, safe mode, a pause and a canary hold the maintenance.
+The work on a node begins only if "roster node ok-to-stop --drain" says yes. The command first
+names the nodes that cannot be drained. It waits during a freeze, safe mode, a pause or a canary.
 
 The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
 If this command ends early, no further work begins until "roster maintenance resume".`,
@@ -66,14 +66,14 @@ If this command ends early, no further work begins until "roster maintenance res
 		Args: commandAfterDash,
 	}
 	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "the `selector` of the nodes: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
-	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes that are taken at once")
+	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes to work on at once")
 	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "the `duration` for which a node must be ready before it is finished")
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
 	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: the exit `code` with which the command says that it succeeded, and that its host needs no reboot")
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if the drain still waits for mail 10s later (default the topology's drain_timeout)")
-	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
+	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "the `duration` within which a node must be back after the command; otherwise the maintenance stops")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also take nodes whose users have no other node, one at a time; the plan shows these outages")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also work on nodes whose users have no other node, one at a time; the plan shows these outages")
 	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, keep or move")
 	must(cmd.RegisterFlagCompletionFunc("queue", cobra.FixedCompletions([]string{"wait", "keep", "move"}, cobra.ShellCompDirectiveNoFileComp)))
 	write.addReasonTo(cmd)
@@ -197,9 +197,10 @@ func newMaintenanceResume(sh *shell) *cobra.Command {
 does not store it. The other settings stay as they were.
 
 Finished nodes are not repeated. The command runs again for a node on which it failed or was
-interrupted. A node that only came back late continues without it.
+interrupted. It does not run again for a node that only came back late.
 
-If another user's command has no result, it may still run. Then you need --take-over.`,
+If another user's command has not reported a result, it may still run. Make sure that it has
+ended, and add --take-over.`,
 		Example: `  roster maintenance resume -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'`,
 		Args: commandAfterDash,

@@ -128,9 +128,8 @@ func newMemberLeave(sh *shell) *cobra.Command {
 		Short: "Remove a running member from the cluster",
 		Long: `Remove a running member from the cluster. If it is the leader, another member becomes the
 leader first. The member's process then ends. Without MEMBER, the command removes the member
-that it connects to. If --member or the context has several members, you must
-give MEMBER. The command fails if the
-other members would not have a quorum.`,
+that it connects to. If --member or the context has several members, you must give MEMBER.
+The command fails if the other members would not have a quorum.`,
 		Example:           "  roster member leave --member 127.0.0.1:7401",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(memberNames),

@@ -65,7 +65,7 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 		if err != nil {
 			return err
 		}
-		sh.printLine("\nMember %s is the only one of cluster %s now, in epoch %d.\n", recovered.Name, recovered.ClusterName, recovered.Epoch)
+		sh.printLine("\nMember %s is the only one of cluster %s now.\n", recovered.Name, recovered.ClusterName)
 		if recovered.Certificates {
 			sh.printOldRights(identity.In(dir).Exist(), "this member's last entry")
 			sh.printLine("")
@@ -91,7 +91,6 @@ func (sh *shell) printSurvivor(s raftnode.Survivor) {
 		sh.printLine("  vote        none yet, so it may lack data; if another member has a vote, recover that one")
 	}
 	sh.printLine("  nodes       %d", s.Nodes)
-	sh.printLine("  epoch       %d, will be raised", s.Before)
 	sh.printLine("  forgotten   %s", memberList(s.Others))
 }
 

@@ -99,7 +99,6 @@ func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority bo
 	sh.printLine("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
 	sh.printLine("  state       index %d, %s; what came later is lost", restored.Index, timeText(restored.Saved))
 	sh.printLine("  nodes       %d", restored.Nodes)
-	sh.printLine("  epoch       %d, was %d", restored.Epoch, restored.Before)
 	sh.printLine("  forgotten   %s", memberList(restored.Forgotten))
 	if newAuthority {
 		sh.printLine("\nThe certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")

@@ -63,7 +63,7 @@ type nodeWrite struct {
 // command completes a command that changes one node.
 func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
-	n.expected.addTo(cmd, "expected-generation", "fail if the node's assignments have changed since this `generation`, which \"roster node get\" shows")
+	n.expected.addTo(cmd, "expected-generation", "fail if the node's services have changed since \"roster node get -o json\" showed this `number` as \"generation\"")
 	return n.writeFlags.command(sh, cmd, do)
 }
 

@@ -85,7 +85,7 @@ there, Roster stops it after its replacement is ready.`,
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).AdoptNode, &v1.AdoptNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.printResult(sh, err, response, "%s follows the cluster again, from generation %d on.", args[0], response.GetGeneration())
+		return write.printResult(sh, err, response, "%s follows the cluster again.", args[0])
 	})
 }
 

@@ -30,9 +30,9 @@ func newNodeDrain(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Move all services away from a node",
-		Long: `Move all services away from a node, for example before maintenance. Other nodes start the
-services first. Then the services on this node end their sessions and stop. The drain never
-takes a service below its floor, even after the deadline.
+		Long: `Move all services away from a node, for example before maintenance. If other nodes can take
+the services, they start them first. Then the services on this node end their sessions and
+stop. The drain never takes a service below its floor, even after the deadline.
 
 Roster places no services on the node until you run "roster node undrain". That command also
 cancels a drain that is not finished.
@@ -52,7 +52,7 @@ you press Ctrl-C, the drain continues.`,
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
 	write.addReasonTo(cmd)
 	cmd.Flags().BoolVarP(&write.wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that no other node serves some mailboxes, that sick nodes get clients, and that the quorum needs its host")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "drain even if some mailboxes lose their last node, sick nodes get the clients, or the quorum needs this host")
 	checkFirst(cmd, func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
 			return exit.Usagef("--deadline must be a duration such as 30m")
@@ -71,7 +71,7 @@ you press Ctrl-C, the drain continues.`,
 		if err != nil {
 			return write.outcome(err)
 		}
-		if err := sh.printResult(response, "%s drains: replacements start first, then its services end their sessions and stop.", args[0]); err != nil {
+		if err := sh.printResult(response, "%s drains. If another node can replace it, that one starts first. Then its services end their sessions and stop.", args[0]); err != nil {
 			return err
 		}
 		if notices := response.GetNotices(); len(notices) > 0 {

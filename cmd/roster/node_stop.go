@@ -32,13 +32,14 @@ func newNodeOKToStop(sh *shell) *cobra.Command {
   --allow-stop.
 
 The command changes nothing, and the answer can change at any time. To move the services
-away first, run "roster node drain". --drain gives the answer for that, and for a maintenance.`,
+away first, run "roster node drain". To ask whether you could stop them after a drain, as in
+a maintenance, add --drain.`,
 		Example:           "  roster node ok-to-stop node-3 && ssh node-3 reboot",
 		Args:              arguments(0, 1000),
 		ValidArgsFunction: sh.completeNodes,
 	}
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
-	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that no other node serves some mailboxes, or that sick nodes get clients")
+	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "say yes even if some mailboxes lose their last node, or sick nodes get the clients")
 	cmd.Flags().BoolVar(&request.Drain, "drain", false, "answer for a stop after a drain, in which other nodes start the services first")
 	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, or keep it on the disk until the node returns")
 	checkFirst(cmd, func() error {

@@ -16,12 +16,12 @@ import (
 )
 
 func newPlan(sh *shell) *cobra.Command {
-	return group("plan", "Approve or reject what Roster wants to do",
+	return group("plan", "Approve or reject moves that Roster proposes",
 		`If policy.repair or policy.rebalance is "approve" in the topology, Roster proposes a plan
 and waits for your approval. If it is "off", Roster only shows the plan.
 
 Changes that you make yourself need no approval: topology apply and rollback, node drain and
-undrain.`,
+undrain. To see what a topology file would change, run "roster topology plan" instead.`,
 		newPlanList(sh), newPlanShow(sh), newPlanApprove(sh), newPlanReject(sh))
 }
 

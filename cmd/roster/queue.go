@@ -51,7 +51,7 @@ func newQueueMove(sh *shell) *cobra.Command {
 		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
 
 Each recipient gets the same copies, by the same transport, and with the same or better
-TLS. Other messages are named first, and stay. The command then exits with 1. Held
+TLS. If a message cannot move in that way, it stays: the command names it, and exits with 1. Held
 messages move too, and the target holds them. The target must be ready for smtp-outbound.
 
 The move continues if this command ends. The same command then shows its progress again.`,

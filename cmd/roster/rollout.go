@@ -127,7 +127,7 @@ func (sh *shell) follow(ctx context.Context, link *connect.Link, revision uint64
 	if err != nil {
 		return err
 	}
-	sh.printLine("Settled on revision %d.", settled.GetTopology().GetRevision())
+	sh.printLine("The rollout of revision %d is finished.", settled.GetTopology().GetRevision())
 	return nil
 }
 

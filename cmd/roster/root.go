@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/cmd/internal/clidoc"
+	"roster/cmd/internal/nearmiss"
 	"roster/cmd/internal/output"
 	"roster/proto/english"
 )
@@ -18,8 +19,8 @@ import (
 // newRoot returns the command tree.
 func newRoot(sh *shell) *cobra.Command {
 	root := group("roster", "The control plane of a mail cluster",
-		`Roster decides which node of a mail cluster serves which protocol. It moves services when
-nodes fail and when you change the topology.
+		`Roster decides which node of a mail cluster serves which protocol. It moves
+services when nodes fail and when you change the topology.
 
 Exit codes:
 
@@ -47,9 +48,7 @@ code, reason, message and args.`,
 	shortenHelp(root)
 	root.SilenceErrors = true
 	root.SilenceUsage = true
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return fmt.Errorf("%w\n  `%s --help` lists the flags", err, cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(explainFlagError)
 	root.SetIn(sh.in)
 	root.SetOut(sh.out)
 	root.SetErr(sh.err)
@@ -93,24 +92,27 @@ func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
 		Long:  long,
 		Args:  checkSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
 	}
+	nearmiss.MarkGroup(cmd)
 	cmd.AddCommand(below...)
 	return cmd
 }
 
-// checkSubcommand returns an error for an unknown subcommand, with similar names.
+// checkSubcommand returns an error for an unknown subcommand.
 // Without it, cobra would show the group's help and exit with 0.
 func checkSubcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("unknown command %q for `%s`", args[0], cmd.CommandPath())
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-		text += "\n  did you mean: " + strings.Join(near, ", ") + "?"
+	return fmt.Errorf("unknown command %q for `%s`\n  `%[2]s --help` lists the commands", args[0], cmd.CommandPath())
+}
+
+// explainFlagError adds a fix. In `roster apply -f FILE`, the flag is unknown only because the command is.
+func explainFlagError(cmd *cobra.Command, err error) error {
+	if before := cmd.Flags().Args(); nearmiss.IsGroup(cmd) && len(before) > 0 {
+		return checkSubcommand(cmd, before)
 	}
-	return fmt.Errorf("%s\n  `%s --help` lists the commands", text, cmd.CommandPath())
+	return fmt.Errorf("%w\n  `%s --help` lists the flags", err, cmd.CommandPath())
 }
 
 // arguments checks the number of arguments.

@@ -15,7 +15,7 @@ import (
 
 func newSafeMode(sh *shell) *cobra.Command {
 	return group("safe-mode", "Show or end safe mode",
-		`Roster enters safe mode if many nodes stop reporting or fail their checks at the same time. The
+		`Roster enters safe mode if many nodes go down or become sick at the same time. The
 cause may be the network or a shared database. In safe mode, Roster at first only
 starts services that are below their floors. After safe_mode_max, which the topology sets,
 it also makes other repairs, slowly.`,
@@ -40,8 +40,8 @@ func newSafeModeExit(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exit --reason TEXT [--for DURATION]",
 		Short: "End safe mode and prevent it for some time",
-		Long: `End safe mode and prevent it for some time. Do this if the silent nodes have really failed.
-Roster then replaces them.`,
+		Long: `End safe mode and prevent it for some time. Do this if the nodes that are down have really
+failed. Roster then replaces them.`,
 		Example: `  roster safe-mode exit --for 1h --reason "room 2 has no power"`,
 	}
 	cmd.Flags().DurationVar(&lasts, "for", time.Hour, "how long Roster does not enter safe mode again: a `duration` of at most 24h")

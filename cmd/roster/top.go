@@ -29,7 +29,7 @@ func newTop(sh *shell) *cobra.Command {
 		Long: `Show the load of services, pools and nodes, with a chart of up to an hour. Only ready
 services count, and "-" means unknown. For a pool with "scale", TARGET is the load that one
 node of capacity 100 should have, and PER NODE is the load that it has on average.
-FULLEST NODE names a node that is above its target and that average. While the sessions of a
+FULLEST NODE names a node with more load than both of these. While the sessions of a
 service are uneven, SHARE is the number that each node should have.
 
 On a terminal, the tables are updated until you press q. Otherwise they are printed once.

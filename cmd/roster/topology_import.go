@@ -90,7 +90,7 @@ func (sh *shell) draft(ctx context.Context, link *connect.Link, name string, wit
 	}
 	for _, n := range response.GetNodes() {
 		if s.GetTopology() != nil && n.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
-			return nil, fmt.Errorf("topology %s is in force and %s acts on it: a file of what the others serve would take its slot away\n"+
+			return nil, fmt.Errorf("the cluster has topology %s, and Roster manages %s; an imported topology would take away the slot of that node\n"+
 				"  fix: add pools for the new nodes to the file that `roster topology get` prints, with their ids under `nodes:`", s.GetTopology().GetName(), n.GetId())
 		}
 	}

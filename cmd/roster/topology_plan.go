@@ -22,8 +22,11 @@ func newTopologyPlan(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan [-f FILE | --revision N] [--nodes FILE [--from FILE]]",
 		Short: "Show what Roster would do if you applied a topology",
+
+		SuggestFor: []string{"validate", "check", "lint"},
 		Long: `Show what Roster would do if you applied a topology now: which services start and stop on
 which nodes, in which order, and why. The command changes nothing.
+"roster plan" is a different command: it approves moves that Roster proposes by itself.
 
 The plan has waves. A wave starts when the one before it is finished. These signs stand for
 the moves of a wave:
@@ -34,7 +37,7 @@ the moves of a wave:
     =  move a node to another pool; its services do not change
 
 With --check, the exit code is 1 if "roster topology apply" would refuse the topology. Add the
---allow flags that apply will get. A refusal comes before the 2 of --detailed-exitcode.` + offlineHelp,
+same --allow flags as for apply. A refusal exits with 1 even with --detailed-exitcode.` + offlineHelp,
 		Example: `  roster topology plan -f mail.yaml
   roster topology plan -f mail.yaml --check --allow-stop
   roster topology plan --revision 3

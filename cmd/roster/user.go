@@ -22,7 +22,10 @@ import (
 )
 
 func newUser(sh *shell) *cobra.Command {
-	return group("user", "Give people and scripts access to the cluster", "", newUserCreate(sh), newUserList(sh))
+	return group("user", "Give people and scripts access to the cluster",
+		`A user is a person or a script that runs Roster's commands. Mail users are something else: for
+them, see the key "users" of a pool, and "roster explain user".`,
+		newUserCreate(sh), newUserList(sh))
 }
 
 func newUserList(sh *shell) *cobra.Command {

@@ -42,7 +42,7 @@ func newVerifier(sh *shell) (*verifier, *cobra.Command) {
 	cmd := &cobra.Command{
 		Use:   "verify --user ADDRESS --password-file FILE",
 		Short: "Send and read a test message through each node",
-		Long: `Do a user's work through each node that gets clients: send a message to the account, read one,
+		Long: `Test each node that gets clients, as a mail user would: send a message to the account, read one,
 wait for one in IDLE, and write a file by WebDAV. The command then deletes what it has written.
 
 The password goes only to mail servers whose certificate is verified. With --watch, the command

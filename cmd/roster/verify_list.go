@@ -14,7 +14,7 @@ func newVerifyList(sh *shell) *cobra.Command {
 	request := &v1.ListVerifiersRequest{}
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "Show the last results of the verifiers that watch",
+		Short: "Show the last results of each `roster verify --watch`",
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewVerifyServiceClient(link).ListVerifiers, request)
@@ -26,7 +26,7 @@ func newVerifyForget(sh *shell) *cobra.Command {
 	var write writeFlags
 	cmd := &cobra.Command{
 		Use:     "forget NAME",
-		Short:   "Stop expecting reports from a verifier, and release the work that it holds",
+		Short:   "Stop expecting reports from a verifier, so that no work waits for it",
 		Example: "  roster verify forget office",
 		Args:    arguments(1, 1),
 	}

@@ -46,8 +46,8 @@ func newVersion(sh *shell) *cobra.Command {
 		Short: "Print the version of this binary and how it was built",
 		RunE: func(*cobra.Command, []string) error {
 			b := build()
-			return sh.printResult(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d\n  agent   capability %d",
-				b.GetVersion(), commitOf(b), b.GetGoVersion(), b.GetPlatform(), b.GetSchema(), b.GetAgentCapability())
+			return sh.printResult(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d",
+				b.GetVersion(), commitOf(b), b.GetGoVersion(), b.GetPlatform(), b.GetSchema())
 		},
 	}
 }

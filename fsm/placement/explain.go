@@ -8,6 +8,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/topology"
 	"roster/internal/diagnosis"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/english"
@@ -101,7 +102,10 @@ func presentState(n *v1.Node, service string) *v1.Reason {
 		return reasons.With(reasons.New(reasons.ServiceOnNode, args...), reasons.New(reasons.NodeDown, "node", n.GetId()))
 	}
 	if report != nil {
-		args = append(args, "state", enum.Word(report.GetState()))
+		word := health.Of(n, service).Word()
+		hasFailed := report.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+		args = append(args, "state", enum.Word(report.GetState()),
+			"sick", reasons.Flag(word == reasons.WordSick), "stopped", reasons.Flag(hasFailed && word != reasons.WordSick))
 	}
 	return reasons.With(reasons.New(reasons.ServiceOnNode, args...), diagnosis.QuoteDetail(report))
 }

@@ -13,7 +13,7 @@ import (
 // steps has the states that keep a node out of a pool only for now, and what ends each.
 var steps = map[string]string{
 	reasons.NodeDown:         "bring back the nodes that are down",
-	reasons.NodeSuspect:      "wait until the suspect nodes are heard again",
+	reasons.NodeSuspect:      "wait until the suspect nodes report again",
 	reasons.NodeUnconfirmed:  "wait until all agents have reported",
 	reasons.NodeDrained:      "when the work there is done, run `roster node undrain NODE`",
 	reasons.NodeCordoned:     "when the work there is done, run `roster node uncordon NODE`",

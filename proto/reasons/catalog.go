@@ -44,21 +44,35 @@ var catalogs = []map[string]string{
 // functions are the functions for templates, in addition to those of
 // text/template.
 var functions = template.FuncMap{
-	"plural":  plural,
-	"list":    list,
-	"either":  either,
-	"nodes":   nodes,
-	"pools":   pools,
-	"subject": subject,
-	"action":  action,
-	"part":    part,
-	"scope":   scope,
-	"join":    strings.Join,
-	"left":    left,
-	"several": several,
-	"amount":  amount,
-	"load":    load,
-	"checked": CheckMessage,
+	"plural":   plural,
+	"list":     list,
+	"either":   either,
+	"nodes":    nodes,
+	"pools":    pools,
+	"subject":  subject,
+	"action":   action,
+	"part":     part,
+	"scope":    scope,
+	"join":     strings.Join,
+	"left":     left,
+	"several":  several,
+	"amount":   amount,
+	"load":     load,
+	"checked":  CheckMessage,
+	"reported": reported,
+	"state":    stateOn,
+	"fault":    testFault,
+	"test":     TestName,
+}
+
+// unshown returns a part of a template that prints nothing. It names arguments that only scripts read, so
+// that docs/reference/reasons.md lists them.
+func unshown(names ...string) string {
+	var text strings.Builder
+	for _, name := range names {
+		text.WriteString("{{if ." + name + "}}{{end}}")
+	}
+	return text.String()
 }
 
 // mostNamed is the maximum number of names in a text. Further names are only

@@ -29,7 +29,7 @@ var daemonTexts = map[string]string{
 	NeedsReload:    `{{.software}} on {{list .nodes}} needs a reload or a restart, because its config on disk is newer`,
 	SeriesConflict: `Stalwart {{.series}} {{if .running}}runs{{else}}must not start{{end}} on {{.node}}{{if .running}}, but{{else}}, because{{end}} {{list .nodes}} {{if several .nodes}}have{{else}}has{{end}} Stalwart {{.other}} ` +
 		`on {{with .store}}store {{.}}{{else}}the same store{{end}}, and two series on one store destroy data; ` +
-		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
+		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that no longer exist`,
 	PushRepeated: `pushes arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} has processes on {{list .nodes}}; ` +
 		"fix: {{if .unlisted}}use `driver: stalwart` with the service `push` on {{list .unlisted}}{{if not .placed}}, and give it a pool{{end}}" +
 		"; Roster cannot place the push of a container" +

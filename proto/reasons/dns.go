@@ -36,14 +36,14 @@ var dnsTexts = map[string]string{
 	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
 	DNSOneStore:    `the DNS name {{.name}} will lead only to the store of {{list .nodes}}; if its users have another store, put that pool first, or point them at that pool's name`,
-	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the topology in force`,
+	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the current topology`,
 	DNSSPFFixed:    `the zone does not list the senders for SPF, because dns.records has {{.name}}; fix: remove or rename that record`,
 	DNSSPFTooLong:  `the senders do not fit into the SPF records of {{.name}}, so receivers may not see all of them; fix: let fewer nodes run smtp-outbound, or list their networks in your own SPF record`,
 
 	DNSSecondaryBehind: `the name server {{.address}} is behind: it has serial {{.serial}}, and the cluster has {{.ours}}; fix: read in its log why it does not transfer the zone`,
 	DNSSecondaryAhead: `the name server {{.address}} keeps another zone: its serial {{.serial}} counts as later than the cluster's {{.ours}}; ` +
 		"fix: run `knotc zone-retransfer`, `nsd-control force_transfer` or `rndc retransfer` there, with the zone's name",
-	DNSSecondaryUnknown: `the serial of {{with .address}}the name server {{.}}{{else}}a name server{{end}} is unknown: {{or .error "no member that asks it is heard"}}; ` +
+	DNSSecondaryUnknown: `the serial of {{with .address}}the name server {{.}}{{else}}a name server{{end}} is unknown: {{or .error "no member that asks it is up"}}; ` +
 		`fix: {{if .address}}let it answer the members, or remove it from{{else}}repair a member that has{{end}} --dns-notify`,
 	DNSSecondaryNotifyOnly: `the serial of the name server {{.address}} is unknown: it accepts NOTIFY but no queries, so drains do not wait for it; fix: allow queries from the members`,
 	DNSPending:             `{{.service}} on {{.node}} accepts clients until the name servers know of its drain, and then for drain_delay`,

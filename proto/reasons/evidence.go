@@ -9,8 +9,8 @@ const (
 
 var evidenceTexts = map[string]string{
 	MailStalls: `mail does not leave ` + ofDaemon +
-		`{{if eq .why "not_picked_up"}}: mail of local programs waits untried in maildrop` +
-		`{{else if eq .why "untried"}}: it waits untried` +
+		`{{if eq .why "not_picked_up"}}: mail of local programs waits in maildrop, and nothing picks it up` +
+		`{{else if eq .why "untried"}}: no delivery is tried` +
 		`{{else if eq .why "peer_delivers"}} for {{.domain}}, although {{.peer}} delivers there` +
 		`{{else if eq .why "all_fail"}} for any destination` +
 		`{{else if .domain}} for {{.domain}}{{end}}{{with .details}}: {{join . "; "}}{{end}}` +

@@ -37,9 +37,9 @@ var findingTexts = map[string]string{
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
 	EffectTaskWaits:  `the work of {{list .services}} waits`,
-	EffectNotStarted: `none yet; the first start of {{list .services}} has not ended`,
+	EffectNotStarted: `not affected yet; {{subject .services "is" "are"}} starting for the first time`,
 
-	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
+	DaemonFails:    `{{subject .daemons "is" "are"}} {{if or .check .sick}}sick{{else if .stopped}}stopped{{else}}sick or stopped{{end}} on {{list .nodes}}`,
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,

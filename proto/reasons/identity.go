@@ -28,7 +28,7 @@ const ofDaemon = `{{.daemon}} on {{list .nodes}}`
 
 var identityTexts = map[string]string{
 	MailCertificate: `the certificate of ` + ofDaemon + ` {{if eq .validity "expired"}}expired at {{.until}}{{else if eq .validity "ends_soon"}}expires at {{.until}}` +
-		`{{else if eq .validity "unusable"}}lacks a trusted chain, or is one that it made itself{{else}}is not valid yet{{end}}` +
+		`{{else if eq .validity "unusable"}}lacks a trusted chain, or is self-signed{{else}}is not valid yet{{end}}` +
 		`{{if not .renewed}}; fix: {{if eq .validity "not_yet_valid"}}check the host's clock{{else}}renew {{or .file "it"}}` +
 		`{{if eq .validity "unusable"}}, with all intermediate certificates{{end}}{{end}}{{end}}`,
 	MailCertificateFile:    ofDaemon + ` has an unusable {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
@@ -44,7 +44,7 @@ var identityTexts = map[string]string{
 	SenderUnchecked:    `{{.service}} starts on {{.node}} once its agent has reported on PTR and SPF`,
 	NodeMayNotSend:     `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
 	NodeWouldNotReturn: `{{.node}} would not serve again after a drain`,
-	DomainsUnchecked:   "agents check new `domains` once the topology is in force, so other nodes may send than this plan says",
+	DomainsUnchecked:   "agents check new `domains` only after you apply the topology, so the nodes that send may differ from this plan",
 	SendingMayMove:     "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
 	QueueGrows:         `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
 }

@@ -72,17 +72,17 @@ var maintenanceTexts = map[string]string{
 		"{{else}}no maintenance is in progress; `roster maintenance status` shows the last one{{end}}",
 	MaintenanceResumed:    "the maintenance belongs to another run now, which {{.actor}} began; `roster maintenance status` shows it",
 	MaintenanceConnected:  "the maintenance is still connected to the run of {{.actor}}; fix: end that command first, or use `roster maintenance abort`",
-	MaintenanceNotGranted: `{{.node}} has no grant that waits for this result`,
+	MaintenanceNotGranted: `the maintenance expects no result for {{.node}} now`,
 	MaintenanceHasNode:    "a maintenance works on {{.node}}, which must stay drained meanwhile; fix: `roster maintenance status` says what it waits for, and `roster maintenance abort` ends it",
 	GrantOfOtherUser:      mayStillRun + `; fix: ask {{.actor}}, or make sure on the host that it has ended, then add --take-over`,
 	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait for that node, or use --allow-stop`,
 
-	NodeNotTaken: `{{.node}} cannot be taken` + afterColon,
+	NodeNotTaken: `the maintenance cannot work on {{.node}}` + afterColon,
 	HostNeededForQuorum: `its host runs member {{list .members}}; without it, {{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must` +
 		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .granted}}; the maintenance may stop {{list .}} now{{end}}` +
 		`{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}`,
 	NodeHasOutage: `while {{.node}} is away, its users have an outage` + afterColon,
-	OutageWaits:   `its users have an outage, so it waits until no other node is taken`,
+	OutageWaits:   `its users have an outage, so it waits until the maintenance works on no other node`,
 	DrainWaits:    `the drain waits until other nodes can take over` + afterColon,
 	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; a node that it has drained stays drained " +
 		"unless it serves; fix: check these hosts, then use `roster node undrain`",
@@ -90,15 +90,15 @@ var maintenanceTexts = map[string]string{
 	NoBootID:            `its agent reports no boot id; fix: upgrade Roster there, and restart the agent`,
 	DaemonIsExternal:    `its agent does not start or stop the daemon of {{.service}}; fix: name a command that restarts it`,
 	CordonLosesServices: "it is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",
-	LeadershipMoves:     `its host runs the leader, which hands over first`,
+	LeadershipMoves:     `its host runs the leader, so another member must become the leader first`,
 	DaemonsStillRun:     `the daemon of {{list .services}} has not stopped`,
 	NotRebooted:         `its host has not rebooted`,
 	MemberNotBack:       `member {{list .members}} does not answer or has not caught up`,
-	AgentLags:           `its agent has not confirmed the last change`,
+	AgentLags:           `its agent has not applied the last change yet`,
 	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and {{list .}} had not begun to drain{{end}}` + afterColon,
 	WorkFailed:          `the work on {{.node}} failed` + afterColon,
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
-	BakeTestsNothing:    `{{.node}} has no service, so this tests nothing`,
+	BakeTestsNothing:    `{{.node}} has no service, so the wait after the work cannot show that it is healthy`,
 	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without it: `roster node cordon {{.node}}`",
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
@@ -106,7 +106,7 @@ var maintenanceTexts = map[string]string{
 	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first` +
 		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
 
-	ForMaintenance:      `a maintenance takes it`,
+	ForMaintenance:      `a maintenance works on it`,
 	PlannedWork:         `this is planned work; nothing has failed`,
 	PlannedOutage:       `{{nodes . "is" "are"}} away for planned work`,
 	PlannedMemberOutage: `member {{list .members}} is away for planned work`,

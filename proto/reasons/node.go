@@ -54,10 +54,10 @@ var nodeTexts = map[string]string{
 	NodeDown:          `{{if .place}}all of {{part .place}} is down ({{list .nodes}}){{else if .duration}}{{nodes . "has" "have"}} been down for at least {{.duration}}{{else}}{{nodes . "is" "are"}} down{{end}}`,
 	NodeSuspect:       `{{nodes . "is" "are"}} suspect`,
 	NodeUnconfirmed:   `{{nodes . "has" "have"}} not reported since the cluster was restored`,
-	NodeAhead:         `{{nodes . "has" "have"}} a newer set of services than the cluster knows`,
-	NodeFrozenByHost:  `{{nodes . "is" "are"}} frozen by the host`,
+	NodeAhead:         `{{nodes . "has" "have"}} newer orders than the cluster knows, as after a restore`,
+	NodeFrozenByHost:  `{{nodes . "has" "have"}} a freeze file, or an agent that may not start and stop services`,
 	NodeFrozen:        `{{nodes . "is" "are"}} frozen`,
-	ServiceNotReady:   `{{list (or .service "a service")}} {{if or .duration .since}}{{if several .service}}have{{else}}has{{end}} not been{{else if several .service}}are not{{else}}is not{{end}} ready on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
+	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} sick or stopped on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
 	ServiceInBackoff: `{{list (or .service "a service")}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and {{if several .service}}are{{else}}is{{end}} in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}` +
 		`{{with .details}}; its last failure: {{join . "; "}}{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,

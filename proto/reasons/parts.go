@@ -28,6 +28,6 @@ var partTexts = map[string]string{
 	ServesAlready:      `{{.service}} serves on {{.node}} already; only its pool can change`,
 	DoesNotServe:       `{{.service}} is not assigned to {{.node}}, so its pool cannot change there`,
 	ReadySoDrain:       `{{.service}} is ready on {{.node}}; drain it first`,
-	UnknownValue:       `this build does not know the value {{.value}}`,
+	UnknownValue:       `this version of Roster does not know the value {{.value}}`,
 	SafeModeOverridden: `{{.actor}} ended safe mode; Roster does not enter it again before {{.until}}`,
 }

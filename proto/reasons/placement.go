@@ -89,7 +89,7 @@ var placementTexts = map[string]string{
 	SlotServesAlready:    `already serves {{list .services}}`,
 	SlotLeftOver:         `is eligible, and no other pool needs it`,
 	SlotSpreads:          `keeps the pool spread over {{list .labels}}`,
-	SlotRank:             `comes first by capacity and id`,
+	SlotRank:             `was the next free node: larger nodes come first, and equal ones in the order of their names`,
 	PoolHasLowerPriority: `pool {{.pool}} has a lower priority`,
 	NodeAway:             `{{nodes . "has" "have"}} been unavailable for longer than replace_after`,
 
@@ -119,7 +119,7 @@ var placementTexts = map[string]string{
 	NodesNotRegistered: `"{{.key}}" of pool {{.pool}} names {{nodes .}}, but no such node is registered{{if .similar}} (similar: {{list .similar}}){{end}}; register it, or remove the name`,
 
 	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "node"}}`,
-	PoolLacksShare:   `pool {{.pool}} needs nodes that are in the share of {{list .pools}}`,
+	PoolLacksShare:   `pool {{.pool}} needs nodes that the weights give to {{list .pools}}`,
 	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many nodes` +
 		`{{if .pools}} while {{pools .pools "keeps its size" "keep their sizes"}}{{end}}`,
 	RuleFloor:            `{{.service}} has a floor of {{.floor}}`,
@@ -133,14 +133,14 @@ var placementTexts = map[string]string{
 	RuleNodesRun:         `{{if .nodes}}only {{nodes .}}{{else}}no registered node{{end}} can run {{.service}}`,
 	RuleNodesUnavailable: `{{nodes .}} cannot take a slot`,
 
-	MembersStay:         `nodes keep their slots while other slots are open`,
+	MembersStay:         `while a slot is empty, no node gives up its own`,
 	NodeLeavesSlotFirst: `{{.node}} must give up another slot first`,
 	NodeNeededElsewhere: `{{pools .pools "needs" "need"}} {{.node}} to fill all slots`,
 	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
 		`{{else if .size}}: its count is {{.size}}{{end}}`,
 	ObserversKeepSlots:   `nodes that only observe keep their slots`,
 	HealthyNodesFirst:    `nodes that are up and not cordoned come first`,
-	BetterGradeFirst:     `nodes with a better grade of health come first`,
+	BetterGradeFirst:     `healthier nodes come first`,
 	AbortRestoresSlots:   `an aborted rollout or a maintenance gives slots back to the nodes that had them before`,
 	FloorNeedsOthers:     `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
 	SpreadWorse:          `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
@@ -149,17 +149,19 @@ var placementTexts = map[string]string{
 	MoreUndrains:         `{{plural .more "more drain"}} would be cancelled`,
 	MoreSlotsMove:        `{{plural .more "more slot"}} would move`,
 	SharedAvoidsOnlyNode: `a shared pool avoids a node that is the only one for a service`,
-	OtherNodeFirst:       `{{or .node "another node"}} comes first by {{or .by "capacity and id"}}`,
-	NodeIsMember:         `{{.node}} is in pool {{.pool}}`,
-	NodeIsNoMember:       `{{.node}} is not in pool {{.pool}}`,
-	NodeInNoPool:         `{{.node}} is not in any pool with {{.service}}`,
-	NoPoolHasService:     `no pool has {{.service}}`,
-	FloorIsMet:           `{{.service}} needs no stand-in for its floor`,
+	OtherNodeFirst: `{{or .node "another node"}} ` +
+		`{{if not .by}}has more capacity or an earlier name{{else if eq .by "capacity"}}has more capacity{{else}}is just as good, and its name comes first{{end}}`,
+	NodeIsMember:     `{{.node}} is in pool {{.pool}}`,
+	NodeIsNoMember:   `{{.node}} is not in pool {{.pool}}`,
+	NodeInNoPool:     `{{.node}} is not in any pool with {{.service}}`,
+	NoPoolHasService: `no pool has {{.service}}`,
+	FloorIsMet:       `{{.service}} needs no stand-in for its floor`,
 	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{.wanted}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +
-		`{{if .stand_in}} as a stand-in{{end}}{{else}}should not run{{end}}; {{if .state}}its agent reports {{.state}}{{else}}its state is not known{{end}}`,
+		`{{if .stand_in}} as a stand-in{{end}}{{else}}should not run{{end}}; ` +
+		`{{if .sick}}it is sick{{else if .stopped}}it does not listen{{else if .state}}its agent reports {{.state}}{{else}}its state is not known{{end}}`,
 }
 
 // chosen says why this node stands in, and not another one.
 const chosen = `{{if .member_of}} of pool {{.member_of}}{{end}} ` +
 	`{{if eq .by "serving"}}serves it already{{else if eq .by "same_zone"}}is in the same zone{{else if eq .by "same_region"}}is in the same region` +
-	`{{else}}is the best choice by priority, low load and id{{end}}`
+	`{{else}}is the best choice by its priority, its load and its name{{end}}`

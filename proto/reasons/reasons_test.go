@@ -50,7 +50,7 @@ var samples = map[string]string{
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
 	"only_zones": "true",
-	"maybe":      "true", "STAND_IN_FOR_FLOOR sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
+	"maybe":      "true", "STAND_IN_FOR_FLOOR sick": "true", "DAEMON_FAILS sick": "true", "SERVICE_ON_NODE sick": "true", "EVENT sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
 	"NEEDS_RESTART version": "3.7.11", "NODE_DRAINING why": "queue", "QUEUE_CANNOT_MOVE why": "serves", "QUEUE_CANNOT_MOVE service": "smtp-inbound", "QUEUE_TARGET_UNFIT why": "sends",
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
@@ -137,7 +137,7 @@ func write(t *testing.T) string {
 
 // flags are the arguments that are either "true" or absent.
 var flags = strings.Fields("all allowable other_tls other_transport busy canary certificate check claims down failed gone host keep_held largest late needs none own partial renewed renews " +
-	"running runs setting shared stale starting stuck task unconfirmed urgent without_vote")
+	"running runs setting shared stale starting stopped stuck task unconfirmed urgent without_vote")
 
 func sample(code, name string) string {
 	family, _, _ := strings.Cut(code, "_")

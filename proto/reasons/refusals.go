@@ -64,13 +64,13 @@ var refusalTexts = map[string]string{
 	AlreadyInitialised:   `the cluster is initialised already, as {{.name}}`,
 	RequestIDInvalid:     `request id {{.id}} is not a UUID, or not the UUIDv7 that schemas 1 and 2 need; fix: send one, or leave request_id out`,
 	RequestIDReused:      `request id {{.id}} was used before for another request; make a new id for each request`,
-	RequestIDTooOld:      `request id {{.id}} is older than the results that are kept, so the request may have been done; look at the state, then ask with a new id`,
+	RequestIDTooOld:      `request id {{.id}} is older than the results that are kept, so the request may have been done; check whether it was, and otherwise repeat it with a new id`,
 	RequestIDAhead:       `request id {{.id}} is more than a day ahead of the clock of the cluster, {{.time}}; set the clock of the host that made it`,
-	StaleRevision:        `topology revision {{.revision}} is in force, not {{.expected}}; look at it and plan again`,
-	StaleBasis:           `the topology in force or some nodes changed since the plan was made; plan again`,
-	ChangedWhilePlanning: `the topology in force or the node changed while the leader planned; try again`,
-	StaleGeneration:      `the set of {{.node}} changed: it is at generation {{.generation}}, not {{.expected}}; look again`,
-	StaleReport:          `{{.node}} has already reported generation {{.generation}}; this report is for generation {{.reported}}`,
+	StaleRevision:        `the topology is at revision {{.revision}}, not {{.expected}}; look at it and plan again`,
+	StaleBasis:           `the topology or some nodes changed since the plan was made; plan again`,
+	ChangedWhilePlanning: `the topology or the node changed while the leader planned; try again`,
+	StaleGeneration:      "the services of {{.node}} have changed since you looked (`generation` is {{.generation}}, not {{.expected}}); look again",
+	StaleReport:          `{{.node}} has already reported on its change {{.generation}}, and this report is on change {{.reported}}`,
 	WrongCluster:         `the request is for another cluster`,
 	RevisionNotKept:      "topology revision {{.revision}} is not kept; `roster topology history` shows those that are",
 	NoNode:               "there is no node {{.node}}; `roster node list` shows all nodes",
@@ -81,7 +81,7 @@ var refusalTexts = map[string]string{
 	MemberExists:         `member {{.member}} has the same {{.field}}; use another one, or remove that member first`,
 	LastMember:           `member {{.member}} is the last one; a cluster keeps at least one`,
 	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: {{with .keys}}remove {{list .}} from the file, or {{end}}upgrade every member, and start it without --max-schema",
-	AgentsTooOld:         "this needs agents with capability {{.capability}}, and those of {{list .nodes}} are older; fix: upgrade Roster there, and restart the agent",
+	AgentsTooOld:         unshown("capability") + "the agent on {{list .nodes}} is too old for this; fix: upgrade Roster there, and restart the agent",
 	Full: `there are {{.count}} {{.kind}}{{with .identity}} of {{.}}{{end}} already, which is the limit; remove one first` +
 		"{{if eq .kind \"verifiers\"}}; fix: as an operator, run `roster verify forget NAME`{{end}}" +
 		"{{if eq .kind \"renderers\"}}; fix: as an operator, run `roster endpoint forget NAME`{{end}}",
@@ -93,12 +93,12 @@ var refusalTexts = map[string]string{
 	NotAhead:             `the agent of {{.node}} already follows the cluster`,
 	NoTopology:           `no topology was applied yet, so nothing is proposed`,
 	NotAsked:             `policy.{{.policy}} is {{.automation}}, so its plans need no approval`,
-	StaleOrder:           `order {{.order}} of revision {{.revision}} is in force; look again`,
-	StaleEpoch:           `the cluster is at epoch {{.epoch}}, so the next epoch cannot be {{.next}}`,
+	StaleOrder:           `the rollout of revision {{.revision}} has a newer order ({{.order}}); look again`,
+	StaleEpoch:           unshown("epoch", "next") + `the cluster has been restored or recovered meanwhile`,
 	NoRollout:            "no rollout is in progress; `roster freeze` stops what Roster does by itself, and `roster topology rollback` goes back to an older revision",
 	NotPaused:            "the rollout is not paused; `roster rollout status` says what it waits for",
 	Aborting:             `the rollout is aborted already, and goes back to revision {{.revision}}`,
-	NothingBefore:        "there is nothing to go back to: {{if .revision}}revision {{.revision}}, with which the rollout began, is in force{{else}}no topology was in force before, or only a drain is in progress, which `roster node undrain` cancels{{end}}",
+	NothingBefore:        "there is nothing to go back to: {{if .revision}}the topology is still at revision {{.revision}}, as before the rollout{{else}}there was no topology before, or only a drain is in progress; `roster node undrain` cancels a drain{{end}}",
 	Unsettled:            `the rollout of revision {{.revision}} is paused, or its canary has not passed`,
 	StaleAuthorities:     `the certificate authorities changed meanwhile; try again`,
 	NoToken:              "there is no join token {{.token}}; `roster token list` shows those that can be used",
@@ -110,12 +110,12 @@ var refusalTexts = map[string]string{
 	NeedsAllowBelowFloor: `the operator did not allow the rollout of revision {{.revision}} to break a floor`,
 
 	QueueCannotMove: `the queue of {{.node}} cannot move, because {{if eq .why "down"}}its agent is down; fix: start the agent` +
-		`{{else if eq .why "passive"}}its agent only observes, or its host is frozen; fix: activate the node, or remove its freeze file` +
+		`{{else if eq .why "passive"}}its agent only observes, or its host has a freeze file; fix: activate the node, or remove its freeze file` +
 		`{{else if eq .why "several"}}several daemons have messages{{with .names}}: {{list .}}{{end}}; fix: choose one with --daemon` +
 		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
 		"{{else}}its agent knows no way to move {{with .daemon}}that of daemon {{.}}{{else}}it{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
 	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}it has the queue{{else if eq .why "drains"}}it is drained, or its own queue moves` +
-		`{{else if eq .why "sends"}}it is not ready for smtp-outbound{{else}}it has no ready SMTP endpoint that other hosts reach without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
+		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no ready SMTP endpoint that other hosts reach without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
 	NoQueueMove:   `no queue of {{.node}} moves`,
 }

@@ -11,7 +11,7 @@ const (
 	NoRenderer          = "NO_SUCH_RENDERER"
 )
 
-const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer is gone"
+const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer no longer exists"
 
 var rendererTexts = map[string]string{
 	RendererFailing:     `the balancer {{.name}} does not run the current file`,
@@ -19,6 +19,6 @@ var rendererTexts = map[string]string{
 	RendererLockedOut:   "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
 	BalancerSendsPlain:  "the balancer {{.name}} sends the passwords of JMAP and WebDAV to nodes without TLS; fix: follow docs/operate/web-tls.md; the note at the top of its config says what is missing",
 	RendererExists:      "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
-	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host is gone",
+	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
 	NoRenderer:          `no renderer has reported as {{.name}}`,
 }

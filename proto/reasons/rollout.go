@@ -111,7 +111,7 @@ var rolloutTexts = map[string]string{
 	DrainEnded:          `its drain has ended`,
 	DrainTimedOut:       `its drain has reached its limit of {{.timeout}}`,
 	NothingToDrain:      `it does not serve, so there is nothing to drain`,
-	MoveBreaksFloor:     `no order of moves keeps the floor`,
+	MoveBreaksFloor:     `the floor breaks with any order of the moves`,
 
 	PlanApproved: `plan {{.plan}} for {{.policy}} was approved: ` + planContent,
 	PlanRejected: `plan {{.plan}} for {{.policy}} was rejected: ` + planContent,
@@ -127,12 +127,12 @@ var rolloutTexts = map[string]string{
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
 		`give one an endpoint with an IP address and without a PROXY header`,
-	ServiceHasGrade: `{{list .service}} on {{list .node}} {{if several .service}}have{{else}}has{{end}} the grade {{.grade}}, since the signal "{{.signal}}" is {{.result}}`,
+	ServiceHasGrade: `{{state .service .node .grade .signal}}: {{fault .signal .result}}`,
 	FloorNeedsNode:  `{{.service}} needs {{.node}} for a floor of {{.floor}}`,
 	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
 	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since ` +
-		`it {{with .grade}}would start with the grade {{.}}{{else}}is not known to work{{end}} on {{list .others}}` +
-		`{{with .signal}} (see the signal "{{.}}" in roster node get){{end}}; ` +
+		`it {{if .grade}}would be less healthy{{else}}is not known to work{{end}} on {{list .others}}` +
+		`{{with .signal}} (see its {{test .}} in roster node get){{end}}; ` +
 		`repair that or {{if .grade}}add a node{{else}}drain {{list .others}}{{end}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
@@ -140,22 +140,22 @@ var rolloutTexts = map[string]string{
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,
-	NodeNotHeard:       `{{.node}} missed two heartbeats, so nothing is drained or stopped there`,
-	ServiceStarting:    `{{list .service}} on {{.node}} {{if several .service}}are{{else}}is{{end}} not ready yet`,
+	NodeNotHeard:       `two reports of {{.node}} are missing, so nothing is drained or stopped there`,
+	ServiceStarting:    `{{list .service}} on {{.node}} {{if several .service}}are{{else}}is{{end}} still starting`,
 	ServiceUnchecked:   `the agent of {{.node}} has just started, and still checks {{.service}}`,
-	ServiceFails:       `{{.service}} fails on {{.node}}`,
-	ServiceCheckFails:  `the check of {{list .service}} fails on {{list .node}}` + checkSays,
+	ServiceFails:       `{{.service}} is sick or stopped on {{.node}}`,
+	ServiceCheckFails:  `{{subject .service "is" "are"}} sick on {{list .node}}` + checkSays,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,
 	ServiceDrainBegins: `{{.service}} on {{.node}} drains, and accepts new sessions until {{.until}}, so that balancers notice`,
 	ServiceDraining: `{{.service}} on {{.node}} drains{{if .task}}{{with .sessions}}: {{plural . "job"}} left{{end}}; its work ends` +
 		`{{else}}{{if or .sessions .messages}}: ` + leftThere + `{{end}}; its sessions end{{end}} by {{.until}}`,
 	ServiceQueued:      `{{.service}} on {{.node}} keeps running until its queue is empty: {{plural .messages "queued message"}} left`,
 	StartRetried:       `its agent tries again at {{.until}}` + inLeft,
-	StandInDue:         `a spare stands in for {{.node}} if its check still fails at {{.until}}` + inLeft,
+	StandInDue:         `a spare stands in for {{.node}} if it is still sick at {{.until}}` + inLeft,
 	RepairWaits:        `a failed check may have a cause that all nodes share, so no stand-in starts before {{.until}}` + inLeft,
 	ServiceDrained:     `{{.service}} on {{.node}} has drained, and has not stopped yet`,
 	ServiceStays:       `{{.service}} stays on {{.node}} for now`,
-	ChangesWaitForNode: `{{.node}} is {{.state}}; {{list .services}} will change there when it is heard again`,
+	ChangesWaitForNode: `{{.node}} is {{.state}}; {{list .services}} will change there when its agent reports again`,
 	StartsWaitForNode:  `{{list .services}} cannot start on {{.node}}`,
 	StartsPending:      `{{.node}} has not started {{list .services}} yet`,
 	DrainsPending:      `{{.node}} has not drained {{list .services}} yet`,
@@ -163,13 +163,13 @@ var rolloutTexts = map[string]string{
 	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves{{else}}services without a pool move on{{end}} at most {{plural .limit "node"}} at once; others wait`,
 	MoreReasons:        `{{plural .more "more reason"}}`,
 
-	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went silent at once, which may be a network fault`,
-	ManyChecksFail:   `the check of a daemon fails on {{.failing}} of {{plural .registered "node"}} at once{{if .silent}}, and {{plural .silent "node"}} went silent{{end}}; they may share a database that is down, or in which a dead node still holds locks`,
-	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are silent or sick, less than half of safe_mode_above ({{.percent}}%)`,
-	AllNodesHeard:    `all nodes are heard again`,
-	ChecksPassAgain:  `no check fails any more`,
-	OnePlaceSilent:   `only {{part .place}} is silent or sick, with {{plural .silent "node"}}`,
-	OperatorOverrode: `the operator confirmed that the silent nodes have failed`,
+	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went down at once, which may be a network fault`,
+	ManyChecksFail:   `{{.failing}} of {{plural .registered "node"}} became sick at once{{if .silent}}, and {{plural .silent "node"}} went down{{end}}; their database may be down, or a dead node may still hold locks in it`,
+	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are down or sick, less than half of safe_mode_above ({{.percent}}%)`,
+	AllNodesHeard:    `all nodes report again`,
+	ChecksPassAgain:  `no node is sick any more`,
+	OnePlaceSilent:   `only {{part .place}} is down or sick, with {{plural .silent "node"}}`,
+	OperatorOverrode: `the operator confirmed that the nodes have really failed`,
 
 	StepStart:          `its agent starts it`,
 	StepRestarts:       `{{list .services}} restart with it`,
@@ -181,7 +181,7 @@ var rolloutTexts = map[string]string{
 	StepStop:           `its agent stops it`,
 	StepNewSessions:    `it accepts new sessions again`,
 	StepRecordChanges:  `only its record changes; the service keeps running`,
-	RevertLateStart:    `if it is not ready within {{.timeout}}, the rollout goes on without it`,
+	RevertLateStart:    `if it does not become ready within {{.timeout}}, the rollout goes on without it`,
 	RevertDrain:        `if the drain is cancelled before it stops, it serves again at once`,
 	RevertStop:         `it starts again`,
 	RevertUndrain:      `it drains again`,

@@ -55,7 +55,7 @@ var scaleTexts = map[string]string{
 	SizeAsBefore:     `it had these nodes when the last rollout began`,
 	SizeAtRestore:    `these nodes served when the cluster was restored`,
 	SizeFromTopology: `that is the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
-	SizeDoesNotFit:   `the other pools leave no more nodes for it`,
+	SizeDoesNotFit:   `the other pools need all remaining nodes`,
 	SizesKept:        `no pool gives up a node {{with .during}}during a {{.}}{{else}}in safe mode{{end}}`,
 	PoolHasSize: `pool {{.pool}} has {{plural .size "node"}}{{with .since}} since {{.}}{{end}}` +
 		`{{with .count}}: its count is {{.}}{{end}}{{with .weight}}: its weight of {{.}} is its share of the nodes that are left{{end}}{{if .all}}: it takes all nodes that are left{{end}}`,
@@ -67,12 +67,12 @@ var scaleTexts = map[string]string{
 	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
 	NodesOverloaded: `{{nodes . "is" "are"}} overloaded in pool {{.pool}}{{with .room}}, while {{list .}} {{if several .}}have{{else}}has{{end}} room{{end}}: ` +
 		`{{.fullest}} has {{load .load .metric}}, {{.percent}} % of its target`,
-	LoadStays: `{{if .rebalances}}the sessions are evened out once they have been far from their shares for 30s{{else}}Roster does not move this load{{end}}; ` +
+	LoadStays: `{{if .rebalances}}Roster evens the sessions out when they have been uneven for 30s{{else}}Roster does not move this load{{end}}; ` +
 		"fix: if it lasts, check the capacity of {{.node}}, and {{if eq .metric \"queue\"}}why mail waits there{{else}}whether the balancer follows Roster's weights{{end}}",
 	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
 		"fix: if the figure is wrong, run `roster agent check` there",
 	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for it{{end}}`,
-	PoolNeedsStandIn: `a floor or local mailboxes would need a stand-in`,
+	PoolNeedsStandIn: `with fewer nodes, a stand-in would have to keep a floor or serve local mailboxes`,
 	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
 	LoadOfSickNodes:  `only sick nodes have reported this load`,
 	EmptiestLeaves:   `a pool that shrinks gives up the nodes with the fewest sessions`,

@@ -44,15 +44,15 @@ var sessionTexts = map[string]string{
 	SessionsStopped: `no more sessions are ended until the nodes or the topology change{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: {{if .steering}}check that logins work on the emptier nodes, and that clients may go to any node, then {{end}}` +
 		"run `roster node retry {{.node}}` to try again",
-	NodesChanged:   `the topology has changed, or a node has come, gone, restarted or been retried`,
-	ChangeIsRecent: `the last change or hold was less than {{.duration}} ago`,
+	NodesChanged:   `the topology has changed, or a node has joined, left or restarted, or was retried`,
+	ChangeIsRecent: `the last change or pause was less than {{.duration}} ago`,
 	WorkIsUnderWay: `a {{.during}} is under way`,
-	PeerNotReady:   `{{.service}} on {{.node}} is not ready`,
+	PeerNotReady:   `{{.service}} on {{.node}} is sick, stopped or still starting`,
 	BalancerLags:   `the balancer {{.name}} does not run its newest file`,
 	AgentEndsNoSessions: `the agent of {{.node}} ends no quiet sessions: {{if eq .why "old"}}it is too old` +
 		`{{else if eq .why "protocol"}}they may wait for the confirmation of a message` +
 		`{{else if eq .why "shared_port"}}another service has the same port{{else}}its log has the error{{end}}`,
 	ClientsDoNotMove: `after {{plural .ended "ended session"}}, too few clients came to the emptier nodes and stayed`,
 	FewQuietSessions: `too few sessions were quiet for {{.idle}}`,
-	EvenedOutOnce:    `they were evened out once`,
+	EvenedOutOnce:    `Roster has already evened them out once since the last change`,
 }

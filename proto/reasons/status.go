@@ -85,26 +85,26 @@ const (
 const inLeft = `{{with .left}} (in {{.}}){{end}}`
 
 var statusTexts = map[string]string{
-	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}it should have renewed itself, and the log of its host says why it did not{{else}}renew it before, as docs/operate/security.md says{{end}}",
+	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}its automatic renewal has failed, and the log of its host says why{{else}}renew it before then, as docs/operate/security.md says{{end}}",
 	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let it join again with a new token of `roster token create`{{else}}issue a new one, as docs/operate/security.md says{{end}}",
 
 	MemberVersions: `members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
-	AgentVersions:  `agents run another version than members{{with .details}}: {{join . "; "}}{{end}}`,
+	AgentVersions:  `agents and members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
 	RunVersion:     `{{.version}} on {{list .names}}`,
 	SchemaHeld:     `the cluster stays at schema {{.current}} until {{list .members}} run{{if not (several .members)}}s{{end}} a version with schema {{.schema}}, without --max-schema`,
 
 	SafeModeOn:      `Roster is in safe mode`,
-	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} {{if eq .silent "1"}}is{{else}}are{{end}} silent: {{list .nodes}}`,
-	SafeModeFailing: `the check of a daemon fails on {{.failing}} of {{plural .registered "node"}}: {{list .nodes}}`,
-	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are silent or fail a check, or when the silent nodes are exactly those of one zone or region`,
-	SafeModeLimits:  `in safe mode Roster restores floors{{if .until}} only; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
+	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} {{if eq .silent "1"}}is{{else}}are{{end}} down: {{list .nodes}}`,
+	SafeModeFailing: `{{.failing}} of {{plural .registered "node"}} {{if eq .failing "1"}}is{{else}}are{{end}} sick: {{list .nodes}}`,
+	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are down or sick, or when only one whole zone or region is down`,
+	SafeModeLimits:  `in safe mode Roster restores floors{{if .until}} and nothing else; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
 
 	NoLeader: `the members have no leader, so nothing can be changed or repaired; nodes keep serving` +
 		`{{if .users}}, but reboot no node: its users would stay offline until there is a leader{{end}}`,
-	StatusOld:     `this is what member {{.member}} knew last, and may be old`,
+	StatusOld:     `this is the last state that member {{.member}} knows, and it may be old`,
 	MemberStarted: `member {{.member}} has not found a leader since it started, so it does not know the nodes yet`,
 	MemberSilent: `member {{.member}}{{with .address}} at {{.}}{{end}}{{if .without_vote}}, which has no vote yet,{{end}} has not answered{{with .duration}} for {{.}}{{end}}` +
-		`{{if .runs}} at its raft address, though it runs{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
+		`{{if .runs}} at its raft address, although it runs{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
 		`; fix: {{if .runs}}open that port in the firewall, or start it with its new --raft-address{{else}}start it; if it ends again, its log says why{{end}}`,
 	MemberUnreached:      `{{list .by}} cannot reach member {{.member}}{{with .address}} at {{.}}{{end}}{{with .duration}} for {{.}}{{end}}; fix: open this port in the firewall, or start {{.member}} with its new --address`,
 	LeaderUnreached:      `member {{.member}} still leads, because no other member that most members reach has caught up`,
@@ -114,18 +114,18 @@ var statusTexts = map[string]string{
 	MemberRestoredBeside: "member {{.member}} at {{.address}} was recovered or restored while the others worked, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
 	MemberOfOldEpoch:     "member {{.member}} on {{.address}} runs with data from before this cluster was recovered or restored, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
 	MembersNeeded:        `more than half of {{if .voters}}{{plural .voters "voting member"}}{{else}}the members{{end}} must run to elect a leader`,
-	LeaderMissing:        `all members answer {{.member}}, but none leads; if this lasts, read their logs, and check that they reach each other's raft address`,
+	LeaderMissing:        `{{.member}} reaches all members, but there is no leader; if this lasts, read their logs, and check that they reach each other's raft address`,
 	QuorumAtRisk:         `{{.answering}} of {{plural .voters "voting member"}} answer; if one more fails, nothing can be changed or repaired`,
 	LeaderChanges:        `leadership changed {{.changes}} times in {{.duration}}{{with .slowest}}, and another member took up to {{.}} to answer{{end}}; members on busy hosts answer late`,
 	FloorBroken:          `{{.service}} is ready on {{plural .ready "node"}}, below its floor of {{.floor}}`,
 	FloorNotReached:      `{{.service}} is ready on {{plural .ready "node"}}, and has not reached its floor of {{.floor}} yet`,
 	GetsNoClients: `{{.node}} gets no {{.service}} clients, because ` +
 		`{{if .certificate}}other nodes have a valid certificate{{else}}its {{if .check}}check{{else}}probe{{end}} fails{{if not .gone}} and enough other nodes are ready{{end}}{{end}}`,
-	OddCapacity:  `{{.node}} has a capacity of {{.capacity}}, where {{.usual}} is usual; its weight counts it as {{.counted}}; correct ` + "`capacity`" + ` if it is wrong`,
+	OddCapacity:  `{{.node}} has a capacity of {{.capacity}}, but most nodes have {{.usual}}, so balancers treat it as {{.counted}}; correct ` + "`capacity`" + ` if it is wrong`,
 	OddProxy:     `{{.service}} on {{.node}} {{if .needs}}takes a{{else}}takes no{{end}} PROXY header, unlike the other nodes, and nginx can use only one kind; use the same ` + "`proxy_protocol`" + ` on all nodes`,
 	MoreLikeThis: `{{.more}} more like this`,
 
-	CanaryReverted: `the canary of revision {{.revision}} failed{{with .details}} ({{join . "; "}}){{end}}; the topology of revision {{.restored}} is in force again, as revision {{.current}}`,
+	CanaryReverted: `the canary of revision {{.revision}} failed{{with .details}} ({{join . "; "}}){{end}}; Roster went back to the topology of revision {{.restored}}, which is now revision {{.current}}`,
 	StandInServes: `{{.node}} {{if .starting}}has been starting{{else}}has served{{end}} {{list .services}} ` +
 		`{{if .missing}}for {{list .missing}}{{else if .pool}}for pool {{.pool}}{{else}}outside every pool{{end}} since {{.since}}`,
 	StandInLeftOver: `{{.node}} has served {{list .services}} since {{.since}}, but pool {{.pool}} no longer needs it`,
@@ -142,13 +142,13 @@ var statusTexts = map[string]string{
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing` +
 		`{{if not .busy}}{{if not .stale}} and can be stopped{{end}}{{end}}`,
-	TwoAgents:    `two agents call themselves {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
-	InvalidValue: "{{.node}} has the {{.key}} {{.value}}, which stays in force but cannot be set any more{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
-	SameEndpoint: `{{list .nodes}} say that they serve {{.service}} at {{.address}}; they count as one server, which may stop with any of them`,
+	TwoAgents:    `two agents use the name {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
+	InvalidValue: "{{.node}} has the {{.key}} {{.value}}, which still counts, but is no longer a valid value{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
+	SameEndpoint: `{{list .nodes}} say that they serve {{.service}} at {{.address}}; they count as one server, because a stop of one node may end it for all`,
 	NodeRenamed:  `{{.node}} is called {{.name}} now`,
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
-	FixCheckNetwork:   "run `nc -vz {{.address}}` on a silent node; if it cannot reach that member, repair the network",
+	FixCheckNetwork:   "run `nc -vz {{.address}}` on a node that is down; if it cannot reach that member, repair the network",
 	FixAskAgain:       "change nothing because of this answer, which may be old; run `roster status` again when the members have a leader",
 	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
 	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give that one a `node` of its own and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
@@ -167,6 +167,6 @@ var statusTexts = map[string]string{
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",
 	FixUncordonNode:   "{{if .urgent}}run `roster event list --node {{.node}}` to see whom to ask; {{end}}when the work on {{.node}} is done{{with .details}} ({{join . \"; \"}}){{end}}, run `roster node uncordon {{.node}}`",
 	FixRetryService:   "when the cause is repaired, run `roster node retry {{.node}}` to try again at once",
-	FixApplyTopology:  "no topology is in force: run `roster topology apply -f FILE`",
-	FixImportTopology: "no topology is in force: run `roster topology import -f FILE` to write one that matches what runs now, then `roster topology apply -f FILE`",
+	FixApplyTopology:  "the cluster has no topology: run `roster topology apply -f FILE`",
+	FixImportTopology: "the cluster has no topology: run `roster topology import -f FILE` to write one that matches what runs now, then `roster topology apply -f FILE`",
 }

@@ -53,8 +53,8 @@ var userTexts = map[string]string{
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
 	UserHostLost: `{{.node}} {{if .details}}is lost and not fenced, because {{join .details "; "}}{{else}}does not answer{{end}}` +
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: bring {{.node}} back; if you cannot, ` + fenceByHand + `{{end}}`,
-	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent; if you cannot, ` + fenceByHand,
-	UserHostFails:  `Dovecot fails on {{.node}}`,
+	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent reports from there; fix: repair the agent; if you cannot, ` + fenceByHand,
+	UserHostFails:  `Dovecot is sick or stopped on {{.node}}`,
 	OldUserHost:    `the old machine of {{.node}} may still have users open; fix: power off that machine, not a new one with its name` + thenConfirm,
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
 		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
@@ -75,5 +75,5 @@ var userTexts = map[string]string{
 	FenceTestFails: `the fence for {{list .peers}} fails its test on {{list .nodes}}{{with .details}} ({{join . "; "}}){{end}}; ` +
 		"fix: repair the fence until `roster agent check` passes there",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
-		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
+		`{{else}}off: its {{if eq .cause "heard"}}agent still reports{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
 }

@@ -20,7 +20,7 @@ const (
 
 var verifierTexts = map[string]string{
 	VerifyFails: `a user's work through ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
-		"; fix: {{if .nodes}}read the mail server's log there. `roster node drain` takes a faulty node from its users" +
+		"; fix: {{if .nodes}}read the mail server's log there. `roster node drain` moves the users away from a faulty node" +
 		"{{else}}unless a node fails too, check the balancer, the firewall and DNS{{end}}",
 	VerifyNotTried: `the verifier {{.verifier}} has not tried ` + verifiedPath +
 		`{{if eq .why "unreachable"}}, because it cannot connect` +

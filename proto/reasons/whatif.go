@@ -68,16 +68,16 @@ var whatIfTexts = map[string]string{
 	StageAfterDown:    `after down_after`,
 	StageAfterReplace: `after replace_after`,
 	StageAfterReturn:  `after return`,
-	NodesSilent:       `{{nodes . "is" "are"}} silent, and will be marked down after {{.duration}} of silence`,
+	NodesSilent:       `{{nodes . "has" "have"}} stopped reporting, and will be down after {{.duration}}`,
 	QuorumLost:        `{{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
 
-	OutBeforeLoss: `{{.service}} has no ready node already, before any loss`,
-	WorseNodesLeftOut: `{{.service}} is ready on {{plural .ready "node"}}, and this answer counts only the {{.count}} with the best grade` +
-		`{{with .floor}}; that is below its floor of {{.}} already, so a loss stays broken only if it leaves fewer{{end}}`,
+	OutBeforeLoss: `{{.service}} has no ready node even before a loss`,
+	WorseNodesLeftOut: `{{.service}} is ready on {{plural .ready "node"}}, and this answer counts only the {{.count}} healthiest` +
+		`{{with .floor}}; that is below its floor of {{.}} already, so a loss counts as lasting only if it leaves even fewer{{end}}`,
 
 	MembersLeftOut:        `"survives.members" is not checked, because these nodes are not a running cluster`,
 	PairsLeftOut:          `losses of two nodes are examined for at most {{.most}} nodes, and there are {{.count}}`,
-	HarmlessLossesLeftOut: `{{plural .count "kind"}} of losses that break no floor are not listed`,
+	HarmlessLossesLeftOut: `the list leaves out {{plural .count "kind"}} of losses that break no floor`,
 	LossNotSurvived:       `without {{if .place}}{{part .place}}{{else}}{{nodes .}}{{end}}{{with .details}}, {{join . " and "}}{{end}}`,
 	ServiceLost:           `no node is ready for {{list .services}}`,
 	FloorNotRestored:      `{{.service}}{{with .part}} in {{part .}}{{end}} stays at {{.ready}} ready, below its floor of {{.floor}}`,
@@ -105,7 +105,7 @@ var whatIfTexts = map[string]string{
 
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
-	FixRepairService: "repair {{.service}} or its check on {{list .nodes}}; see the signal \"{{.signal}}\" in `roster node get {{.node}}`",
+	FixRepairService: "repair {{.service}} on {{list .nodes}}; `roster node get {{.node}}` shows the result of its {{test .signal}}",
 	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 

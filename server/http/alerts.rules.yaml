@@ -35,7 +35,7 @@ groups:
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: some of Dovecot's users cannot log in
-          description: Their node is lost or sick. `roster status` names it, and says what to type once its host is off.
+          description: Their node is down or sick. `roster status` names it, and says what to type once its host is off.
       - alert: RosterServiceUnserved
         expr: |
           max by (job, cluster, service) (
@@ -55,7 +55,7 @@ groups:
         labels: {severity: page, state: degraded}
         annotations:
           summary: the verifier {{ $labels.verifier }} does not confirm that mail works
-          description: A user's work has failed twice in a row, or the verifier is silent. `roster status` names the node and the step.
+          description: A user's work has failed twice in a row, or the verifier does not report. `roster status` names the node and the step.
       - alert: RosterLeaderChanges
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_leader_changes) >= 5
         for: 5m
@@ -76,7 +76,7 @@ groups:
         labels: {severity: page, state: safe_mode}
         annotations:
           summary: SAFE MODE
-          description: So many nodes are silent at once that the network may be at fault. Roster only restores minimums. If the nodes are really down, type `roster safe-mode exit`.
+          description: So many nodes are down or sick at once that the network or a shared database may be at fault. Roster only restores floors. If the nodes have really failed, type `roster safe-mode exit`.
       - alert: RosterMailStranded
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
         for: 5m
@@ -97,7 +97,7 @@ groups:
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: DEGRADED, floors kept
-          description: Something is lost or short, and has been for ten minutes. `roster status` says what.
+          description: For ten minutes, a node has been down or sick, or something else has been wrong. `roster status` says what.
       - alert: RosterCertificateExpires
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_certificates_expiring) > 0
         for: 5m
@@ -125,7 +125,7 @@ groups:
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: the canary of a rollout failed
-          description: The nodes that a new topology was tried on first are not well, and the rollout waits. `roster rollout resume` or `roster rollout abort`.
+          description: The new topology has failed on its first nodes, and the rollout waits. `roster rollout resume` or `roster rollout abort`.
       - alert: RosterRolloutPaused
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_rollout{state="paused"} and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
         for: 4h
@@ -181,7 +181,7 @@ groups:
         labels: {severity: ticket, state: ok}
         annotations:
           summary: the cluster would not survive what its topology promises
-          description: What `survives` promises is not true as the nodes are. `roster survive` shows which loss would cost what, and the fix.
+          description: With the present nodes, the cluster would not survive a loss that `survives` names. `roster survive` shows which loss would cost what, and the fix.
       - alert: RosterMemberSilent
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) (roster_current == 1 or roster_leads == 1) unless on(job, instance) roster_members{state="silent"} <= on(job, instance) roster_planned_outage_members) > 0
         for: 1m

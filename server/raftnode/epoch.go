@@ -20,9 +20,9 @@ func (n *Node) handleOlderHistory(peer greeting, from net.Addr) {
 	own := n.epoch.Load()
 	worked := peer.leaderSince != 0 && (peer.leaderSince < own || peer.refusedEpoch >= own)
 	if n.oldLeaderConfirmed(worked, time.Now()) && len(n.Servers()) == 1 {
-		n.stop(fmt.Errorf("%w: member %s was recovered or restored while the others of cluster %s worked; they go on in epoch %d, and this one is refused. "+
-			"Fix: move %s away and run `roster join`. (Where the history of this member shall win all the same: stop all others first, then start this one)",
-			ErrMajorityAlive, n.cfg.Identity.Name, n.cfg.Identity.ClusterName, peer.epoch, n.cfg.Dir))
+		n.stop(fmt.Errorf("%w: member %s was recovered or restored while the others of cluster %s worked; they go on, and this one is refused. "+
+			"Fix: move %s away and run `roster join`. To keep the data of this member instead, stop all others first, and then start this one",
+			ErrMajorityAlive, n.cfg.Identity.Name, n.cfg.Identity.ClusterName, n.cfg.Dir))
 		return
 	}
 	n.recordConflict(Conflict{Member: peer.member, Address: hostOf(from), Epoch: peer.epoch})

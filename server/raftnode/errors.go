@@ -55,7 +55,7 @@ var (
 
 	// ErrSuperseded stops a member whose cluster was recovered or restored without it.
 	// The cluster then has a newer epoch.
-	ErrSuperseded = errors.New("this member's data is from an older epoch")
+	ErrSuperseded = errors.New("this member's data is from before a recovery or restore")
 	// ErrMajorityAlive stops or refuses a member that is recovered or restored while the
 	// other members still have a majority.
 	ErrMajorityAlive = errors.New("the other members still work")

@@ -91,9 +91,9 @@ func (n *Node) handleRefusal(address string, err error) {
 			n.recordConflict(Conflict{Member: e.peer.member, Address: address, Epoch: e.peer.epoch})
 			return
 		}
-		n.stop(fmt.Errorf("%w: the member at %s says that cluster %s was recovered or restored: it is in epoch %d now, member %s still in %d. "+
+		n.stop(fmt.Errorf("%w: the member at %s says that cluster %s was recovered or restored without member %s. "+
 			"Fix: if that was intended, move %s away and run `roster join`; if not, stop the member at %[2]s and start this one again",
-			ErrSuperseded, address, n.cfg.Identity.ClusterName, e.peer.epoch, n.cfg.Identity.Name, e.own.epoch, n.cfg.Dir))
+			ErrSuperseded, address, n.cfg.Identity.ClusterName, n.cfg.Identity.Name, n.cfg.Dir))
 	}
 }
 

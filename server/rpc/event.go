@@ -79,7 +79,7 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 		state := e.Machine.State()
 		now := state.Cluster().GetEpoch()
 		if epoch != 0 && epoch != now {
-			return problem.New(codes.OutOfRange, problem.Compacted, "the cluster's history is another now (epoch %d, not %d): watch from the beginning", now, epoch)
+			return problem.New(codes.OutOfRange, problem.Compacted, "the cluster was restored or recovered, so its events have changed: watch from the beginning")
 		}
 		epoch = now
 		events, oldest, err := state.Events(after, eventsAtOnce)

@@ -128,7 +128,7 @@ func checkJoining(state *fsm.State, r *v1.JoinRequest) error {
 	}
 	if was, is := joining.GetEpoch(), state.Cluster().GetEpoch(); was != 0 && was != is {
 		return problem.New(codes.FailedPrecondition, problem.WrongCluster,
-			"the data folder was made in epoch %d, but the cluster was recovered or restored since and is in epoch %d; fix: move the folder away and run this again", was, is)
+			"the data folder was made before the cluster was recovered or restored; fix: move the folder away and run this again")
 	}
 	if old := joining.GetReplaces(); old != "" && state.Member(old) == nil && slice.Find(state.Members(), (*v1.Member).GetName, old) == nil {
 		return unknownMember(old)

@@ -116,7 +116,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadersh
 		case <-changed:
 		case <-late:
 			return nil, problem.New(codes.Unavailable, problem.UnknownOutcome,
-				"leadership was handed over, and the new leader was not heard yet: see `roster member list`")
+				"leadership was handed over, and the new leader has not answered yet: see `roster member list`")
 		}
 	}
 }

@@ -24,7 +24,7 @@ import (
 func (h *Hub) checkCluster(hello *v1.Hello) error {
 	cluster := h.cfg.Machine.State().Cluster()
 	if cluster == nil {
-		return problem.New(codes.Unavailable, problem.NoLeader, "this member has not heard from its cluster yet: try another member")
+		return problem.New(codes.Unavailable, problem.NoLeader, "this member has not reached its cluster yet: try another member")
 	}
 	if id := hello.GetClusterId(); id != "" && id != cluster.GetId() {
 		return problem.New(codes.FailedPrecondition, problem.WrongCluster,
@@ -50,7 +50,7 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	}
 	if pause := h.writes.take(hello.GetNode(), time.Now()); pause > 0 {
 		return problem.New(codes.Unavailable, problem.Busy,
-			"node %s registered too often in the last seconds, each time as another agent or with other claims: try again", hello.GetNode())
+			"node %s registered too often in the last seconds, each time as another agent or with another config: try again", hello.GetNode())
 	}
 	if err := h.awaitFormerName(ctx, command); err != nil {
 		return err

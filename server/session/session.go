@@ -213,7 +213,7 @@ var (
 	errBusy     = problem.New(codes.Unavailable, problem.Busy, "busy, try another member")
 	errReplaced = problem.New(codes.Aborted, problem.Replaced, "the agent opened another session")
 	errSlow     = problem.New(codes.ResourceExhausted, problem.SlowReader, "the agent does not read")
-	errSilent   = problem.New(codes.Unavailable, problem.Silent, "nothing was heard from the agent for %d heartbeats", maxMissedHeartbeats)
+	errSilent   = problem.New(codes.Unavailable, problem.Silent, "the agent has not reported for %d heartbeats", maxMissedHeartbeats)
 )
 
 func nodeTakenError(node, instance string) error {

@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"roster/internal/diagnosis"
@@ -87,6 +88,7 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 	message.Cause = reasons.CheckMessage(message.Cause)
 	l.Cause = reasons.With(reasons.New(reasons.DaemonFails, "daemons", sortedList(slice.Map(failures, t.daemonOf)),
 		"nodes", reasons.List(l.nodes()), "check", reasons.Flag(first.failsCheck()),
+		"sick", reasons.Flag(t.allAre(reasons.WordSick, failures)), "stopped", reasons.Flag(t.allAre(reasons.WordStopped, failures)),
 		"agent_gone", reasons.Flag(health.EndedWithAgent(first.report))), message.Quote())
 	l.Actions = t.nextAttempts(first)
 	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}
@@ -94,6 +96,13 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 		reasons.With(l.Fix.Command, reasons.New(reasons.FixSharedStore))
 	}
 	return l
+}
+
+// allAre reports whether all these services have one state.
+func (t *sources) allAre(word string, failures []serviceFailure) bool {
+	return !slices.ContainsFunc(failures, func(x serviceFailure) bool {
+		return health.Of(t.in.State.Node(x.node), x.service).Word() != word
+	})
 }
 
 // sharesStore reports whether a loss has so many daemons that their store has probably failed.

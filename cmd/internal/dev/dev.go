@@ -56,7 +56,7 @@ type Session struct {
 }
 
 // ErrNotSettled means that the cluster did not settle within the timeout.
-var ErrNotSettled = errors.New("the cluster did not settle in time")
+var ErrNotSettled = errors.New("the services did not become ready in time")
 
 // Run runs a cluster until ctx ends or, with Once, until it has settled.
 func (s Session) Run(ctx context.Context) error {
@@ -105,12 +105,10 @@ func (s Session) Run(ctx context.Context) error {
 	}()
 	switch {
 	case s.Once:
-	case s.Picture && screen.New(s.Out).InPlace():
+	case s.drawsInPlace():
 		ui.OpenBrowser(s.page) // the notes are part of the picture
 	default:
-		for _, line := range s.notes(cluster) {
-			fmt.Fprintln(s.Notes, line)
-		}
+		s.printNotes(cluster)
 	}
 	err = s.drive(ctx, api, cluster)
 	select {
@@ -234,27 +232,11 @@ func undisturbed(s *v1.Status) bool {
 	return !s.GetStale() && s.GetSafeMode() == nil
 }
 
-// notes returns the commands for a second shell.
-func (s Session) notes(cluster *Cluster) []string {
-	addresses := cluster.Addresses()
-	// Three members are enough to find the others. The line should be short,
-	// because users copy it.
-	some := addresses[:min(3, len(addresses))]
-	try := "`roster verify`"
-	if s.scales {
-		try = "`roster dev load imap 9000`"
-	}
-	return []string{
-		"Web page: " + s.page,
-		"In a second shell, paste this line, and then try " + try + ":",
-		"export ROSTER_MEMBERS=" + strings.Join(some, ","),
-	}
-}
-
 // watch shows the state until ctx ends.
 func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster) error {
 	show, end := s.display(cluster)
 	defer end()
+	var repeat reminder
 	for {
 		frame := readFrame(ctx, api)
 		if ctx.Err() != nil {
@@ -263,6 +245,9 @@ func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster
 		cluster.demand.follow(frame.Status)
 		if err := show(frame); err != nil {
 			return err
+		}
+		if s.notesScrollAway() && repeat.isDue(frame.Status.GetIndex(), time.Now()) {
+			s.printNotes(cluster)
 		}
 		cluster.demand.steer(ctx, api)
 		pause.For(ctx, 200*time.Millisecond)

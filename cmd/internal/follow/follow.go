@@ -42,7 +42,7 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 	var last *v1.Status
 	var blocker obstacle
 	blocked := func(why *v1.Reason) error {
-		return blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(last, why))
+		return blockedError(fmt.Sprintf("revision %d is applied, but its rollout will not finish by itself", revision), why, otherSentences(last, why))
 	}
 	for {
 		s, err := read(ctx)
@@ -52,7 +52,7 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			progress(s, nil, nil)
 			now := s.GetTopology().GetRevision()
 			if now > revision {
-				replaced := fmt.Errorf("revision %d is in force now, revision %d never settled: %w", now, revision, ErrReplaced)
+				replaced := fmt.Errorf("revision %d is applied now, and the rollout of revision %d never finished: %w", now, revision, ErrReplaced)
 				return s, exit.Replaced(replaced, map[string]string{"revision": reasons.Number(now), "expected": reasons.Number(revision)})
 			}
 			if now == revision && s.GetSettled() && !s.GetStale() {
@@ -98,7 +98,7 @@ func settleWaitError(cause error, revision uint64, last *v1.Status) error {
 	if !errors.Is(cause, context.DeadlineExceeded) {
 		return cause
 	}
-	text := fmt.Sprintf("revision %d is in force, but did not settle in time; the cluster goes on with it", revision)
+	text := fmt.Sprintf("revision %d is applied, but its rollout did not finish in time; the rollout goes on", revision)
 	if sentences := reasons.Texts(reasons.Folded(last.GetSentences())); len(sentences) > 0 {
 		text += "\n  " + strings.Join(sentences, "\n  ")
 	}

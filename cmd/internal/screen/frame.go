@@ -56,6 +56,8 @@ func Render(frame Frame, size Size, p paint.Paint) []string {
 			lines = append(lines, eventLine(look, event))
 		}
 	}
+	// The notes have what the user must copy, so a full screen loses the end of the grid instead.
+	lines = lines[:min(len(lines), max(size.Lines-len(notes), 1))]
 	lines = append(lines, notes...)
 	lines = lines[:min(len(lines), max(size.Lines, 1))]
 	return slice.Map(lines, func(line string) string { return table.Cut(line, size.Columns) })
@@ -91,11 +93,7 @@ func head(frame Frame, look view.Look) []string {
 	}
 	if topology := s.GetTopology(); topology != nil {
 		title += "  " + p.Bold(topology.GetName()) + p.Dim(fmt.Sprintf(" r%d", topology.GetRevision()))
-		if s.GetSettled() {
-			title += "  " + p.Good("settled")
-		} else {
-			title += "  " + p.Warn("not settled")
-		}
+		title += "  " + view.Pending(look, s)
 	} else {
 		title += "  " + p.Dim("no topology yet")
 	}
@@ -110,7 +108,7 @@ func head(frame Frame, look view.Look) []string {
 		name := cmp.Or(member.GetName(), member.GetId())
 		switch {
 		case member.GetState() == v1.MemberState_MEMBER_STATE_SILENT:
-			members = append(members, p.Warn("○ "+name+" "+word.Silent(member.GetSilentDuration())))
+			members = append(members, p.Warn("○ "+name+" "+word.NoAnswer(member.GetSilentDuration())))
 		case member.GetLeader():
 			members = append(members, p.Note("★ "+name+" "+member.GetAddress()))
 		case member.GetVoter():

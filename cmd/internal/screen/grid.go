@@ -11,6 +11,7 @@ import (
 	"roster/fsm/placement"
 	"roster/internal/slice"
 	"roster/proto/english"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,7 +23,8 @@ const (
 	serving
 	starting
 	draining
-	unknown
+	sick
+	down
 	// standIn is a ready service on a stand-in, a node that replaces another
 	// one for a while.
 	standIn
@@ -36,7 +38,9 @@ func (m mark) draw(look view.Look) table.Styled {
 		return table.Paint(look.Paint.Warn, "◐")
 	case draining:
 		return table.Paint(look.Paint.Note, "◌")
-	case unknown:
+	case sick:
+		return table.Paint(look.Paint.Bad, "✗")
+	case down:
 		return table.Paint(look.Paint.Bad, "?")
 	case standIn:
 		return table.Paint(look.Paint.Good, "◆")
@@ -47,8 +51,11 @@ func (m mark) draw(look view.Look) table.Styled {
 // legend returns the explanation of the marks.
 func legend(look view.Look) string {
 	var parts []string
-	names := map[mark]string{serving: "ready", starting: "starting", standIn: "stand-in", draining: "draining", unknown: "unknown"}
-	for _, m := range []mark{serving, starting, standIn, draining, unknown} {
+	names := map[mark]string{
+		serving: reasons.WordReady, starting: "starting or stopped", standIn: "stand-in",
+		draining: "draining", sick: reasons.WordSick, down: reasons.WordDown,
+	}
+	for _, m := range []mark{serving, starting, standIn, draining, sick, down} {
 		parts = append(parts, m.draw(look).String()+" "+look.Paint.Dim(names[m]))
 	}
 	return " " + strings.Join(parts, "  ")
@@ -65,9 +72,11 @@ func markOf(ready view.Ready, node *v1.NodeStatus, service string) mark {
 	case ready[service][node.GetId()]:
 		return serving
 	case node.GetState() == v1.NodeState_NODE_STATE_DOWN:
-		return unknown
+		return down
 	case leaving:
 		return draining
+	case view.ServiceState(node, service) == reasons.WordSick:
+		return sick
 	}
 	return starting
 }
@@ -191,7 +200,7 @@ func share(look view.Look, readyNodes view.Ready, nodes []*v1.NodeStatus, servic
 		case serving, standIn:
 			ready++
 			asked++
-		case starting, unknown:
+		case starting, sick, down:
 			asked++
 		}
 	}

@@ -74,7 +74,8 @@ func (c *changeLog) lines(frame Frame) string {
 }
 
 // Summary returns a status as one line: the state, any freeze or safe mode, the
-// topology, and the ready and wanted number of each service.
+// topology, and the ready and wanted number of each service. Scripts wait for its
+// word "settled", which is also the key in JSON.
 func Summary(s *v1.Status) string {
 	parts := append([]string{explain.Headline(s)}, view.Restraints(s)...)
 	switch topology := s.GetTopology(); {

@@ -51,7 +51,7 @@ func Left(n *v1.Node, s *v1.Status) (left []string) {
 // beforeDrain says what a service does whose drain has not begun.
 func beforeDrain(n *v1.Node, service string) string {
 	if r := node.Report(n, service); r != nil && !node.StillRuns(n, service) {
-		return service + " is " + word.Of(r.GetState()) + ", and does not drain yet"
+		return service + " does not drain yet (" + reported(r) + ")"
 	}
 	return service + " still serves"
 }
@@ -96,10 +96,10 @@ func draining(host *v1.Node, a *v1.Assignment) string {
 // drainDelayReason returns the most important reason why a service does not drain yet.
 func drainDelayReason(n *v1.Node, service string, s *v1.Status) string {
 	if n.GetHostFreeze() != "" {
-		return "its host keeps the agent from acting (" + n.GetHostFreeze() + ")"
+		return "its agent may not start or stop services (" + n.GetHostFreeze() + ")"
 	}
 	if n.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
-		return "its agent observes and touches nothing"
+		return "its agent only observes"
 	}
 	for _, f := range s.GetFreezes() {
 		if freeze.Covers(f.GetScope(), n, &v1.Move{Service: service}) {

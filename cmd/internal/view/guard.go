@@ -51,13 +51,13 @@ func plannedWork(s *v1.Status) []string {
 	return nil
 }
 
-// lostNodes returns how many nodes are silent, and on how many a check fails.
+// lostNodes returns how many nodes are down, and how many are sick.
 func lostNodes(mode *v1.SafeMode) (parts []string) {
 	if n := mode.GetSilentNodeCount(); n > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d nodes silent", n, mode.GetRegisteredNodeCount()))
+		parts = append(parts, fmt.Sprintf("%d of %d nodes down", n, mode.GetRegisteredNodeCount()))
 	}
 	if n := mode.GetFailingNodeCount(); n > 0 {
-		parts = append(parts, fmt.Sprintf("a check fails on %d of %d nodes", n, mode.GetRegisteredNodeCount()))
+		parts = append(parts, fmt.Sprintf("%d of %d nodes sick", n, mode.GetRegisteredNodeCount()))
 	}
 	return parts
 }
@@ -86,10 +86,10 @@ func SafeMode(look Look, guard *v1.GetSafeModeResponse) string {
 		}
 		sentences := []string{does}
 		if n := mode.GetSilentNodeCount(); n > 0 {
-			sentences = append(sentences, fmt.Sprintf("%d of %d nodes are silent: %s.", n, mode.GetRegisteredNodeCount(), ids(mode.GetSilentNodes())))
+			sentences = append(sentences, fmt.Sprintf("%d of %d nodes are down: %s.", n, mode.GetRegisteredNodeCount(), ids(mode.GetSilentNodes())))
 		}
 		if n := mode.GetFailingNodeCount(); n > 0 {
-			sentences = append(sentences, fmt.Sprintf("The check of a daemon fails on %d of %d nodes: %s.", n, mode.GetRegisteredNodeCount(), ids(mode.GetFailingNodes())))
+			sentences = append(sentences, fmt.Sprintf("%d of %d nodes are sick: %s.", n, mode.GetRegisteredNodeCount(), ids(mode.GetFailingNodes())))
 		}
 		look.sentences(&out, "", append(sentences, reasons.Text(reasons.New(reasons.FixExitSafeMode))))
 	}

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,18 +9,19 @@ import (
 	"roster/cmd/internal/word"
 	"roster/internal/diagnosis/errtext"
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// nodeHealth writes the grade and the signals of each service. Services with the same ones share a row.
-// Each signal that is not true also gets a sentence.
-func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
-	t := look.table("GRADE", "SIGNALS", "SERVICES")
-	for _, same := range GroupBy(all, func(h *v1.ServiceHealth) string { return gradeText(h) + signalList(h) }) {
-		grade := table.Paint(look.StateStyle(same[0].GetGrade()), gradeText(same[0]))
-		t.Row(grade, signalList(same[0]), word.List(slice.Map(same, (*v1.ServiceHealth).GetService)))
+// nodeHealth writes the state and the tests of each service. Services with the same ones share a row.
+// Each test that has not passed also gets a sentence.
+func nodeHealth(out *strings.Builder, look Look, n *v1.Node, all []*v1.ServiceHealth) {
+	t := look.table("HEALTH", "TESTS", "SERVICES")
+	for _, same := range GroupBy(all, func(h *v1.ServiceHealth) string { return healthText(n, h) + testList(h) }) {
+		state := table.Paint(look.StateStyle(same[0].GetGrade()), healthText(n, same[0]))
+		t.Row(state, testList(same[0]), word.List(slice.Map(same, (*v1.ServiceHealth).GetService)))
 	}
 	section(out, t)
 	var faults namesByText
@@ -40,17 +40,18 @@ func nodeHealth(out *strings.Builder, look Look, all []*v1.ServiceHealth) {
 	parts.write(out, look, "")
 }
 
-// signalList names the signals of a service, with each value that is not true.
-func signalList(h *v1.ServiceHealth) string {
-	return word.List(slice.Map(h.GetSignals(), func(s *v1.Signal) string {
-		if s.GetValue() == health.True {
-			return s.GetName()
+// testList has the result of each test of a service. Its state already says whether it is down or listens.
+func testList(h *v1.ServiceHealth) string {
+	var results []string
+	for _, s := range h.GetSignals() {
+		if s.GetName() != health.Heard && s.GetName() != health.Listens {
+			results = append(results, reasons.TestName(s.GetName())+" "+partResult(s.GetValue()))
 		}
-		return s.GetName() + ": " + word.Of(s.GetValue())
-	}))
+	}
+	return word.List(slices.Compact(results))
 }
 
-// passedNowhere says why a false signal has not made a service impaired, or returns "".
+// passedNowhere says why a false signal has not made a service sick, or returns "".
 func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
 	if s.GetValue() != health.False || h.GetGrade() >= health.Impaired {
 		return ""
@@ -61,21 +62,27 @@ func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
 	return ". This check has passed on no node yet, so it may be wrong"
 }
 
-func gradeText(h *v1.ServiceHealth) string {
-	grade := word.Of(h.GetGrade())
+// healthText returns the state of a service. One that is not in use cannot be ready.
+func healthText(n *v1.Node, h *v1.ServiceHealth) string {
+	state := reasons.ServiceWord(h.GetGrade(), health.Of(n, h.GetService()).Cause)
+	warning, isReady := strings.CutPrefix(state, reasons.WordReady)
 	switch {
+	case isReady && node.Assignment(n, h.GetService()).GetWanted() == v1.Wanted_WANTED_DRAINING:
+		return "draining" + warning
 	case !h.GetIdle():
-		return grade
+		return state
+	case !isReady:
+		return "not in use, " + state
+	case warning != "":
+		return "not in use" + warning
 	case h.GetKnownToWork():
-		return grade + " (idle, known to work)"
-	case h.GetGrade() == health.Good:
-		return grade + " (idle, not known to work)"
+		return "not in use, known to work"
 	}
-	return grade + " (idle)"
+	return "not in use, not known to work"
 }
 
 func signalText(s *v1.Signal, withTime bool) string {
-	text := fmt.Sprintf("%q is %s", s.GetName(), word.Of(s.GetValue()))
+	text := reasons.TestFault(s)
 	if withTime && s.GetChangeTime() != nil {
 		text += " since " + word.Time(s.GetChangeTime())
 	}
@@ -106,7 +113,11 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 		if !whole && !look.inPipe() {
 			message = errtext.Line(message, look.Width)
 		}
-		look.text(out, look.Paint.Warn("Spares that are impaired: "), ids(impaired.names[signal])+"; "+message)
+		label := "Spares with a warning: "
+		if reasons.ServiceWord(health.Impaired, signal) == reasons.WordSick {
+			label = "Spares that are sick: "
+		}
+		look.text(out, look.Paint.Warn(label), ids(impaired.names[signal])+"; "+message)
 	}
 }
 

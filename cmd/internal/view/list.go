@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
@@ -62,13 +64,11 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		if endpoint.GetTls() != v1.Tls_TLS_NONE {
 			tls = word.Of(endpoint.GetTls())
 		}
-		state := word.Of(endpoint.GetState())
+		state := endpointWord(endpoint)
 		if node := silent[endpoint.GetNode()]; node != nil {
-			state += ", no report since " + word.Time(node.GetStateChangeTime())
+			state += " since " + word.Time(node.GetStateChangeTime())
 		}
-		if verdict := endpoint.GetVerdict(); verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_GONE {
-			state += ", " + word.Of(verdict)
-		} else if verdict == v1.Verdict_VERDICT_READY && !endpoint.GetGetsClients() {
+		if endpoint.GetVerdict() == v1.Verdict_VERDICT_READY && !endpoint.GetGetsClients() {
 			state += ", gets no clients"
 		}
 		if endpoint.GetGetsClients() && endpoint.GetState() != v1.EndpointState_ENDPOINT_STATE_READY {
@@ -77,6 +77,19 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		t.Row(endpoint.GetService(), endpoint.GetNode(), Address(endpoint), tls, table.Paint(look.StateStyle(endpoint.GetState()), state))
 	}
 	return orNone(t, "No service answers anywhere: nothing is assigned, or no agent named an endpoint.")
+}
+
+// endpointWord returns the state of an endpoint. It has no verdict while it drains, and from older members.
+func endpointWord(endpoint *v1.Endpoint) string {
+	return cmp.Or(health.WordOfVerdict(endpoint.GetVerdict()), endpointStates[endpoint.GetState()], word.None)
+}
+
+// endpointStates has the word for each state of an endpoint. A state says less than a verdict.
+var endpointStates = map[v1.EndpointState]string{
+	v1.EndpointState_ENDPOINT_STATE_READY:     reasons.WordReady,
+	v1.EndpointState_ENDPOINT_STATE_NOT_READY: "sick or stopped",
+	v1.EndpointState_ENDPOINT_STATE_DRAINING:  "draining",
+	v1.EndpointState_ENDPOINT_STATE_UNKNOWN:   reasons.WordDown,
 }
 
 // Address returns an endpoint as host:port, with its path if it has one.

@@ -43,7 +43,7 @@ func Node(look Look, answer *v1.GetNodeResponse, s *v1.Status) string {
 		}
 	}
 	serviceReports(&out, look, node)
-	nodeHealth(&out, look, answer.GetHealth())
+	nodeHealth(&out, look, node, answer.GetHealth())
 	section(&out, daemonTable(look, node))
 	section(&out, certificateTable(look, node.GetDaemons()...))
 	section(&out, backoffTable(look, node))
@@ -56,7 +56,7 @@ func Node(look Look, answer *v1.GetNodeResponse, s *v1.Status) string {
 
 // settingsTable returns the settings of a node, with a column for each source.
 func settingsTable(look Look, node *v1.Node, settings *v1.NodeSettings) *table.Table {
-	t, claims := look.table("", "IN FORCE", "AGENT SAYS", "OPERATOR SET"), node.GetClaims()
+	t, claims := look.table("", "IN USE", "AGENT SAYS", "OPERATOR SAYS"), node.GetClaims()
 	t.Row("region", word.Or(node.GetRegion()), word.Or(claims.GetRegion()), optional(settings.Region))
 	t.Row("zone", word.Or(node.GetZone()), word.Or(claims.GetZone()), optional(settings.Zone))
 	t.Row("capacity", node.GetCapacity(), word.Or(reasons.NumberOrEmpty(claims.GetCapacity())), optional(settings.Capacity))
@@ -87,10 +87,9 @@ func nodeFacts(look Look, n *v1.Node, settings *v1.NodeSettings) *table.Table {
 		t.Row("driver", text)
 	}
 	t.Row("instance", word.Or(n.GetInstance()))
-	t.Row("generation", fmt.Sprintf("%d, its agent holds %d", n.GetGeneration(), n.GetReportedGeneration()))
 	t.Row("agent", word.Or(n.GetAgentVersion()))
-	if capability := n.GetAgentCapability(); capability > 0 {
-		t.Row("capability", capability)
+	if n.GetReportedGeneration() < n.GetGeneration() {
+		t.Row("last change", "its agent has not applied it yet")
 	}
 	if members := n.GetHostMembers(); len(members) > 0 {
 		t.Row("member on its host", word.List(members))
@@ -143,11 +142,10 @@ func nodeSentences(host *v1.Node, settings *v1.NodeSettings) (all []string) {
 		say("observes: its agent only reports; to let Roster manage it, run `roster node activate %s`", host.GetId())
 	}
 	if host.GetHostFreeze() != "" {
-		say("frozen by its host: %s", host.GetHostFreeze())
+		say("frozen: its agent may not start or stop services: %s", host.GetHostFreeze())
 	}
-	if ahead := host.GetAhead(); ahead != nil {
-		say("ahead: its agent holds epoch %d, generation %d, and follows nothing older; `roster node adopt %s` lets it follow",
-			ahead.GetEpoch(), ahead.GetGeneration(), host.GetId())
+	if host.GetAhead() != nil {
+		say("ahead: its agent has newer orders than the cluster, and ignores the cluster; to end that, run `roster node adopt %s`", host.GetId())
 	}
 	if host.GetUnconfirmed() {
 		say("unconfirmed: its agent has not reported since the restore, and gets no changes until it does")

@@ -14,13 +14,13 @@ import (
 
 // Nodes returns a table with one node per line.
 func Nodes(look Look, nodes []*v1.Node) string {
-	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "VERSION", "SERVICES")
+	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", "VERSION", "SERVICES")
 	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
 			nodeState(look, node.GetState(), nodeNotes(node)), word.Time(node.GetStateChangeTime()),
-			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(node))
+			fmt.Sprint(node.GetCapacity()), word.Or(node.GetAgentVersion()), assigned(node))
 	}
-	t = look.narrowed(t.DropIfSame("VERSION"), "GENERATION", "CAPACITY", "SINCE")
+	t = look.narrowed(t.DropIfSame("VERSION"), "CAPACITY", "SINCE")
 	return orNone(t, "No node has registered yet.")
 }
 
@@ -31,7 +31,7 @@ func nodeNotes(n *v1.Node) (notes []string) {
 	settings := n.GetSettings()
 	notes = conditions(node.Drained(n), settings.GetDrain() != nil, settings.GetCordoned(), n.GetMode())
 	if n.GetHostFreeze() != "" {
-		notes = append(notes, "frozen by its host")
+		notes = append(notes, "frozen")
 	}
 	if n.GetAhead() != nil {
 		notes = append(notes, "ahead")
@@ -58,12 +58,9 @@ func serviceNotes(n *v1.Node, a *v1.Assignment) (notes []string) {
 	if a.GetStandIn() {
 		notes = append(notes, "stand-in")
 	}
-	switch is := health.Of(n, a.GetService()); {
-	case !node.Live(n), is.Outlook == health.Good:
+	is := health.Of(n, a.GetService())
+	if !node.Live(n) || is.Outlook == health.Good {
 		return notes
-	case is.Sick && is.Grade != health.Gone:
-		return append(notes, "sick")
-	default:
-		return append(notes, "grade "+word.Of(is.Grade))
 	}
+	return append(notes, is.Word())
 }

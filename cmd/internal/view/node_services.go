@@ -89,8 +89,9 @@ func driverText(claim *v1.ServiceClaim) string {
 // reported returns the state that an agent reports.
 func reported(r *v1.ServiceReport) string {
 	state := word.Of(r.GetState())
-	if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && health.OfReport(r).Sick {
-		state = "check fails"
+	hasStarted := r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+	if is := health.OfReport(r); hasStarted && is.Sick {
+		state = is.Word()
 	}
 	if r.GetStandby() {
 		state += ", on standby"

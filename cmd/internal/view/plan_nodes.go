@@ -46,13 +46,14 @@ func nodeChanges(out *strings.Builder, look Look, indent string, waves []*v1.Wav
 	if len(rows) > mostRows {
 		rows = GroupBy(all, func(c nodeChange) string { return c.pools() + c.text(Look{}) })
 	}
-	t := look.table("NODE", "WAVES", "POOL", "CHANGE")
+	t := look.table("NODE", "WHEN", "POOL", "CHANGE")
 	t.Indent = indent
 	for _, same := range rows {
 		numbers := slices.Concat(slice.Map(same, func(c nodeChange) []int { return c.waves })...)
-		span := fmt.Sprint(slices.Min(numbers))
-		if slices.Max(numbers) > slices.Min(numbers) {
-			span += fmt.Sprint("-", slices.Max(numbers))
+		first, last := slices.Min(numbers), slices.Max(numbers)
+		span := fmt.Sprintf("wave %d", first)
+		if last > first {
+			span = fmt.Sprintf("waves %d to %d", first, last)
 		}
 		t.Row(Fold(slice.Map(same, func(c nodeChange) string { return c.node })), span, look.cut(same[0].pools(), poolsWidth), same[0].text(look))
 	}

@@ -13,7 +13,7 @@ import (
 // Snapshot returns the summary of a snapshot.
 func Snapshot(look Look, s *storev1.SnapshotSummary) string {
 	t := look.table("", "") // without a header
-	t.Row("cluster", fmt.Sprintf("%s (%s), epoch %d", s.GetCluster().GetName(), s.GetCluster().GetId(), s.GetCluster().GetEpoch()))
+	t.Row("cluster", fmt.Sprintf("%s (%s)", s.GetCluster().GetName(), s.GetCluster().GetId()))
 	t.Row("index", fmt.Sprintf("%d, at %s", s.GetIndex(), word.Time(s.GetTime())))
 	t.Row("size", fmt.Sprintf("%d bytes, schema %d", s.GetSizeBytes(), s.GetSchema()))
 	topology := "none"

@@ -11,6 +11,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -68,12 +69,7 @@ func headline(look Look, s *v1.Status, remarks []string) []string {
 	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(explain.Headline(s)))}
 	parts = append(parts, slice.Map(remarks, look.Paint.Warn)...)
 	if topology := s.GetTopology(); topology != nil {
-		parts = append(parts, topologyTitle(topology))
-		if s.GetSettled() {
-			parts = append(parts, "settled")
-		} else {
-			parts = append(parts, look.Paint.Warn("not settled"))
-		}
+		parts = append(parts, topologyTitle(topology), Pending(look, s))
 	} else {
 		parts = append(parts, "no topology yet")
 	}
@@ -84,6 +80,14 @@ func headline(look Look, s *v1.Status, remarks []string) []string {
 		parts = append(parts, look.Paint.Warn(Staleness(s)))
 	}
 	return parts
+}
+
+// Pending says whether Roster still makes a change, or waits for one. JSON has the opposite as `settled`.
+func Pending(look Look, s *v1.Status) string {
+	if s.GetSettled() {
+		return "no changes pending"
+	}
+	return look.Paint.Warn("changes pending")
 }
 
 // Staleness says whose state a stale status shows, and how old that is.
@@ -114,7 +118,7 @@ func statusServices(look Look, s *v1.Status) *table.Table {
 			floor = fmt.Sprintf("%d (now %d)", service.GetFloor(), service.GetFloorInForce())
 		}
 		if service.GetReady() == service.GetFloorInForce() && service.GetReady() < max(Wanted(service), service.GetWanted()) {
-			floor += ", no margin" // the next loss breaks the floor
+			floor += ", next loss breaks it"
 		}
 		style := look.ReadyStyle(service)
 		t.Row(name, table.Paint(style, service.GetReady()), table.Paint(style, floor), Wanted(service), ids(service.GetNodes()))
@@ -190,14 +194,25 @@ func conditions(drained, draining, cordoned bool, mode v1.AgentMode) (notes []st
 	return notes
 }
 
+// ServiceState returns the state of a service on a node, such as "sick". It is "" if the status names no fault.
+func ServiceState(node *v1.NodeStatus, service string) string {
+	if h := slice.Find(node.GetHealth(), (*v1.ServiceHealth).GetService, service); h != nil {
+		return health.WordInStatus(h)
+	}
+	return ""
+}
+
 func nodeServices(node *v1.NodeStatus) string {
 	var services namesByText
 	for _, service := range node.GetServices() {
-		note := ""
+		var notes []string
 		if slices.Contains(node.GetStandIns(), service) {
-			note = "stand-in"
+			notes = append(notes, "stand-in")
 		}
-		services.add(note, service)
+		if state := ServiceState(node, service); state != "" && node.GetState() == v1.NodeState_NODE_STATE_UP {
+			notes = append(notes, state)
+		}
+		services.add(strings.Join(notes, ", "), service)
 	}
 	for _, service := range node.GetDraining() {
 		services.add("draining", service)
@@ -214,10 +229,15 @@ func statusEndpoints(out *strings.Builder, s *v1.Status) {
 	var parts []string
 	for _, count := range []struct {
 		n     uint32
-		state string
-	}{{e.GetReady(), "ready"}, {e.GetNotReady(), "not ready"}, {e.GetDraining(), "draining"}, {e.GetUnknown(), "unknown"}} {
+		state v1.EndpointState
+	}{
+		{e.GetReady(), v1.EndpointState_ENDPOINT_STATE_READY},
+		{e.GetNotReady(), v1.EndpointState_ENDPOINT_STATE_NOT_READY},
+		{e.GetDraining(), v1.EndpointState_ENDPOINT_STATE_DRAINING},
+		{e.GetUnknown(), v1.EndpointState_ENDPOINT_STATE_UNKNOWN},
+	} {
 		if count.n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", count.n, count.state))
+			parts = append(parts, fmt.Sprintf("%d %s", count.n, endpointStates[count.state]))
 		}
 	}
 	fmt.Fprintf(out, "\n%s: %s\n", english.Count(total, "endpoint"), strings.Join(parts, ", "))

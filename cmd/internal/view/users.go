@@ -37,7 +37,7 @@ func userGuard(out *strings.Builder, look Look, d *filev1.DaemonCheck) {
 	case guard == nil:
 		return
 	case guard.GetFault() != "":
-		text = "It is not ready for a pool with `users`: " + guard.GetFault()
+		text = "It cannot be in a pool with `users`: " + guard.GetFault()
 	case slices.ContainsFunc(d.GetNotices(), usergroup.Warns):
 		text = "Its config needs a change or a reload for `users`."
 	case !guard.GetProven():

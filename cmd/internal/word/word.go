@@ -54,12 +54,12 @@ func By(identity, reason string) string {
 	return Who(identity) + ": " + reason
 }
 
-// Silent returns how long a member has been silent, such as `silent 12s`.
-func Silent(d *durationpb.Duration) string {
+// NoAnswer says for how long a member has not answered, such as `no answer for 12s`.
+func NoAnswer(d *durationpb.Duration) string {
 	if d == nil {
-		return "silent"
+		return "no answer"
 	}
-	return "silent " + duration.Text(d.AsDuration())
+	return "no answer for " + duration.Text(d.AsDuration())
 }
 
 // Clock returns the time of day in UTC, for places where the text already names

@@ -34,7 +34,7 @@ export function load({ status }, draw) {
     value && [
       h("div", { class: "charts" }, unevenOf(value).map((one) => unevenSessions(one, true)), value.pools.map((pool) => poolLoad(value, pool, draw, status))),
       h("section", { class: "dim" },
-        h("p", null, value.pools.length === 0 ? "No topology is in force." : `The leader's history begins at ${moment(value.history_start_time)}, and has at most one day.`),
+        h("p", null, value.pools.length === 0 ? "The cluster has no topology." : `The leader's history begins at ${moment(value.history_start_time)}, and has at most one day.`),
         value.nodes_without_figures.length > 0 && h("p", { class: "warn" }, `No figures from ${value.nodes_without_figures.slice(0, 20).join(", ")}.`)),
     ],
   ];

@@ -2,6 +2,7 @@
 // is one row, which can be opened.
 
 import { h } from "./dom.js";
+import { serviceWord } from "./health.js";
 import { places } from "./places.js";
 import { count, compare, nodeLink } from "./words.js";
 
@@ -10,13 +11,15 @@ const mostNodes = 60;
 
 // marks are the states of a service on a node.
 const marks = {
-  ready: "ready", standin: "ready, as a stand-in", unready: "not ready", draining: "draining", down: "down", none: "",
+  ready: "ready", standin: "ready, as a stand-in", sick: "sick", unready: "starting or stopped", draining: "draining", down: "down", none: "",
 };
 
 // toggled has the zones whose nodes the user has shown or hidden.
 const toggled = new Set();
 
-export function matrix(status, draw) {
+// A past moment does not say why a service had no clients, so isPast changes that word.
+export function matrix(status, draw, isPast = false) {
+  const words = isPast ? { ...marks, unready: "sick or stopped" } : marks;
   if (status.nodes.length === 0) return h("p", { class: "dim" }, "No node has registered yet.");
   const services = Object.keys(status.services).sort(compare);
   const ready = Object.fromEntries(services.map((name) => [name, new Set(status.services[name].nodes)]));
@@ -27,7 +30,7 @@ export function matrix(status, draw) {
 
   const nodeRow = (node) => h("tr", { "data-key": node.id },
     h("th", { scope: "row" }, nodeLink(node.id), note(node), userShare(node) && h("small", { class: "dim" }, userShare(node))),
-    services.map((service) => cell(node.id, service, markOf(node, service))));
+    services.map((service) => cell(node.id, service, markOf(node, service), words)));
 
   return [
     serviceList(status, services),
@@ -53,7 +56,7 @@ export function matrix(status, draw) {
             services.map((service) => open ? h("td") : share(service, nodes.map((node) => markOf(node, service))))),
           open && nodes.map(nodeRow));
       }))),
-    legend(),
+    legend(words),
   ];
 }
 
@@ -62,12 +65,13 @@ function mark(node, service, ready) {
   if (!leaving && !node.services.includes(service)) return "none";
   if (ready) return node.stand_ins.includes(service) ? "standin" : "ready";
   if (node.state === "down") return "down";
-  return leaving ? "draining" : "unready";
+  if (leaving) return "draining";
+  return serviceWord(node.health?.find((one) => one.service === service)) === "sick" ? "sick" : "unready";
 }
 
-function cell(node, service, state) {
-  return h("td", { "data-service": state !== "none" && service, title: marks[state] && `${service} on ${node}: ${marks[state]}` },
-    h("i", { class: `mark ${state}` }), marks[state] && h("span", { class: "unseen" }, marks[state]));
+function cell(node, service, state, words) {
+  return h("td", { "data-service": state !== "none" && service, title: words[state] && `${service} on ${node}: ${words[state]}` },
+    h("i", { class: `mark ${state}` }), words[state] && h("span", { class: "unseen" }, words[state]));
 }
 
 // figures returns the rows with the numbers of each service.
@@ -113,7 +117,7 @@ function share(service, states) {
 }
 
 function hasProblem(node, services, markOf) {
-  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["unready", "down", "standin", "draining"].includes(markOf(node, service)));
+  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["sick", "unready", "down", "standin", "draining"].includes(markOf(node, service)));
 }
 
 // notes returns the special conditions of a node.
@@ -122,7 +126,7 @@ export function notes(node) {
     node.state !== "up" && (node.planned_outage ? `${node.state} as planned` : node.state),
     (node.drained && "drained") || (node.being_drained && "draining") || (node.cordoned && "cordoned"),
     node.mode === "observe" && "observes", node.frozen && "frozen",
-    node.health?.some((service) => service.grade === "impaired") && "impaired",
+    ...new Set(node.health?.filter((service) => service.grade === "impaired").map(serviceWord)),
     ...node.above_share ?? [],
   ].filter(Boolean);
 }
@@ -142,7 +146,7 @@ function placeName(region, zone) {
   return region ? `region ${region}` : "no zone";
 }
 
-function legend() {
-  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["unready", "not ready"], ["draining", "draining"], ["down", "down"]]
+function legend(words) {
+  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["unready", words.unready], ["draining", "draining"], ["sick", "sick"], ["down", "down"]]
     .map(([state, word]) => h("span", null, h("i", { class: `mark ${state}` }), word)));
 }

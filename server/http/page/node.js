@@ -3,7 +3,7 @@
 import { actions } from "./actions.js";
 import { call } from "./api.js";
 import { h } from "./dom.js";
-import { health } from "./health.js";
+import { health, serviceWord } from "./health.js";
 import { log } from "./history.js";
 import { notes, userShare } from "./matrix.js";
 import { polled } from "./poll.js";
@@ -30,7 +30,7 @@ export function node(state, draw, id) {
       h("div", { class: "columns even" },
         h("div", null,
           part("errors", "Last errors", errors(n)),
-          services(n, record.value.health),
+          services(n, record.value.health, row.health ?? []),
           part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.",
             aboveShare(load.value?.load, id).map((text) => h("p", { class: "warn" }, `Far above its share: ${text}`)))),
         h("div", null,
@@ -53,9 +53,9 @@ function part(id, title, pairs, none, more) {
 const list = (pairs) => h("dl", { class: "pairs" }, pairs.map(([name, ...content]) => [h("dt", null, name), h("dd", null, content)]));
 
 // services lists those that are assigned or run anyway. The others open with a click.
-function services(n, grades) {
+function services(n, grades, faults) {
   const inUse = ({ name }) => n.assignments.some((one) => one.service === name) || n.reports.some((one) => one.service === name && one.state === "serving");
-  const rows = (used) => n.claims.services.filter((claim) => inUse(claim) === used).map((claim) => service(n, claim, grades));
+  const rows = (used) => n.claims.services.filter((claim) => inUse(claim) === used).map((claim) => service(n, claim, grades, faults));
   const others = rows(false);
   return part("endpoints", "Services and endpoints", rows(true), "No service is assigned.",
     others.length > 0 && h("details", null, h("summary", { class: "dim" }, `${others.length} not assigned`), list(others)));
@@ -63,22 +63,26 @@ function services(n, grades) {
 
 const line = (text, colour) => text && h("div", null, h("span", { class: colour }, text));
 
-function service(n, claim, grades) {
+function service(n, claim, grades, faults) {
   const assignment = n.assignments.find((one) => one.service === claim.name);
   const report = n.reports.find((one) => one.service === claim.name);
-  const [word, colour] = stateOf(n, assignment, report);
+  const [word, colour] = stateOf(n, assignment, report, faults.find((one) => one.service === claim.name));
   const address = ({ host, port, path, tls }) => `${host.includes(":") ? `[${host}]` : host}:${port}${path}${["starttls", "implicit"].includes(tls) ? `, TLS ${tls}` : ""}`;
   return [claim.name, h("span", { class: colour }, word), assignment?.pool && h("span", { class: "dim" }, assignment.stand_in ? `, stands in for pool ${assignment.pool}` : `, pool ${assignment.pool}`),
     health(grades.find((one) => one.service === claim.name)),
     claim.endpoints.map((endpoint) => line(address(endpoint), "dim"))];
 }
 
-function stateOf(n, assignment, report) {
+function stateOf(n, assignment, report, fault) {
   if (!assignment) return [report?.state === "serving" && n.state !== "down" ? "runs, not assigned" : "not assigned", "dim"];
   if (n.state === "down") return ["down", "bad"];
   if (assignment.wanted === "draining") return ["draining", "warn"];
-  if (report?.check_failed || report?.state === "failing") return ["failing", "bad"];
-  return report?.state === "serving" ? ["ready", "good"] : ["starting", "warn"];
+  if (report?.state !== "serving" && report?.state !== "failing") return ["starting", "warn"];
+  // Older members name no faults, and the status may be a moment older than the report.
+  if (!fault && (report.check_failed || report.state === "failing")) return ["sick or stopped", "bad"];
+  const word = serviceWord(fault);
+  if (word === "sick" || word === "does not listen") return [word, "bad"];
+  return [word, fault ? "warn" : "good"];
 }
 
 function errors(n) {

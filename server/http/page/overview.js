@@ -28,7 +28,7 @@ export function overview({ headline, status, events, may }, draw) {
 function headlineOf(headline, status) {
   const { topology } = status;
   const facts = topology
-    ? [`topology ${topology.name}`, `revision ${topology.revision}`, status.settled ? "settled" : "not settled"]
+    ? [`topology ${topology.name}`, `revision ${topology.revision}`, status.settled ? "no changes pending" : "changes pending"]
     : ["no topology yet"];
   return h("section", { class: "headline" },
     h("h1", { class: `state ${status.state}` }, headline),
@@ -60,6 +60,7 @@ function members(all) {
 }
 
 function memberState(member) {
+  if (member.state === "silent") return ["no answer", "bad"];
   if (member.state !== "up" && member.state !== "unspecified" && member.state) return [member.state, "bad"];
   if (member.leader) return ["leader", ""];
   return member.voter ? ["follower", "dim"] : ["joining", "warn"];

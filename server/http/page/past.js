@@ -59,7 +59,7 @@ function shown(live, go, draw) {
       then.nodes.length > 0 && h("button", { type: "button", onclick: () => tryMoment(then, live) }, "Try this moment with another topology"),
       h("span", { class: "dim" }, topology ? `topology ${topology.name} · revision ${topology.revision}` : "no topology yet")),
     h("ul", { class: "sentences" }, changes.map((event) => h("li", null, event.message?.text ?? event.kind, event.reason && h("span", { class: "dim" }, `: ${event.reason.text}`)))),
-    matrix(then, draw),
+    matrix(then, draw, true),
   ];
 }
 

@@ -82,7 +82,7 @@ func (g gauges) collect(f Member, s *v1.Status) {
 		g.put("members", "Members by state.", float64(members[v1.MemberState(number)]), "state", state)
 	}
 	g.plannedWork(s)
-	g.put("safe_mode", "1 in safe mode: many nodes went silent at once.", flag(s.GetSafeMode() != nil))
+	g.put("safe_mode", "1 in safe mode: many nodes went down or became sick at once.", flag(s.GetSafeMode() != nil))
 	g.put("freezes", "Freezes in force.", float64(len(s.GetFreezes())))
 	pending := 0.0
 	for _, p := range s.GetPlans() {

@@ -63,7 +63,7 @@ func inspectFence(ctx context.Context, d watch.Daemon, c *filev1.DaemonCheck, pl
 		watch.Advise(c, reasons.FenceUntested, "Its fence is untested; fix: add `fence_test` to the agent's config")
 		return
 	case len(nodes) == 0:
-		watch.Advise(c, reasons.FenceUntested, "Its fence is untested, since the agent has not heard of another node of its store.")
+		watch.Advise(c, reasons.FenceUntested, "Its fence is untested, since the agent knows no other node of its store.")
 		return
 	}
 	faults := make([]string, len(nodes))
