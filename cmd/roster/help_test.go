@@ -1,32 +1,45 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/table"
 )
 
-func TestNoHelpIsWiderThan100Columns(t *testing.T) {
-	var out strings.Builder
-	var check func(*cobra.Command)
-	check = func(cmd *cobra.Command) {
-		out.Reset()
-		cmd.InitDefaultHelpFlag()
-		must(cmd.Help())
-		for line := range strings.SplitSeq(out.String(), "\n") {
-			if width := table.Width(line); width > 100 {
-				t.Errorf("%s: %d columns: %s", cmd.CommandPath(), width, line)
-			}
-		}
-		for _, below := range cmd.Commands() {
-			check(below)
+func TestEveryCommandIsInOneGroupOfTheHelp(t *testing.T) {
+	t.Parallel()
+	root := newRoot(newShell())
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	var commands []string
+	for _, cmd := range root.Commands() {
+		if !cmd.Hidden {
+			commands = append(commands, cmd.Name())
 		}
 	}
-	root := newRoot(&shell{out: &out})
-	root.InitDefaultCompletionCmd()
-	root.InitDefaultHelpCmd()
-	check(root)
+	grouped := slices.Clone(firstCommands)
+	for _, task := range tasks {
+		grouped = append(grouped, task.commands...)
+	}
+	slices.Sort(commands)
+	slices.Sort(grouped)
+	if !slices.Equal(commands, grouped) {
+		t.Errorf("the commands are\n%v\nbut help.go has\n%v", commands, grouped)
+	}
+}
+
+func TestTheCommandsOfTheHelpFitOneScreen(t *testing.T) {
+	t.Parallel()
+	commands, _, _ := strings.Cut(rootHelp(newRoot(newShell())), "\n\nFlags of every command:")
+	lines := strings.Split(commands, "\n")
+	if len(lines) > 24 {
+		t.Errorf("the help has %d lines before its flags", len(lines))
+	}
+	for _, line := range lines {
+		if table.Width(line) > 80 {
+			t.Errorf("this line has %d columns: %s", table.Width(line), line)
+		}
+	}
 }

@@ -136,7 +136,7 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 	}
 	ask("rollout", "resume")
 	waitFor(t, func() bool { return strings.Contains(ask("rollout", "status"), "Rollout canary") }, nil)
-	if text := ask("rollout", "abort", "--yes", "--wait"); !strings.Contains(text, "Settled on revision 3.") {
+	if text := ask("rollout", "abort", "--yes", "--wait"); !strings.Contains(text, "The rollout of revision 3 is finished.") {
 		t.Errorf("abort says\n%s", text)
 	}
 	var waves []any

@@ -17,19 +17,12 @@ func withGuesses(err error, args []string) error {
 	tree := func() *cobra.Command { return newRoot(newShell()) }
 	var commands []string
 	for _, guess := range nearmiss.Guess(tree, args) {
-		if !isSameLine(guess, args) {
-			commands = append(commands, "`"+commandLine(guess, args)+"`")
-		}
+		commands = append(commands, "`"+commandLine(guess, args)+"`")
 	}
 	if len(commands) == 0 {
 		return err
 	}
 	return fmt.Errorf("%w\n  did you mean %s?", err, strings.Join(commands, " or "))
-}
-
-// isSameLine reports whether a guess only repeats what was typed, as when two flags exclude each other.
-func isSameLine(guess, args []string) bool {
-	return slices.Equal(slices.Sorted(slices.Values(guess[1:])), slices.Sorted(slices.Values(args)))
 }
 
 var joinToken = regexp.MustCompile(`^roster-(agent|member|viewer)-`)

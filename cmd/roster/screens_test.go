@@ -161,7 +161,7 @@ func TestTheEverydayCommandsFitATerminalAndAreWholeInAPipe(t *testing.T) {
 			t.Errorf("in a pipe, roster %s has no line with the whole reason:\n%s", command, text)
 		}
 	}
-	if narrow, wide := c.onTerminal("node list"), c.onTerminal("node list --wide"); strings.Contains(narrow, "GENERATION") || !strings.Contains(strings.ToUpper(wide), "GENERATION") {
+	if narrow, wide := c.onTerminal("node list"), c.onTerminal("node list --wide"); strings.Contains(narrow, "CAPACITY") || !strings.Contains(strings.ToUpper(wide), "CAPACITY") {
 		t.Errorf("only --wide may show every column on this terminal:\n%s\n%s", narrow, wide)
 	}
 }

@@ -114,7 +114,7 @@ func (s *site) tasksArePlaced() {
 	}
 	s.until("mail-1", listRoles, `"roster-\d`, len(s.nodes))
 	s.until("mail-1", listRoles, `sets this role`, len(s.nodes))
-	s.until("mail-1", "roster status", `· settled ·`, 1)
+	s.until("mail-1", "roster status", `· no changes pending ·`, 1)
 	for task, lacking := range map[string]int{"outboundMta": 1, "searchIndexing": 1, "taskScheduler": 2} {
 		s.until("mail-1", listRoles, task, lacking)
 	}

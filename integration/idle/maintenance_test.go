@@ -58,7 +58,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 		return strings.Contains(fmt.Sprint(now.Members), "silent") && strings.Count(fmt.Sprint(now.Nodes), "{up}") == 5
 	})
 	out, err := s.roster(run...).CombinedOutput()
-	if named := regexp.MustCompile(`(mail-\d) cannot be taken`).FindAllString(string(out), -1); err == nil || len(named) != 2 || strings.Contains(string(out), "mail-3") {
+	if named := regexp.MustCompile(`cannot work on (mail-\d)`).FindAllString(string(out), -1); err == nil || len(named) != 2 || strings.Contains(string(out), "mail-3") {
 		t.Fatalf("with a member down, the hosts of the other two must be refused: %v\n%s", err, out)
 	}
 	t.Logf("with a member down:\n%s", out)

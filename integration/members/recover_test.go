@@ -120,7 +120,7 @@ func (s *fixture) oldMembersRefused(gone []*cluster.Member, kept map[*cluster.Me
 		if result.Code != 1 {
 			t.Errorf("an old folder joined: %s", result)
 		}
-		wantWords(t, result.Stderr, "epoch", "move "+m.Data+" away")
+		wantWords(t, result.Stderr, "recovered or restored", "move "+m.Data+" away")
 	}
 	for _, m := range gone {
 		m.Start() // start both, since together they are a majority of the old group

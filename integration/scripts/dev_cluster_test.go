@@ -116,7 +116,7 @@ func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
 	require.Long(t)
 	d := newDevCluster(t)
 	d.run("up").ok(t)
-	if r := d.run("status").ok(t); !word("OK · topology dev-cluster, revision 1, model paired · settled")(r) || strings.Contains(r.stdout, "does not run") {
+	if r := d.run("status").ok(t); !word("OK · topology dev-cluster, revision 1, model paired · no changes pending")(r) || strings.Contains(r.stdout, "does not run") {
 		t.Fatalf("status after up:\n%s", r.stdout)
 	}
 	before := d.pids()
@@ -184,7 +184,7 @@ func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
 
 	// The cluster continues with its old state.
 	d.run("up").ok(t)
-	d.until("it goes on with what it had", word("OK · topology dev-cluster, revision 1, model paired · settled"))
+	d.until("it goes on with what it had", word("OK · topology dev-cluster, revision 1, model paired · no changes pending"))
 }
 
 func TestADevClusterRefusesWhatItDoesNotKnow(t *testing.T) {

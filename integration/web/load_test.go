@@ -26,7 +26,7 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	c.CLI("dev", "load", "imap", "9000").OK(t)
 	b.shows(".chart[data-key=mailbox]", "9,000 sessions on 5 nodes: 1,800 per node, target 2,000")
 	t.Logf("the page showed five nodes after %.0f s", time.Since(began).Seconds())
-	b.shows(".headline", "· settled")
+	b.shows(".headline", "· no changes pending")
 	b.click("nav a[href='#/load']")
 	// The pool may grow in steps, because the nodes send their figures at different times.
 	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to ")

@@ -146,7 +146,8 @@ func TestAnOperatorActsOnANodeAfterSeeingTheEffectAndAViewerCannot(t *testing.T)
 		}
 		c.File("broken", "")
 		b.shows("#errors", markup("check"))
-		b.shows("#endpoints", `"works" is false`)
+		b.shows("#endpoints", "sick")
+		b.shows("#endpoints", "its check fails")
 		act("Retry", "smtp-outbound", "node.retried")
 		if err := os.Remove(broken); err != nil {
 			t.Fatal(err)

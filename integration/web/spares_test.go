@@ -38,6 +38,6 @@ func TestThePageSaysWhichSparesAreKnownToWork(t *testing.T) {
 	b.open(pageOf(t, c, "viewer"))
 	b.untilValue(lines, "Known to work: mail-2 | Not known to work: mail-3")
 	c.File("broken", "")
-	b.untilValue(lines, "Impaired: mail-2 | Not known to work: mail-3")
+	b.untilValue(lines, "Sick: mail-2 | Not known to work: mail-3")
 	b.shows("#spares", "idle-check")
 }

@@ -8,12 +8,20 @@ import (
 // Word returns the state as people read it, such as "sick".
 func (h Health) Word() string { return reasons.ServiceWord(h.Grade, h.Cause) }
 
-// WordInStatus is like Health.Word, for an entry of a status. That has only the signal that gives the grade.
-func WordInStatus(h *v1.ServiceHealth) string {
-	if len(h.GetSignals()) == 0 {
-		return reasons.ServiceWord(h.GetGrade(), "")
+// WordOf is like Health.Word, for the health in an answer of the API.
+func WordOf(h *v1.ServiceHealth) string {
+	cause := ""
+	for _, s := range h.GetSignals() {
+		if s.GetValue() != False {
+			continue
+		}
+		cause = s.GetName()
+		// A check that has passed nowhere may not count, so a later signal is the more likely cause.
+		if !isCheck(s) || !readingOf(s).neverPassed {
+			break
+		}
 	}
-	return reasons.ServiceWord(h.GetGrade(), h.GetSignals()[0].GetName())
+	return reasons.ServiceWord(h.GetGrade(), cause)
 }
 
 // WordOfVerdict is like Health.Word, for an endpoint. It returns "" if the endpoint has no verdict.

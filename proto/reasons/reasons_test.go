@@ -269,7 +269,7 @@ func TestText(t *testing.T) {
 		{New(SafeModeOverridden, "until", "2030-01-01T12:00:00Z", "left", "5m", "actor", "local"), "an operator ended safe mode; Roster does not enter it again before 12:00:00 UTC"},
 		{
 			With(New(ServiceCheckFails, "service", "imap", "node", "mail-1"), Quote("check: the daemon does not work: daemon stalwart: no store")),
-			"the check of imap fails on mail-1: no store",
+			"imap is sick on mail-1: no store",
 		},
 		{With(New(CheckFails), Quote("check: no store")), "its check fails: no store"},
 		{With(New(ObservationUnknown, "what", "health", "node", "mail-1"), Quote("the daemon does not work: no store")), "the health on mail-1 is unknown: no store"},

@@ -10,8 +10,8 @@ import (
 
 // line is a command line, divided where the tree no longer knows its words.
 type line struct {
-	// path has the names of the last command that exists, without the program.
-	path []string
+	// found is the last command that exists.
+	found *cobra.Command
 	// rest has all other arguments, and words has the places of those that are no flags.
 	rest  []string
 	words []int
@@ -19,7 +19,7 @@ type line struct {
 
 func readLine(root *cobra.Command, args []string) line {
 	found, rest, _ := root.Find(args) // it finds the root at least
-	return line{path: pathOf(found), rest: rest, words: wordsIn(found, rest)}
+	return line{found: found, rest: rest, words: wordsIn(found, rest)}
 }
 
 func pathOf(command *cobra.Command) []string { return strings.Fields(command.CommandPath())[1:] }

@@ -39,12 +39,12 @@ func distanceTo(command *cobra.Command, typed line, unknown int) (distance int, 
 		distance += d
 		unnamed = slices.Delete(unnamed, i, i+1)
 	}
-	for _, name := range typed.path {
+	for _, name := range pathOf(typed.found) {
 		i := slices.IndexFunc(unnamed, func(c *cobra.Command) bool { return c.Name() == name })
 		switch {
 		case i >= 0:
 			unnamed = slices.Delete(unnamed, i, i+1)
-		case unknown == 0:
+		case unknown == 0, !IsGroup(typed.found):
 			return 0, false
 		default:
 			distance += ignored
@@ -75,7 +75,7 @@ func nearestIn(commands []*cobra.Command, word string) (place, distance int) {
 }
 
 func resemblance(command *cobra.Command, word string) (distance int, ok bool) {
-	const shortestPrefix = 3
+	const shortestGuessed = 3 // shorter words resemble too many names
 	name := command.Name()
 	_, isMisspelt := spelling.Nearest(word, []string{name})
 	verb, _, _ := strings.Cut(command.Short, " ")
@@ -86,7 +86,7 @@ func resemblance(command *cobra.Command, word string) (distance int, ok bool) {
 		return synonym, true
 	case slices.Contains(synonyms[word], name), slices.Contains(command.SuggestFor, word):
 		return synonym, true
-	case isMisspelt, len(word) >= shortestPrefix && strings.HasPrefix(name, word):
+	case len(word) >= shortestGuessed && (isMisspelt || strings.HasPrefix(name, word)):
 		return misspelt, true
 	case strings.EqualFold(word, verb):
 		return inHelp, true

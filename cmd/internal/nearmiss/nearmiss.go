@@ -28,10 +28,14 @@ func Guess(tree Tree, args []string) [][]string {
 	typed := readLine(root, args)
 	var accepted, named []guess
 	for _, g := range guessesFor(root, typed) {
-		if rest, ok := fit(tree, g); ok {
+		rest, fits := fit(tree, g)
+		switch {
+		case fits && g.command == typed.found && slices.Equal(rest, typed.rest):
+			return nil // the command is right, and has refused something else
+		case fits:
 			g.rest = rest
 			accepted = append(accepted, g)
-		} else if g.used > 0 {
+		case g.used > 0:
 			g.rest = strings.Fields(g.command.Use)[1:]
 			named = append(named, g)
 		}

@@ -64,7 +64,7 @@ func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
 
 // healthText returns the state of a service. One that is not in use cannot be ready.
 func healthText(n *v1.Node, h *v1.ServiceHealth) string {
-	state := reasons.ServiceWord(h.GetGrade(), health.Of(n, h.GetService()).Cause)
+	state := health.WordOf(h)
 	warning, isReady := strings.CutPrefix(state, reasons.WordReady)
 	switch {
 	case isReady && node.Assignment(n, h.GetService()).GetWanted() == v1.Wanted_WANTED_DRAINING:

@@ -197,7 +197,7 @@ func conditions(drained, draining, cordoned bool, mode v1.AgentMode) (notes []st
 // ServiceState returns the state of a service on a node, such as "sick". It is "" if the status names no fault.
 func ServiceState(node *v1.NodeStatus, service string) string {
 	if h := slice.Find(node.GetHealth(), (*v1.ServiceHealth).GetService, service); h != nil {
-		return health.WordInStatus(h)
+		return health.WordOf(h)
 	}
 	return ""
 }

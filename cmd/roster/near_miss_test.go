@@ -1,0 +1,63 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"roster/cmd/internal/output"
+)
+
+// refused returns the error of a wrong command line. No member runs, so a command that began would say so.
+func refused(t *testing.T, line string) string {
+	t.Helper()
+	var out, errors strings.Builder
+	sh := &shell{in: strings.NewReader(""), out: &out, err: &errors, format: output.Table}
+	if code := sh.execute(t.Context(), strings.Fields(line)); code != 1 || out.Len() > 0 {
+		t.Errorf("roster %s exits with %d, and prints %q", line, code, out.String())
+	}
+	return errors.String()
+}
+
+func TestANearMissNamesTheCommandThatWasMeant(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"drain mail-1":                  "`roster node drain mail-1`",
+		"drain node1 --reason a;b":      "`roster node drain node1 --reason 'a;b'`",
+		"--timeout 5s drain mail-1":     "`roster node drain --timeout 5s mail-1`",
+		"cordon":                        "`roster node cordon NODE`",
+		"apply -f x":                    "`roster topology apply -f x`",
+		"aply -f x":                     "`roster topology apply -f x`",
+		"nodes":                         "`roster node list`",
+		"list nodes":                    "`roster node list`",
+		"get node mail-1":               "`roster node get mail-1`",
+		"node mail-1":                   "`roster node get mail-1`",
+		"plan -f x":                     "`roster topology plan -f x`",
+		"topology validate -f x":        "`roster topology plan -f x`",
+		"topology apply mail.yaml":      "`roster topology apply --file mail.yaml`",
+		"endpoint list imap":            "`roster endpoint list --service imap`",
+		"event list mail-1":             "`roster event list --node mail-1`",
+		"remove mail-1":                 "`roster member remove mail-1` or `roster node remove mail-1`",
+		"agent jion roster-agent-AbCd0": "`roster agent join TOKEN`",
+	} {
+		if got := refused(t, line); !strings.HasSuffix(got, "did you mean "+want+"?\n") {
+			t.Errorf("roster %s says %q, and does not name %s", line, got, want)
+		}
+	}
+}
+
+func TestALineThatResemblesNoOtherCommandGetsNoGuess(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"frobnicate", "status now", "status --wide", "status --check --watch", "node get", "node drain a b", "- -", "x --"} {
+		if got := refused(t, line); strings.Contains(got, "did you mean") {
+			t.Errorf("roster %s says %q", line, got)
+		}
+	}
+}
+
+func TestANearMissIsWrongUsageInJSON(t *testing.T) {
+	t.Parallel()
+	got := refused(t, "drain mail-1 -o json")
+	if !strings.Contains(got, `"USAGE"`) || !strings.Contains(got, "roster node drain mail-1 -o json") {
+		t.Errorf("the error is %s", got)
+	}
+}
