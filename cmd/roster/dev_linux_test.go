@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/cmd/internal/table"
+	"roster/integration/rig/require"
 	"roster/integration/rig/testpty"
 )
 
@@ -77,9 +78,7 @@ func (d smallDev) frameWith(text string) string {
 }
 
 func TestDevKeepsItsNotesOnASmallTerminal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs a cluster")
-	}
+	require.Real(t)
 	d := startSmallDev(t, "exec roster dev --start-delay 0s")
 	_, members, _ := strings.Cut(d.frameWith("no changes pending"), "export ")
 	members, _, _ = strings.Cut(members, "\x1b")
@@ -93,9 +92,7 @@ func TestDevKeepsItsNotesOnASmallTerminal(t *testing.T) {
 }
 
 func TestDevRepeatsItsNotesAfterTheLinesOfAPipe(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs a cluster")
-	}
+	require.Real(t)
 	d := startSmallDev(t, "roster dev --start-delay 0s | cat")
 	d.upTo("r1 settled")
 	d.upTo("Web page: http")

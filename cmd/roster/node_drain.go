@@ -71,7 +71,7 @@ you press Ctrl-C, the drain continues.`,
 		if err != nil {
 			return write.outcome(err)
 		}
-		if err := sh.printResult(response, "%s drains. If another node can replace it, that one starts first. Then its services end their sessions and stop.", args[0]); err != nil {
+		if err := sh.printResult(response, "%s drains: its services end their sessions and stop. If other nodes can replace it, they start first.", args[0]); err != nil {
 			return err
 		}
 		if notices := response.GetNotices(); len(notices) > 0 {

@@ -105,7 +105,7 @@ var whatIfTexts = map[string]string{
 
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
-	FixRepairService: "repair {{.service}} on {{list .nodes}}; `roster node get {{.node}}` shows the result of its {{test .signal}}",
+	FixRepairService: "repair {{.service}} or its check on {{list .nodes}}; `roster node get {{.node}}` shows the result of its {{test .signal}}",
 	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 

@@ -47,3 +47,13 @@ func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNotesStayOnAFullScreen(t *testing.T) {
+	for lines := 8; lines <= 24; lines++ {
+		frame := screen.Frame{Status: fakemember.Broken(), Events: fakemember.Events(), Notes: []string{"Web page", "export"}, LastError: "no answer"}
+		got := screen.Render(frame, screen.Size{Columns: 80, Lines: lines}, paint.Paint{})
+		if !strings.HasSuffix(strings.Join(got, "\n"), " Web page\n export") {
+			t.Errorf("%d lines do not end with the notes:\n%s", lines, strings.Join(got, "\n"))
+		}
+	}
+}

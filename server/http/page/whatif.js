@@ -50,7 +50,7 @@ export function whatif({ status }, draw) {
       h("p", { class: "dim" }, "Click nodes, zones, regions or members to see what happens without them. The cluster does not change."),
       past && origin(draw),
       file.edited && h("label", { class: "actions" }, "Topology ", h("select", { onchange: choose },
-        h("option", { value: "" }, "in force"), h("option", { value: "edited", selected: edited }, "as edited under Plan"))),
+        h("option", { value: "" }, "current"), h("option", { value: "edited", selected: edited }, "as edited under Plan"))),
       site(nodes, lost, toggle),
       h("div", { class: "site" }, h("section", null, h("h3", null, "members"), h("div", { class: "nodes" }, [...status.members].sort((a, b) => compare(a.name, b.name)).map((member) => {
         const name = `member:${member.name || member.id}`;
@@ -70,7 +70,7 @@ function origin(draw) {
   return [
     h("p", null, `These are the nodes of ${moment(past.time)}. Those that were down then are crossed out.`,
       past.removed > 0 && ` ${count(past.removed, "node")} of that time ${past.removed === 1 ? "was" : "were"} removed since, and left out.`),
-    !file.edited && h("p", null, "They serve the topology in force. To try another one, edit it under ", h("a", { href: "#/plan" }, "Plan"), " and return to this view."),
+    !file.edited && h("p", null, "They serve the current topology. To try another one, edit it under ", h("a", { href: "#/plan" }, "Plan"), " and return to this view."),
     h("p", { class: "actions" }, h("button", { type: "button", onclick: leave }, "Return to the live cluster")),
   ];
 }
