@@ -39,5 +39,5 @@ func TestThePageSaysWhichSparesAreKnownToWork(t *testing.T) {
 	b.untilValue(lines, "Known to work: mail-2 | Not known to work: mail-3")
 	c.File("broken", "")
 	b.untilValue(lines, "Sick: mail-2 | Not known to work: mail-3")
-	b.shows("#spares", "idle-check")
+	b.shows("#spares", "its check fails while its daemon is stopped")
 }
