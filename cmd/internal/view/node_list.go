@@ -14,11 +14,14 @@ import (
 
 // Nodes returns a table with one node per line.
 func Nodes(look Look, nodes []*v1.Node) string {
-	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", "VERSION", "SERVICES")
+	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "VERSION", "SERVICES")
 	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
 			nodeState(look, node.GetState(), nodeNotes(node)), word.Time(node.GetStateChangeTime()),
-			fmt.Sprint(node.GetCapacity()), word.Or(node.GetAgentVersion()), assigned(node))
+			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(node))
+	}
+	if !look.inPipe() {
+		t.Drop("GENERATION") // only scripts need it, and they count the columns
 	}
 	t = look.narrowed(t.DropIfSame("VERSION"), "CAPACITY", "SINCE")
 	return orNone(t, "No node has registered yet.")
