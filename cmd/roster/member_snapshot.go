@@ -54,7 +54,8 @@ func newSnapshotSave(sh *shell) *cobra.Command {
 		Use:   "save FILE",
 		Short: "Save a backup of the cluster's state to a file",
 		Long: `Save a backup of the cluster's state to a file: nodes, topologies, freezes and events. The
-file contains no private keys and no mail. If the command fails, it writes no file.`,
+file contains no mail. It has the key of the cluster's authority only in encrypted form. If the
+command fails, it writes no file.`,
 		Example: "  roster member snapshot save roster-$(date +%F).snapshot",
 		Args:    arguments(1, 1),
 	}
