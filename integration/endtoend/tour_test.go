@@ -133,12 +133,10 @@ func settledWith(service string, nodes int) func(*cluster.Status) error {
 	}
 }
 
-func TestTheTourBeginsWithTheQuickStart(t *testing.T) {
-	tour, _ := tourParts(t)
-	tour = slices.DeleteFunc(tour, func(c call) bool { return c.command == "verify" })
-	if readme := callsOf(t, "README.md"); !slices.Equal(readme, tour[:3]) {
-		t.Errorf("README has %q, and the tour %q", readme, tour)
-	}
+func TestInTheReadmeAStandInServesForTwoLostNodes(t *testing.T) {
+	require.Real(t)
+	t.Parallel() // it waits most of the time
+	followTour(t, callsOf(t, "README.md"), effects{"dev kill node-2": servedWithout("imap", "node-1", "node-2")})
 }
 
 func TestInTheTourMailGoesThroughAfterANodeBreaks(t *testing.T) {
