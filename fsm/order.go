@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -42,6 +44,11 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 			d.order.Canary.StartTime = d.env.GetTime()
 			d.order.Canary.KnownEvidence = d.knownEvidence()
 		}
+	}
+	// After an edit of a comment, there is nothing new to try. A new canary would
+	// give the untested change to one more node.
+	if d.since(schema5) && before.GetOpen() && proto.Equal(effective, d.effective) {
+		d.order.Pause, d.order.Canary = before.GetPause(), before.GetCanary()
 	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {
 		d.order.FromRevision, d.order.StartSlots = before.GetFromRevision(), before.GetStartSlots()

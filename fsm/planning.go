@@ -15,8 +15,8 @@ import (
 
 // PlanningIndex returns the index of the newest entry that changed the input of
 // plans: the topology in force, the nodes, where they may serve, and their
-// assignments. An operator who confirms a plan names this index. Apply refuses
-// the plan if the index has changed.
+// assignments. Since schema 5, a pause counts too. An operator who confirms a plan
+// names this index. Apply refuses the plan if the index has changed.
 //
 // A node that is suspect for a moment does not change the index, because it
 // keeps its slots and stays ready. Freezes, safe mode and failed services do

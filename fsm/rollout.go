@@ -31,6 +31,10 @@ func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
 // pause pauses the rollout. by is the operator, or empty for an automatic pause.
 func (d *draft) pause(by string, reason *v1.Reason) {
 	d.editOrder().Pause = &v1.Pause{Actor: by, CreateTime: d.env.GetTime(), Reason: reason}
+	// A new topology ends the pause, so a plan from before it must not be applied.
+	if d.since(schema5) {
+		d.planningIndex = d.index
+	}
 	d.emit(&v1.Event{
 		Kind: EventRolloutPaused, Revision: d.revision(), Reason: reason,
 	})
