@@ -28,17 +28,20 @@ const (
 
 // Reason returns the reason that a member gave for an error, such as STALE_REVISION. It
 // is empty if the member gave none.
-func Reason(err error) string {
-	s, ok := status.FromError(err)
-	if !ok {
-		return ""
-	}
-	for _, d := range s.Details() {
+func Reason(err error) string { return errorInfo(err).GetReason() }
+
+// Arguments returns the arguments of that reason, such as the node that was not found.
+// Members up to 0.4.0 send none.
+func Arguments(err error) map[string]string { return errorInfo(err).GetMetadata() }
+
+// errorInfo returns the details that a member has added to an error, or nil.
+func errorInfo(err error) *errdetails.ErrorInfo {
+	for _, d := range status.Convert(err).Details() {
 		if info, ok := d.(*errdetails.ErrorInfo); ok && info.GetDomain() == Domain {
-			return info.GetReason()
+			return info
 		}
 	}
-	return ""
+	return nil
 }
 
 // ExitCode returns the exit code of the CLI for an error.

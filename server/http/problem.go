@@ -26,11 +26,13 @@ type problemBody struct {
 	Reason string `json:"reason"`
 	// Message is a sentence that says what is wrong and how to fix it.
 	Message string `json:"message"`
+	// Args has the arguments of the reason, if it has any.
+	Args map[string]string `json:"args,omitempty"`
 }
 
 // refuse answers a request that never reached the API.
 func refuse(w http.ResponseWriter, status int, code, reason, message string) {
-	writeJSON(w, status, problemBody{code, reason, message})
+	writeJSON(w, status, problemBody{Code: code, Reason: reason, Message: message})
 }
 
 func writeJSON(w http.ResponseWriter, status int, body any) {
@@ -50,7 +52,12 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 
 func bodyOf(s *status.Status) problemBody {
 	code := problem.CodeWord(s.Code())
-	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
+	return problemBody{
+		Code:    code,
+		Reason:  cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)),
+		Message: s.Message(),
+		Args:    client.Arguments(s.Err()),
+	}
 }
 
 // writeRoutingError answers a request that matches no API method.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -83,17 +82,11 @@ func fileArgs(err error) map[string]string {
 }
 
 // memberArgs returns the arguments that a member has sent, or the members that did not answer.
-// Members up to 0.4.0 send none.
 func memberArgs(err error) map[string]string {
 	if unanswered, is := errors.AsType[*client.UnansweredError](err); is {
 		tried := slice.Map(unanswered.Faults, func(f client.Fault) string { return f.Address })
 		slices.Sort(tried)
 		return map[string]string{"members": reasons.List(tried)}
 	}
-	for _, detail := range status.Convert(err).Details() {
-		if info, is := detail.(*errdetails.ErrorInfo); is && info.GetDomain() == client.Domain {
-			return info.GetMetadata()
-		}
-	}
-	return nil
+	return client.Arguments(err)
 }
