@@ -28,7 +28,8 @@ func newTopologyPreset(sh *shell) *cobra.Command {
     paired            nodes run related services together, such as imap and jmap
     geographic        each region has its own pools
 
-The command asks the cluster for its nodes, and uses their regions and services. With --nodes,
+The command asks the cluster for its nodes, and uses their regions and services. It leaves out
+each service that no node can run, and each pool that then has no service. With --nodes,
 it contacts no cluster. Give it a file that lists the nodes, such as the output of
 "roster node list -o json". With a number, it assumes that the nodes are in three regions, and
 that each can run all services. "roster topology compare" helps to choose a model.`,

@@ -23,6 +23,9 @@ const MixedModel = "mixed"
 // the pools are exactly those of the preset, and none is limited to a region.
 // A pool with smtp-outbound may also have submission. Only a unified topology may
 // have other services, because every node still runs every service.
+//
+// A preset may leave out services, and several models may then have the same
+// pools. Only for such pools, the name of the topology says which model it is.
 func Model(t *v1.Topology) string {
 	pools := slices.DeleteFunc(slices.Clone(t.GetPools()), onlyAddsTasks)
 	if len(pools) == 0 || slices.ContainsFunc(pools, (*v1.Pool).GetShared) {
@@ -39,12 +42,35 @@ func Model(t *v1.Topology) string {
 	}
 	shape := shapeOf(pools)
 	for _, b := range modelTemplates {
-		like := slice.Map(b.pools, func(m poolTemplate) *v1.Pool { return &v1.Pool{Services: m.services} })
-		if slices.Equal(shape, shapeOf(like)) {
+		if slices.Equal(shape, shapeOfTemplates(b.pools)) {
 			return b.model
 		}
 	}
+	if isReducedPreset(t.GetName(), pools) {
+		return t.GetName()
+	}
 	return MixedModel
+}
+
+// isReducedPreset reports whether the pools are those of a model, without the services that none of them has.
+// It tries only one model, so that similar pools that an operator wrote stay mixed, as in released versions.
+func isReducedPreset(model string, pools []*v1.Pool) bool {
+	b, err := templateOf(model)
+	if err != nil {
+		return false
+	}
+	var placed []string
+	for _, p := range pools {
+		names, _ := expandNames(p.GetServices(), nil)
+		placed = append(placed, names...)
+	}
+	with := PresetOptions{Submission: true}
+	leftOut := slice.Filter(with.poolServices(), func(service string) bool { return !slices.Contains(placed, service) })
+	return slices.Equal(shapeOf(pools), shapeOfTemplates(with.adapt(b.pools, leftOut)))
+}
+
+func shapeOfTemplates(pools []poolTemplate) []string {
+	return shapeOf(slice.Map(pools, func(p poolTemplate) *v1.Pool { return &v1.Pool{Services: p.services} }))
 }
 
 func onlyAddsTasks(p *v1.Pool) bool {

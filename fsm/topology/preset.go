@@ -101,7 +101,8 @@ func templateOf(model string) (modelTemplate, error) {
 
 // Preset returns the topology of a model for the given nodes. Each pool gets at least one
 // node. Counts and regions come from the nodes. A node without claimed services can run
-// every service. The order of the nodes does not matter. The caller may change the result.
+// every service. Preset leaves out each service that no node can run, and each pool that then
+// has no service. The order of the nodes does not matter. The caller may change the result.
 // The error may wrap ErrUnknownModel or ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 	return PresetOptions{}.Preset(model, nodes)
@@ -135,17 +136,14 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	if err != nil {
 		return nil, err
 	}
-	b.pools = o.extend(b.pools)
-	t := &v1.Topology{Name: model}
-	if model == geographic {
-		t.Pools, err = o.geographicPools(nodes)
-	} else {
-		t.Pools, err = b.fill(nodes)
-	}
+	pools, err := o.poolsOf(b, nodes)
 	if err != nil {
-		return nil, fmt.Errorf("the model %s: %w", model, err)
+		return nil, fmt.Errorf("the model %s: %w", model, o.withOtherModels(err, nodes))
 	}
-	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle), RebalanceSessions: o.RebalanceSessions}}
+	t := &v1.Topology{Name: model, Pools: pools}
+	if hasIMAP(t) {
+		t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle), RebalanceSessions: o.RebalanceSessions}}
+	}
 	if o.Tasks {
 		t.Pools = append(t.Pools, background.Pool(background.Housekeeping, len(nodes)), background.Pool(background.Indexing, len(nodes)))
 		if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none
@@ -155,6 +153,22 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	}
 	return t, nil
 }
+
+// poolsOf returns the pools of a model for the given nodes, without those for tasks.
+func (o PresetOptions) poolsOf(b modelTemplate, nodes []*v1.Node) ([]*v1.Pool, error) {
+	leftOut := o.leftOut(nodes)
+	if slices.Equal(leftOut, o.poolServices()) {
+		return nil, errNoService(leftOut)
+	}
+	if b.model == geographic {
+		sets := slice.Map(regionMixes, func(mix []poolTemplate) []poolTemplate { return o.adapt(mix, leftOut) })
+		return geographicPools(sets, nodes)
+	}
+	b.pools = o.adapt(b.pools, leftOut)
+	return b.fill(nodes)
+}
+
+func hasIMAP(t *v1.Topology) bool { return slices.Contains(Placed(t), "imap") }
 
 func listsTask(nodes []*v1.Node, name string) bool {
 	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
@@ -170,7 +184,11 @@ const presetIdle = 30
 func (b modelTemplate) fill(nodes []*v1.Node) ([]*v1.Pool, error) {
 	counts, lack := slotsOf(b.pools, nodes)
 	if lack != nil {
-		return nil, lack.explain("", b.pools, nodes)
+		err := lack.explain("", b.pools, nodes)
+		if anyNodeFits(b.pools, nodes) {
+			return nil, err
+		}
+		return nil, misfitError{cause: err, fix: "add " + strings.Join(missingNodes("", b.pools, nodes), ", and ")}
 	}
 	pools := make([]*v1.Pool, len(b.pools))
 	for i, m := range b.pools {

@@ -26,22 +26,20 @@ const maxRegions = 85
 // geographicPools returns the pools of a geographic topology. It assigns the sets of
 // pools to the regions in the order of the regions' names. If a set does not
 // fit its region, it tries the other orders and uses the first that fits.
-func (o PresetOptions) geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
+func geographicPools(sets [][]poolTemplate, nodes []*v1.Node) ([]*v1.Pool, error) {
 	regions := regionsOf(nodes)
 	switch {
 	case len(regions) < 2:
-		// The minimum counts the pools of all regionMixes, because two regions use all of them.
-		return nil, fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
-			ErrTooFewNodes, english.Count(len(slices.Concat(regionMixes...)), "node"), describeRegions(len(nodes), regions))
+		// The minimum counts the pools of all sets, because two regions use all of them.
+		err := fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
+			ErrTooFewNodes, english.Count(len(slices.Concat(sets...)), "node"), describeRegions(len(nodes), regions))
+		return nil, misfitError{cause: err, fix: "use nodes in 2 regions or more, and give each its `region`"}
 	case len(regions) > maxRegions:
 		return nil, fmt.Errorf("the nodes are in %d regions, and a file has room for the pools of %d\n  fix: write it for some of them", len(regions), maxRegions)
 	}
 	var first error
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
-		for _, mixes := range mixesOf(order, len(regions)) {
-			for i := range mixes {
-				mixes[i] = o.extend(mixes[i])
-			}
+		for _, mixes := range mixesOf(sets, order, len(regions)) {
 			pools, err := poolsOfRegions(mixes, regions)
 			if err == nil {
 				return pools, nil
@@ -123,17 +121,17 @@ func prefixesOf(names []string) []string {
 	return prefixes
 }
 
-// mixesOf returns the ways to assign regionMixes to the regions in the given order. With
-// three or more regions, there is one way. With two regions, either the second or the first
+// mixesOf returns the ways to assign the sets of pools to the regions in the given order.
+// With three or more regions, there is one way. With two regions, either the second or the first
 // region gets two sets of pools.
-func mixesOf(order []int, regions int) [][][]poolTemplate {
+func mixesOf(sets [][]poolTemplate, order []int, regions int) [][][]poolTemplate {
 	if regions == 2 {
-		one, two := regionMixes[order[0]], slices.Concat(regionMixes[order[1]], regionMixes[order[2]])
+		one, two := sets[order[0]], slices.Concat(sets[order[1]], sets[order[2]])
 		return [][][]poolTemplate{{one, two}, {two, one}}
 	}
 	mixes := make([][]poolTemplate, regions)
 	for i := range mixes {
-		mixes[i] = regionMixes[order[i%len(order)]]
+		mixes[i] = sets[order[i%len(order)]]
 	}
 	return [][][]poolTemplate{mixes}
 }
@@ -143,8 +141,7 @@ func poolsOfRegions(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, 
 	for i, region := range regions {
 		counts, lack := slotsOf(mixes[i], region.nodes)
 		if lack != nil {
-			return nil, fmt.Errorf("%w\n  fix: %s, one for each pool: %s", lack.explain(" in region "+region.name, mixes[i], region.nodes),
-				english.Count(len(slices.Concat(mixes...)), "node")+" in all", describeNeeds(regions, mixes))
+			return nil, withRegionsFix(lack.explain(" in region "+region.name, mixes[i], region.nodes), mixes, regions)
 		}
 		for j, m := range mixes[i] {
 			pool := &v1.Pool{Size: &v1.Pool_Count{Count: uint32(counts[j])}}
@@ -154,6 +151,23 @@ func poolsOfRegions(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, 
 		}
 	}
 	return pools, nil
+}
+
+// withRegionsFix adds to the shortage of one region what all regions need.
+func withRegionsFix(err error, mixes [][]poolTemplate, regions []regionNodes) error {
+	onlyNumbersMatter := true
+	var missing []string
+	for i, region := range regions {
+		if !anyNodeFits(mixes[i], region.nodes) {
+			onlyNumbersMatter = false
+		}
+		missing = append(missing, missingNodes(" in region "+region.name, mixes[i], region.nodes)...)
+	}
+	if onlyNumbersMatter {
+		total := english.Count(len(slices.Concat(mixes...)), "node")
+		return fmt.Errorf("%w\n  fix: %s in all, one for each pool: %s", err, total, describeNeeds(regions, mixes))
+	}
+	return misfitError{cause: err, fix: "add " + strings.Join(missing, ", and ")}
 }
 
 // describeNeeds returns how many nodes each region needs, as text.

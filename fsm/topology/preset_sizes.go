@@ -16,7 +16,7 @@ import (
 // with the highest share/(2·count+1) gets the next slot. If some pool gets no node, lack is
 // a smallest set of pools that have too few suitable nodes.
 func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortage) {
-	m := solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
+	m := matchingOf(pools, nodes)
 	for i := range pools {
 		if m.Grow(i, 1) != nil {
 			return nil, smallestShortage(m, len(pools))
@@ -35,6 +35,11 @@ func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shorta
 		full[best] = m.Grow(best, m.Got[best]+1) != nil // a pool that cannot grow now never can
 	}
 	return m.Got, nil
+}
+
+// matchingOf returns an empty matching in which a pool takes the nodes that can run its services.
+func matchingOf(pools []poolTemplate, nodes []*v1.Node) *solver.Matching {
+	return solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
 }
 
 // canRun reports whether a node can run all of the given services.
@@ -78,7 +83,7 @@ func smallestShortage(m *solver.Matching, pools int) (smallest *shortage) {
 // explain returns an error that says how many nodes are needed, and which
 // services they must run.
 func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node) error {
-	if len(nodes) < len(pools) {
+	if len(nodes) < len(pools) && anyNodeFits(pools, nodes) {
 		all := slice.Map(pools, func(p poolTemplate) string { return p.name })
 		return fmt.Errorf("%w: it needs %s%s, one for each of its pools %s, and there %s %d",
 			ErrTooFewNodes, english.Count(len(pools), "node"), where, strings.Join(all, ", "), english.Form(len(nodes), "is", "are"), len(nodes))
@@ -88,9 +93,9 @@ func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node)
 		names = append(names, pools[i].name)
 		services = append(services, strings.Join(pools[i].services, " and "))
 	}
-	return fmt.Errorf("%w: %s %s%s %s %s that %s %s, and of the %d nodes%s %d can", ErrTooFewNodes,
+	return fmt.Errorf("%w: %s %s%s %s %s that %s %s, and of the %s%s %d can", ErrTooFewNodes,
 		english.Form(len(names), "pool", "pools"), strings.Join(names, ", "), where,
 		english.Form(len(names), "needs", "need"),
 		english.Count(len(names), "node"), english.Form(len(names), "runs", "run"),
-		strings.Join(services, ", or "), len(nodes), where, s.have)
+		strings.Join(services, ", or "), english.Count(len(nodes), "node"), where, s.have)
 }

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"roster/internal/mail/background"
@@ -25,7 +26,8 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		return nil, err
 	}
 	b, _ := templateOf(model) // Preset has found the model.
-	b.pools = o.extend(b.pools)
+	leftOut := o.leftOut(nodes)
+	b.pools = o.adapt(b.pools, leftOut)
 	var out strings.Builder
 	comment := func(format string, a ...any) {
 		for line := range strings.SplitSeq(fmt.Sprintf(format, a...), "\n") {
@@ -51,12 +53,18 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		}
 	}
 	comment("%s: %s.", english.Count(total, "assignment"), strings.Join(parts, ", "))
+	if len(leftOut) > 0 {
+		comment("Left out, because no node can run %s: %s.", english.Form(len(leftOut), "it", "them"), strings.Join(leftOut, ", "))
+	}
 	if model == geographic {
-		writeRegions(comment, nodes, assumed)
+		writeRegions(comment, t, nodes, assumed)
 	}
 	fmt.Fprintf(&out, "name: %s\npools:\n", strictyaml.Quote(t.GetName()))
 	for _, line := range poolLines(t.GetPools()) {
 		out.WriteString("  - " + line + "\n")
+	}
+	if !hasIMAP(t) { // the remaining lines are all about imap
+		return []byte(out.String()), nil
 	}
 	comment("A drain ends quiet IMAP sessions early.")
 	if o.RebalanceSessions {
@@ -92,7 +100,7 @@ func WithoutPresetIdle(source []byte) (without []byte, found bool) {
 	return without, err == nil
 }
 
-func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) {
+func writeRegions(comment func(string, ...any), t *v1.Topology, nodes []*v1.Node, assumed bool) {
 	left := len(nodes)
 	for _, region := range regionsOf(nodes) {
 		left -= len(region.nodes)
@@ -105,6 +113,10 @@ func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) 
 			comment("Region %s: %s, %s.", region.name, english.Count(len(region.nodes), "node"), text)
 		} else {
 			comment("Region %s: %s.", region.name, english.Count(len(region.nodes), "node"))
+		}
+		isHere := func(p *v1.Pool) bool { return slices.Contains(p.GetWhere()["region"].GetValues(), region.name) }
+		if !slices.ContainsFunc(t.GetPools(), isHere) {
+			comment("All pools of region %s are left out. Add a pool for its nodes.", region.name)
 		}
 	}
 	if left > 0 {

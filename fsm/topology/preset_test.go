@@ -226,11 +226,11 @@ func TestAPresetThatIsImpossibleSaysWhatItNeeds(t *testing.T) {
 		{"mixed", SampleNodes(3), ErrUnknownModel, "the models are unified, service-specific, weighted, paired, geographic"},
 		{"unified", nil, ErrTooFewNodes, "it needs 1 node, one for each of its pools everything, and there are 0"},
 		{"service-specific", SampleNodes(4), ErrTooFewNodes, "it needs 5 nodes, one for each of its pools imap, jmap, webdav, mx, relay, and there are 4"},
-		{"paired", imapOnly(5), ErrTooFewNodes, "pool mailbox needs 1 node that runs imap and jmap, and of the 5 nodes 0 can"},
-		{"geographic", imapOnly(9), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and none of the 9 says its region"},
+		{"paired", listedNodes(t, `[{id: "i-[1-4]", services: [imap]}, {id: j, services: [jmap]}]`), ErrTooFewNodes, "pool mailbox needs 1 node that runs imap and jmap, and of the 5 nodes 0 can"},
+		{"geographic", imapOnly(9), ErrTooFewNodes, "it needs 2 nodes at least, one for each of its pools, in 2 regions or more, and none of the 9 says its region"},
 		{"geographic", region(map[string]int{"a": 9}), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and all 9 are in region a"},
 		{"geographic", SampleNodes(1), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and there is 1, in region a"},
-		{"geographic", imapOnly(1), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and there is 1, which says no region"},
+		{"geographic", imapOnly(1), ErrTooFewNodes, "it needs 2 nodes at least, one for each of its pools, in 2 regions or more, and there is 1, which says no region"},
 		{"geographic", nil, ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and there are 0"},
 		{"geographic", region(map[string]int{"a": 1, "b": 1, "c": 1}), ErrTooFewNodes, "7 nodes in all, one for each pool: 2 in region a, 2 in region b, 3 in region c"},
 	} {
@@ -327,7 +327,9 @@ func TestAModelIsRecognisedUpToNamesAndSizesAlone(t *testing.T) {
 		other := map[string]func(*v1.Topology){
 			"a service more": func(top *v1.Topology) { top.Pools[0].Services = append(top.Pools[0].Services, "pop3") },
 			"a shared pool":  func(top *v1.Topology) { top.Pools[0].Shared = true },
-			"a pool less":    func(top *v1.Topology) { top.Pools = top.Pools[1:] },
+			"a pool less and another name": func(top *v1.Topology) {
+				top.Name, top.Pools = "mail", top.Pools[1:]
+			},
 			"a pool without a region": func(top *v1.Topology) {
 				top.Pools = append(top.Pools, &v1.Pool{Name: "more", Services: []string{"imap"}})
 			},
@@ -336,7 +338,7 @@ func TestAModelIsRecognisedUpToNamesAndSizesAlone(t *testing.T) {
 			},
 		}
 		for what, f := range other {
-			if model == geographic && (what == "a service more" || what == "a pool less") {
+			if model == geographic && (what == "a service more" || what == "a pool less and another name") {
 				continue // every region may have different pools
 			}
 			want := MixedModel

@@ -47,6 +47,8 @@ func TestEachRowAgreesWithThePlanAndTheLossesOfItsPreset(t *testing.T) {
 		"eighty":    topology.SampleNodes(80),
 		"no places": listed(`- {id: "n-[1-6]"}`),
 		"unequal":   listed("- {id: \"a-[1-4]\", region: a, capacity: 200}\n- {id: \"b-[1-3]\", region: b, services: [imap, smtp]}\n- {id: \"c-[1-2]\", region: b}"),
+		"no jmap":   listed(`- {id: "n-[1-4]", services: [imap, smtp]}`),
+		"no smtp":   listed(`- {id: "n-[1-4]", services: [imap, jmap, webdav]}`),
 		"own disks": listed(`- {id: "n-[1-5]", zone: z, storage: local}`),
 	}
 	for name, nodes := range sites {
@@ -109,6 +111,24 @@ func checkRow(t *testing.T, c *whatif.Cluster, m *v1.ModelComparison) {
 	slices.Sort(want)
 	if want = slices.Compact(want); !slices.Equal(got, want) {
 		t.Errorf("%s: these losses interrupt: %v; for Survive: %v", m.GetModel(), got, want)
+	}
+}
+
+func TestDovecotAndPostfixOnSeparateHostsHaveOnlyTheirServices(t *testing.T) {
+	c := serving("paired", listed(`[{id: "d-[1-3]", services: [imap]}, {id: "p-[1-2]", services: [smtp]}]`))
+	response := must(Models(c, &v1.CompareModelsRequest{}, nil, never))
+	if got := response.GetCurrentModel(); got != "paired" {
+		t.Errorf("the current model is %s", got)
+	}
+	for _, model := range []string{"service-specific", "weighted", "paired"} {
+		m := row(response, model)
+		services := slice.Map(m.GetServices(), (*v1.ServiceNodes).GetService)
+		if !m.GetFits() || !slices.Equal(services, []string{"imap", "smtp-inbound", "smtp-outbound"}) {
+			t.Errorf("%s has %v, with the obstacles %v", model, services, m.GetObstacles())
+		}
+	}
+	if text := reasons.Text(row(response, "unified").GetObstacles()[0]); !strings.Contains(text, "; fix: choose the model service-specific, weighted or paired") {
+		t.Errorf("unified: %s", text)
 	}
 }
 
