@@ -24,8 +24,9 @@ func newIncidentList(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List faults, planned work and times without a leader",
-		Long: `List faults, planned work and times without a leader. USERS has the worst effect, and how long
-it lasted. Tables have the oldest incident first. JSON and YAML have the newest first.`,
+		Long: `List faults, planned work and times without a leader. The column USERS shows the worst
+effect on users, and how long it lasted. Tables have the oldest incident first. JSON and YAML
+have the newest first.`,
 		Example: "  roster incident list --since 12h",
 	}
 	cmd.Flags().StringVar(&since, "since", "", "only incidents since this `time`: 12h for the last 12 hours, or a time such as 2026-05-04T03:00:00Z")

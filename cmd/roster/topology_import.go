@@ -38,8 +38,9 @@ pool, which lists their names. The command changes nothing in the cluster.
 It also shows the plan for this topology. The plan should be empty, because the topology
 matches what runs. If it is not empty, find the reason before you apply the topology.
 
-With --tasks, each store gets shared pools for the tasks of Stalwart that its nodes list:
-housekeeping, indexing and push. The plan then changes these, and nothing else.`,
+With --tasks, the topology also gets pools for Stalwart's background tasks: housekeeping,
+indexing and push. Each store gets those that its nodes can run. The plan is then not empty,
+but it changes only these tasks.`,
 		Example: "  roster topology import -f mail.yaml\n  roster topology apply -f mail.yaml\n  roster node activate node-1",
 	}
 	addFileFlag(cmd, &path, "write the topology to this `file`, instead of standard output")

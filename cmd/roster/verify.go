@@ -42,8 +42,9 @@ func newVerifier(sh *shell) (*verifier, *cobra.Command) {
 	cmd := &cobra.Command{
 		Use:   "verify --user ADDRESS --password-file FILE",
 		Short: "Send and read a test message through each node",
-		Long: `Test each node that gets clients, as a mail user would: send a message to the account, read one,
-wait for one in IDLE, and write a file by WebDAV. The command then deletes what it has written.
+		Long: `Test each node that gets clients, with the test account of --user. The command sends a message,
+reads one, waits for a new one with IMAP IDLE, and writes a file by WebDAV. Then it deletes what
+it has written.
 
 The password goes only to mail servers whose certificate is verified. With --watch, the command
 repeats, and reports to the members. See docs/operate/verify.md. With "roster dev", it needs
