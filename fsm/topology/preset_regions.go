@@ -31,7 +31,7 @@ func geographicPools(sets [][]poolTemplate, nodes []*v1.Node) ([]*v1.Pool, error
 	switch {
 	case len(regions) < 2:
 		// The minimum counts the pools of all sets, because two regions use all of them.
-		err := fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
+		err := fmt.Errorf("%w in different regions: it needs at least %s in at least 2 regions, but %s",
 			ErrTooFewNodes, english.Count(len(slices.Concat(sets...)), "node"), describeRegions(len(nodes), regions))
 		return nil, misfitError{cause: err, fix: "use nodes in 2 regions or more, and give each its `region`"}
 	case len(regions) > maxRegions:
@@ -53,17 +53,17 @@ func geographicPools(sets [][]poolTemplate, nodes []*v1.Node) ([]*v1.Pool, error
 func describeRegions(nodes int, regions []regionNodes) string {
 	switch {
 	case nodes == 0:
-		return "there are 0"
+		return "there is no node"
 	case len(regions) == 0 && nodes == 1:
-		return "there is 1, which says no region"
+		return "the only node has no region"
 	case len(regions) == 0:
-		return fmt.Sprintf("none of the %d says its region", nodes)
+		return fmt.Sprintf("none of the %d nodes has a region", nodes)
 	case nodes == 1:
-		return "there is 1, in region " + regions[0].name
+		return "there is only 1 node, in region " + regions[0].name
 	case len(regions[0].nodes) < nodes:
-		return fmt.Sprintf("of the %d nodes only those in region %s say theirs", nodes, regions[0].name)
+		return fmt.Sprintf("each of the %d nodes is in region %s or has no region", nodes, regions[0].name)
 	}
-	return fmt.Sprintf("all %d are in region %s", nodes, regions[0].name)
+	return fmt.Sprintf("all %d nodes are in region %s", nodes, regions[0].name)
 }
 
 // regionNodes has the nodes of one region.

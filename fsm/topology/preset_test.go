@@ -227,11 +227,11 @@ func TestAPresetThatIsImpossibleSaysWhatItNeeds(t *testing.T) {
 		{"unified", nil, ErrTooFewNodes, "it needs 1 node, one for each of its pools everything, and there are 0"},
 		{"service-specific", SampleNodes(4), ErrTooFewNodes, "it needs 5 nodes, one for each of its pools imap, jmap, webdav, mx, relay, and there are 4"},
 		{"paired", listedNodes(t, `[{id: "i-[1-4]", services: [imap]}, {id: j, services: [jmap]}]`), ErrTooFewNodes, "pool mailbox needs 1 node that runs imap and jmap, and of the 5 nodes 0 can"},
-		{"geographic", imapOnly(9), ErrTooFewNodes, "it needs 2 nodes at least, one for each of its pools, in 2 regions or more, and none of the 9 says its region"},
-		{"geographic", region(map[string]int{"a": 9}), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and all 9 are in region a"},
-		{"geographic", SampleNodes(1), ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and there is 1, in region a"},
-		{"geographic", imapOnly(1), ErrTooFewNodes, "it needs 2 nodes at least, one for each of its pools, in 2 regions or more, and there is 1, which says no region"},
-		{"geographic", nil, ErrTooFewNodes, "it needs 7 nodes at least, one for each of its pools, in 2 regions or more, and there are 0"},
+		{"geographic", imapOnly(9), ErrTooFewNodes, "it needs at least 2 nodes in at least 2 regions, but none of the 9 nodes has a region"},
+		{"geographic", region(map[string]int{"a": 9}), ErrTooFewNodes, "it needs at least 7 nodes in at least 2 regions, but all 9 nodes are in region a"},
+		{"geographic", SampleNodes(1), ErrTooFewNodes, "it needs at least 7 nodes in at least 2 regions, but there is only 1 node, in region a"},
+		{"geographic", imapOnly(1), ErrTooFewNodes, "it needs at least 2 nodes in at least 2 regions, but the only node has no region"},
+		{"geographic", nil, ErrTooFewNodes, "it needs at least 7 nodes in at least 2 regions, but there is no node"},
 		{"geographic", region(map[string]int{"a": 1, "b": 1, "c": 1}), ErrTooFewNodes, "7 nodes in all, one for each pool: 2 in region a, 2 in region b, 3 in region c"},
 	} {
 		_, err := Preset(c.model, c.nodes)
