@@ -64,10 +64,7 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		if endpoint.GetTls() != v1.Tls_TLS_NONE {
 			tls = word.Of(endpoint.GetTls())
 		}
-		state := endpointWord(endpoint)
-		if node := silent[endpoint.GetNode()]; node != nil {
-			state += " since " + word.Time(node.GetStateChangeTime())
-		}
+		state := endpointState(look, endpoint, silent[endpoint.GetNode()])
 		if endpoint.GetVerdict() == v1.Verdict_VERDICT_READY && !endpoint.GetGetsClients() {
 			state += ", gets no clients"
 		}
@@ -79,9 +76,17 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 	return orNone(t, "No service answers anywhere: nothing is assigned, or no agent named an endpoint.")
 }
 
-// endpointWord returns the state of an endpoint. It has no verdict while it drains, and from older members.
-func endpointWord(endpoint *v1.Endpoint) string {
-	return cmp.Or(health.WordOfVerdict(endpoint.GetVerdict()), endpointStates[endpoint.GetState()], word.None)
+// endpointState returns the state of an endpoint. down is its node if that is down, or nil.
+func endpointState(look Look, endpoint *v1.Endpoint, down *v1.Node) string {
+	if look.inPipe() {
+		return endpointStateInPipe(endpoint, down)
+	}
+	// An endpoint has no verdict while it drains, and from older members.
+	state := cmp.Or(health.WordOfVerdict(endpoint.GetVerdict()), endpointStates[endpoint.GetState()], word.None)
+	if down != nil {
+		state += " since " + word.Time(down.GetStateChangeTime())
+	}
+	return state
 }
 
 // endpointStates has the word for each state of an endpoint. A state says less than a verdict.

@@ -15,7 +15,7 @@ func TestTheListOfNodesMarksASickService(t *testing.T) {
 		v1.NodeState_NODE_STATE_DOWN: {"stand-in"},
 	} {
 		n := &v1.Node{State: state, Assignments: []*v1.Assignment{a}, Reports: []*v1.ServiceReport{r}}
-		if got := serviceNotes(n, a); !slices.Equal(got, want) {
+		if got := serviceNotes(Look{Width: 80}, n, a); !slices.Equal(got, want) {
 			t.Errorf("%v: %q", state, got)
 		}
 	}

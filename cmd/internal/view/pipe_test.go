@@ -110,3 +110,37 @@ func TestAPlanHasItsBasisAtTheStartOfALine(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAPipeGetsTheReleasedWordsOfAList(t *testing.T) {
+	endpoint := func(state v1.EndpointState, verdict v1.Verdict, down map[string]*v1.Node) func(Look) string {
+		return func(l Look) string {
+			return Endpoints(l, []*v1.Endpoint{{Service: "imap", Node: "mail-1", State: state, Verdict: verdict}}, down)
+		}
+	}
+	down := map[string]*v1.Node{"mail-1": {StateChangeTime: &timestamppb.Timestamp{}}}
+	frozen := &v1.Node{Id: "mail-1", State: v1.NodeState_NODE_STATE_UP, HostFreeze: "freeze file"}
+	stopped := &v1.Node{
+		Id: "mail-1", State: v1.NodeState_NODE_STATE_UP,
+		Assignments: []*v1.Assignment{{Service: "imap", Wanted: v1.Wanted_WANTED_SERVING}},
+		Reports:     []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_FAILING}},
+	}
+	lost := &v1.Member{Id: "1", Voter: true, State: v1.MemberState_MEMBER_STATE_SILENT}
+	for _, c := range []struct {
+		draw             func(Look) string
+		pipe, onTerminal string
+	}{
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_SICK, nil), "not ready, sick", reasons.WordSick},
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_GONE, nil), "not ready, gone", reasons.WordStopped},
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.Verdict_VERDICT_SILENT, down), "unknown, no report since", reasons.WordDown + " since"},
+		{func(l Look) string { return Nodes(l, []*v1.Node{frozen}) }, "frozen by its host", "frozen"},
+		{func(l Look) string { return Nodes(l, []*v1.Node{stopped}) }, "grade gone", reasons.WordStopped},
+		{func(l Look) string { return Members(l, []*v1.Member{lost}) }, "follower, silent", "follower, no answer"},
+	} {
+		if got := c.draw(Look{}); !strings.Contains(got, c.pipe) {
+			t.Errorf("a pipe lacks %q:\n%s", c.pipe, got)
+		}
+		if got := c.draw(Look{Width: 200}); !strings.Contains(got, c.onTerminal) || strings.Contains(got, c.pipe) {
+			t.Errorf("a terminal needs %q, and not %q:\n%s", c.onTerminal, c.pipe, got)
+		}
+	}
+}
