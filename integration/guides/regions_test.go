@@ -85,6 +85,7 @@ func threeRegions() guide {
 		step{page: inRegions, section: "7.", then: func(s *site) {
 			s.eachRegionServes()
 			work.stop("the maintenance")
+			s.printStartTimes()
 			s.loseRegion(regions[1], links["b"])
 			s.loseRegion(regions[2], links["c"])
 			s.loseStore(links["a"])
@@ -129,6 +130,25 @@ func (s *site) eachRegionServes() {
 		s.nameLeadsTo("imap."+r.name, r)
 		await.Within(s.t, farBound, pace, "the clients of region "+r.name+" work", r.work)
 		await.Within(s.t, bound, pace, "region "+r.name+" serves its own clients", func() error { return s.staysIn(r) })
+	}
+}
+
+// printStartTimes prints how long the last start of Stalwart took on each node, as its agent has measured it.
+func (s *site) printStartTimes() {
+	s.t.Helper()
+	field := regexp.MustCompile(`"start_duration":\s*"(.*?)"`)
+	for _, r := range regions {
+		for _, node := range r.nodes() {
+			out, err := s.try("mail-1", "roster node get -o json "+node, "")
+			if err != nil {
+				s.t.Fatalf("%v\n%s", err, out)
+			}
+			took := "under 5s"
+			if match := field.FindStringSubmatch(out); match != nil {
+				took = match[1]
+			}
+			s.t.Logf("a start on %s, %v from the store, took %s", node, r.roundTrip, took)
+		}
 	}
 }
 
