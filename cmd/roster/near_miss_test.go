@@ -38,6 +38,51 @@ func TestANearMissNamesTheCommandThatWasMeant(t *testing.T) {
 		"event list mail-1":             "`roster event list --node mail-1`",
 		"remove mail-1":                 "`roster member remove mail-1` or `roster node remove mail-1`",
 		"agent jion roster-agent-AbCd0": "`roster agent join TOKEN`",
+
+		// Verbs that Roster has under another name.
+		"maintenance list":   "`roster maintenance status`",
+		"maintenance cancel": "`roster maintenance abort`",
+		"maintenance start":  "`roster maintenance run`",
+		"node status":        "`roster node list`",
+		"node status mail-1": "`roster node get mail-1`",
+		"token delete abc":   "`roster token revoke abc`",
+		"user add ann":       "`roster user create ann`",
+
+		// Nouns that have no command.
+		"service list":        "`roster endpoint list` or `roster status`",
+		"service status imap": "`roster endpoint list --service imap`",
+		"pool list":           "`roster top` or `roster topology get`",
+		"pool get mailbox":    "`roster explain mailbox`",
+		"health":              "`roster status`",
+		"logs":                "`roster event list`",
+		"node logs mail-1":    "`roster event list --node mail-1`",
+		"member add":          "`roster join`",
+		"node add":            "`roster agent join TOKEN`",
+
+		// kubectl
+		"get services":            "`roster endpoint list` or `roster status`",
+		"describe node mail-1":    "`roster node get mail-1`",
+		"label node mail-1":       "`roster node update mail-1`",
+		"cluster-info":            "`roster status`",
+		"top nodes":               "`roster top`",
+		"rollout undo":            "`roster rollout abort`",
+		"config use-context mail": "`roster context use mail`",
+
+		// nomad
+		"server members": "`roster member list`",
+		"job status":     "`roster status`",
+		"alloc status":   "`roster assignment list`",
+
+		// patronictl
+		"list":        "`roster status`",
+		"switchover":  "`roster member transfer`",
+		"show-config": "`roster topology get`",
+
+		// systemctl
+		"stop mail-1":    "`roster node drain mail-1`",
+		"restart mail-1": "`roster node retry mail-1`",
+		"disable mail-1": "`roster node cordon mail-1`",
+		"list-units":     "`roster status`",
 	} {
 		if got := refused(t, line); !strings.HasSuffix(got, "did you mean "+want+"?\n") {
 			t.Errorf("roster %s says %q, and does not name %s", line, got, want)
@@ -50,6 +95,25 @@ func TestALineThatResemblesNoOtherCommandGetsNoGuess(t *testing.T) {
 	for _, line := range []string{"frobnicate", "status now", "status --wide", "status --check --watch", "node get", "node drain a b", "- -", "x --"} {
 		if got := refused(t, line); strings.Contains(got, "did you mean") {
 			t.Errorf("roster %s says %q", line, got)
+		}
+	}
+}
+
+func TestAGuessDoesNotLeadToAnUnrelatedCommand(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"user delete ann", "agent restart"} {
+		if got := refused(t, line); strings.Contains(got, "did you mean") {
+			t.Errorf("roster %s says %q", line, got)
+		}
+	}
+}
+
+func TestEachCommandWithOtherNamesExists(t *testing.T) {
+	t.Parallel()
+	root := newRoot(newShell())
+	for path := range otherNames {
+		if _, rest, err := root.Find(strings.Fields(path)); err != nil || len(rest) > 0 {
+			t.Errorf("otherNames has %q, which is not a command", path)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 // commands, and must not know what a command does. It never runs one.
 //
 // There is one rule: the first words resemble the names of a command, and that command accepts the
-// rest of the line. Begin reading at [Guess].
+// rest of the line. A command can have further names in its SuggestFor. Begin reading at [Guess].
 package nearmiss
 
 import (
@@ -59,6 +59,9 @@ type guess struct {
 func guessesFor(root *cobra.Command, typed line) (all []guess) {
 	for _, command := range commandsBelow(root) {
 		for used := range min(len(typed.words), mostWords) + 1 {
+			if used < len(typed.words) && isVerb(typed.rest[typed.words[used]]) {
+				continue // the verb would become an argument, as in `roster certs agent restart`
+			}
 			if distance, ok := distanceTo(command, typed, used); ok {
 				all = append(all, guess{command, used, typed.without(used), distance})
 			}
