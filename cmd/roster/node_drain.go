@@ -71,7 +71,8 @@ you press Ctrl-C, the drain continues.`,
 		if err != nil {
 			return write.outcome(err)
 		}
-		if err := sh.printResult(response, "%s drains: its services end their sessions and stop. If other nodes can replace it, they start first.", args[0]); err != nil {
+		// The answer does not say whether other nodes take over, and the drain may have to wait. So this promises neither.
+		if err := sh.printResult(response, "%s drains. To let it serve again, run `roster node undrain %[1]s`.", args[0]); err != nil {
 			return err
 		}
 		if notices := response.GetNotices(); len(notices) > 0 {
