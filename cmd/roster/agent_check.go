@@ -16,22 +16,28 @@ func newAgentCheck(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [--config FILE]",
 		Short: "Check the agent's config and the daemons of this host",
-		Long: `Check the agent's config and the daemons of this host. The command changes no daemon.
+		Long: `Check the agent's config and the mail daemons of this host. Run it after you edit the config of
+the agent or of a daemon. The command changes no daemon.
 
-For each daemon, it shows the agent's config with all default values, the number of sessions
-and queued messages, whether each endpoint answers, and whether the daemon's check passes.
-If the agent cannot read one of these, that is a fault. The command warns if the daemon could
-ban this host's own address because of the agent's probes.
+For each daemon, the command shows:
 
-With "fence_test" in the config, it runs that test for each other node of the store.
+- the agent's settings for the daemon, with all default values
+- the number of sessions and of queued messages
+- whether each of the daemon's addresses answers
+- whether the daemon's health check passes
 
-After a refused login, the agent waits before it logs in again. If the check passes and the
-command runs as root, that wait ends.
+The exit code is 1 if something is wrong, or if the agent cannot read one of these values. A
+daemon that does not run is not an error.
 
-The command does not check other programs that ban addresses, such as fail2ban. Add the
-addresses of all nodes to the exceptions of these programs.
+The agent connects to each daemon regularly to test it. The command warns if a daemon could ban
+this host for that. It does not check programs such as fail2ban, so add the addresses of all
+nodes to their exceptions.
 
-The exit code is 1 if something is wrong. A daemon that does not run is not an error.`,
+If a daemon has refused the agent's login, the agent waits before it logs in again. To end that
+wait, repair the login and run this command as root.
+
+If the config has "fence_test", the command also runs that test for each other node of the
+store. See docs/mail-servers/dovecot/shared-files.md.`,
 		Example: "  roster agent check --config /etc/roster/agent.yaml",
 	}
 	addAgentConfigFlag(cmd, &path)

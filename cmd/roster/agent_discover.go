@@ -25,15 +25,15 @@ type discoverFlags struct {
 
 func (f *discoverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Node, "node", "", "`id` of the node (default: the host's name)")
-	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` that clients dial, for daemons that listen on all (default: the host's first address of each family)")
-	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of the load balancers, which may then ask port 7410")
+	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` at which clients reach a daemon that listens on all addresses (default: the host's first IPv4 and first IPv6 address)")
+	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of your balancers; they may then ask the agent at port 7410 which services are ready")
 	cmd.Flags().StringVar(&f.Region, "region", "", "`name` of the node's region")
 	cmd.Flags().StringVar(&f.Zone, "zone", "", "`name` of the node's zone")
 	cmd.Flags().StringSliceVar(&f.labels, "label", nil, "give the node the label `key=value`; separate several with commas")
 	f.answers = map[string]*string{
 		"storage":       cmd.Flags().String("storage", "", "where the mailboxes are: local, or the `name` of a store that other nodes use too"),
 		"admin":         cmd.Flags().String("admin", "", "`login` of Stalwart's administrator"),
-		"password-file": cmd.Flags().String("password-file", "", "`file` with that administrator's password"),
+		"password-file": cmd.Flags().String("password-file", "", "`file` with the password of Stalwart's administrator"),
 	}
 }
 
@@ -70,9 +70,14 @@ func newAgentDiscover(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "discover",
 		Short: "Describe the mail daemons of this host as an agent's config",
-		Long: `Describe the mail daemons of this host as an agent's config, in observe mode. The command
-finds a running Stalwart, Dovecot, Postfix, Cyrus, Apache or Radicale. It asks you for what
-it cannot find out, such as the store. It changes nothing, unless you add --write. Run it as root.`,
+		Long: `Find the mail daemons that run on this host, and print an agent's config for them. Run the
+command as root. It changes nothing, unless you add --write.
+
+The command finds Stalwart, Dovecot, Postfix, Cyrus, Apache and Radicale. It asks you for the
+values that it cannot find, such as the store.
+
+With the new config, the agent only observes: it reports what runs, and starts or stops
+nothing.`,
 		Example: "  roster agent discover --storage local --write",
 	}
 	addAgentConfigFlag(cmd, &path)

@@ -38,13 +38,18 @@ func newAgentEnable(sh *shell) *cobra.Command {
 	var act bool
 	cmd := &cobra.Command{
 		Use:   "enable",
-		Short: "Start the agent's unit, now and at each boot",
-		Long: `Start the agent's unit, now and at each boot. Without --act, the agent may only observe.
+		Short: "Start the agent with systemd, now and at each boot",
+		Long: `Start the agent with systemd, now and at each boot. No mail daemon restarts.
 
-With --act, the agent runs as root, and the gate closes unused ports during a boot. In observe
-mode, it still changes nothing until you run "roster node activate". No mail daemon restarts.`,
+Without --act, the agent can only observe: it reports what runs, and changes nothing.
+
+With --act, the agent runs as root, so that it can start and stop daemons. An agent that
+observes still changes nothing until you run "roster node activate".
+
+--act also enables the systemd unit roster-gate. At each boot, that unit closes the ports of
+the services that this node should not serve.`,
 	}
-	cmd.Flags().BoolVar(&act, "act", false, "give the agent the rights to start and stop daemons, and enable the gate's unit")
+	cmd.Flags().BoolVar(&act, "act", false, "give the agent the rights to start and stop daemons, and enable the unit roster-gate")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := agentUnit.checkHost(cmd.Context(), "run `roster agent` yourself"); err != nil {
 			return err

@@ -27,29 +27,31 @@ func newAgentJoin(sh *shell) *cobra.Command {
 	j := &agentJoin{sh: sh}
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
-		Short: "Get a certificate for the agent of this host",
-		Long: `Get a certificate for the agent of this host. To create the token, run
-"roster token create agent". If TOKEN is "-", the command reads it from standard input, so
-that other users of the host cannot see it.
+		Short: "Join this mail host to a cluster",
+		Long: `Join this mail host to a cluster. First create TOKEN with "roster token create agent". To hide
+the token from other users of the host, give "-" as TOKEN, and the token on standard input.
 
-The command stores the certificate and the members' addresses in the agent's data folder. So
-the config file needs neither "tls" nor "members". The agent renews the certificate.
+The command does these steps:
 
-If there is no config file, the command writes the one of "roster agent discover". With this
-file, the agent only reports: it does not start or stop anything. If you append your own list
-"daemons" to the file, it replaces the discovered one. The command asks for what it cannot
-find out. If you give no flag about the host and no answer within 15 s, it stops asking. It then
-writes each incomplete daemon as a comment, and names the flags that are missing.
+1. If the agent has no config file, the command finds the running mail daemons and writes one.
+   It asks you for the values that it cannot find. With this config, the agent only reports,
+   and starts or stops nothing.
+2. It saves a certificate and the members' addresses in the agent's data folder. Later, the
+   agent renews the certificate by itself.
+3. With --start, it starts the agent, as "roster agent enable" does. It then waits until the
+   agent reports to a member, for at most 2 minutes or --timeout.
 
-With --start, every question needs an answer. The command then does the work of "roster agent
-enable", and waits until the agent reports: for 2 minutes, or --timeout.
+In a script, give the values for step 1 as flags, such as --storage. Without such flags and
+without --start, the command waits 15 s for an answer. It then writes each incomplete daemon
+into the config as a comment. If you append your own list "daemons" to the config, your list
+replaces the one that the command wrote.
 
---take-over and --trust are for a running Stalwart. They show their changes, ask, and restart
-no daemon. Without --password-file they ask for the password, or read ` + passwordVariable + `.
-With them, the command can be repeated: it edits an existing config, and keeps a certificate.
+--take-over and --trust are only for a Stalwart that already runs. They need its
+administrator's password, which you can type, or give with --password-file or
+` + passwordVariable + `. See docs/mail-servers/stalwart/running.md.
 
-If the agent's certificate expired because it could not reach a member, run this command
-again with a new token. The node's services continue to run.`,
+If the agent's certificate has expired, run this command again with a new token. The node's
+services continue to run.`,
 		Example: "  roster agent join roster-agent-… --config /etc/roster/agent.yaml",
 		Args:    arguments(1, 1),
 	}

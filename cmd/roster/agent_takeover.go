@@ -27,8 +27,8 @@ type takeoverFlags struct {
 }
 
 func (f *takeoverFlags) addTo(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.TakeOver, "take-over", false, "let the agent run Stalwart instead of its unit, and place its tasks; with --start, this includes --act")
-	cmd.Flags().BoolVar(&f.Trust, "trust", false, "make Stalwart trust each --balancer as a proxy, and exempt it and this host from bans")
+	cmd.Flags().BoolVar(&f.TakeOver, "take-over", false, "let the agent run Stalwart instead of systemd, so that Roster can also place Stalwart's background tasks; with --start, this includes --act")
+	cmd.Flags().BoolVar(&f.Trust, "trust", false, "make Stalwart trust each --balancer as a proxy, and never ban the balancers or this host")
 	f.write.addYesTo(cmd)
 }
 
@@ -107,12 +107,20 @@ func newAgentGiveBack(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "give-back",
 		Short: "Let Stalwart run under its own unit again",
-		Long: `Undo "roster agent join --take-over" on this host. The command shows what it will change, and
-asks. It needs root, and works without the members. Removing Roster's package runs it too.
+		Long: `Let systemd run Stalwart on this host again, instead of the agent. This undoes
+"roster agent join --take-over". Run the command as root. It shows its changes, and asks you to
+confirm them.
 
-The node stays in the cluster, with the driver systemd. If Roster has started Stalwart, that
-process gets up to 2 minutes to finish its deliveries. Then it ends, and so do its sessions.
-Stalwart's own unit starts a new process. The settings of --trust stay.`,
+If the agent has started the running Stalwart, that process is replaced:
+
+1. The process gets up to 2 minutes to finish its deliveries.
+2. The process ends, and its clients are disconnected.
+3. Stalwart's own systemd unit starts a new process.
+
+The node stays in the cluster, and its agent now controls Stalwart through systemd. The
+settings that "roster agent join --trust" made in Stalwart stay.
+
+The command works without the members. It also runs when you remove Roster's package.`,
 	}
 	addAgentConfigFlag(cmd, &path)
 	flags.addYesTo(cmd)

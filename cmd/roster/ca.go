@@ -38,14 +38,15 @@ func newCAExport(sh *shell) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export FILE",
 		Short: "Write a recovery file for the certificate authority",
-		Long: `Write a recovery file for the certificate authority. If all members are lost,
-"roster member restore" can restore the cluster from a snapshot. With this file, agents and
-users then still trust the cluster. Keep the file and the snapshots in different places.
+		Long: `Write a recovery file for the cluster's certificate authority. Run this command once for each
+cluster. The file stays valid if you replace the authority.
+
+You need the file if all members are lost, and you restore a backup with
+"roster member restore". Without the file, all agents and users then need new certificates.
+Keep the file and the backups in different places.
 
 The command encrypts the file with a passphrase. It asks you for the passphrase, or reads it
-from the variable ROSTER_PASSPHRASE.
-
-Run this command once for each cluster. The file remains valid if the authority is replaced.`,
+from the variable ROSTER_PASSPHRASE.`,
 		Example: "  roster ca export mail.recovery",
 		Args:    arguments(1, 1),
 		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {

@@ -19,20 +19,22 @@ func newCARotate(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the certificate authority",
-		Long: `Replace the certificate authority. All services continue to run. Roster does these steps:
+		Long: `Replace the cluster's certificate authority. All services continue to run. Roster does these
+steps, and "roster ca status" shows the current one:
 
-1. All members and agents trust the old and the new authority.
-2. Members and agents get certificates from the new authority. Users get theirs with their
+1. All members and agents begin to trust the new authority, in addition to the old one.
+2. Members and agents get certificates from the new authority. Each user gets one with their
    next command.
-3. When the last certificate of the old authority has expired, members and agents no longer
-   trust it.
+3. When the last old certificate has expired, members and agents stop trusting the old
+   authority.
 
-Steps 2 and 3 wait until all members and nodes are ready for them. If a node never comes
-back, or if somebody stole the key of the old authority, do not wait: run the command again
-with --skip-waiting. Each run starts the next step. "roster ca status" shows the current one.
+Before steps 2 and 3, Roster waits for all members and nodes. To start the next step at once,
+run the command again with --skip-waiting. Do that if a node will never come back, or if
+somebody has stolen the key of the old authority.
 
-Before step 3, the command renews your own certificate, and names all others who have no new
-one. Those members and agents must join again. For those users, run "roster user create".`,
+Before --skip-waiting starts step 3, the command renews your own certificate. It also lists the
+members, agents and users that have no new certificate. These members and agents must join
+again. For these users, run "roster user create".`,
 		Example: `  roster ca rotate
   roster ca status`,
 	}

@@ -21,16 +21,19 @@ const certsBackdate = 5 * time.Minute
 
 func newCerts(sh *shell) *cobra.Command {
 	return group("certs", "Revoke certificates, or issue them from an external authority",
-		`Most clusters have their own certificate authority, which "roster ca" manages. For them, you only
-need "roster certs revoke". Neither command is about the certificates of your mail servers.
+		`Most clusters have their own certificate authority, which "roster ca" manages. In such a cluster,
+you need only "roster certs revoke" and "roster certs revocations".
 
-The other commands are for clusters with an external authority. "roster certs ca" creates
-such an authority in a folder, and the others issue certificates from it. They never
-overwrite a file. Members and agents read a new certificate file without a restart.
+The other commands are for a cluster with an external authority, which you manage yourself.
+"roster certs ca" creates such an authority in a folder. The commands "agent", "member" and
+"user" issue certificates from it, and never overwrite a file. Members and agents read a new
+certificate file without a restart.
 
 You can also use any other authority. Each certificate must have exactly one subject
 alternative name of the type URI: roster://CLUSTER/ROLE/NAME. ROLE is member, agent, viewer,
-operator or admin.`,
+operator or admin.
+
+None of these commands is about the certificates of your mail servers.`,
 		newCertsCA(sh),
 		newCertsIssue(sh, identity.Member, "NAME", "a member", "NAME is the name that you give to \"roster init\" or \"roster join\"."),
 		newCertsIssue(sh, identity.Agent, "NODE", "an agent", "NODE is the node's id. The certificate is valid only for this node."),

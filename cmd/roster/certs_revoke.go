@@ -25,18 +25,17 @@ func newCertsRevoke(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke KIND/NAME",
 		Short: "Revoke the certificates of a user, an agent or a member",
-		Long: `Revoke all certificates that a user, an agent or a member has now. All members then refuse
-these certificates, and close the connections that use them. Certificates that are created
-later are valid.
+		Long: `Revoke all certificates that a user, an agent or a member has now. KIND is user, agent or
+member. The members then refuse these certificates, and close the connections that use them.
+Certificates that you create later for the same name are valid.
 
-The command always stores the revocation. If the cluster has never issued a certificate to
-the name, it is probably mistyped, and the command then fails, unless you give --force. After a
-restore or a recovery, and with an external authority, the cluster cannot know all names. An
-unknown name then only causes a warning.
+The command waits until all members have confirmed the revocation, for at most 30 s or
+--timeout. If some members have not confirmed by then, it prints their names and exits with 3.
 
-The command waits until all members have confirmed, for at most 30 s. To change this limit,
-give --timeout. If some members have not confirmed by then, the command prints their names
-and exits with 3.`,
+If the cluster has never issued a certificate for NAME, you have probably mistyped the name.
+The command still stores the revocation, but fails unless you give --force. It only warns if
+the cluster cannot know all names: after a restore or a recovery, or with an external
+authority.`,
 		Example:           "  roster certs revoke user/anna\n  roster certs revoke agent/mail-1",
 		Args:              arguments(1, 1),
 		ValidArgsFunction: cobra.FixedCompletions([]string{"user/", "agent/", "member/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace),

@@ -12,9 +12,13 @@ import (
 
 func newContext(sh *shell) *cobra.Command {
 	cmd := group("context", "List and choose the clusters that commands connect to",
-		`A context has the addresses of a cluster's members, and your certificate for this cluster.
-Your own contexts are in ~/.config/roster/config.yaml. The contexts for all users of this
-host are in `+contexts.HostFile+`. Such a file looks like this:
+		`A context tells commands how to connect to one cluster. It has the addresses of the members,
+and your certificate. To use another context than the current one, give --context or set
+ROSTER_CONTEXT.
+
+Your own contexts are in ~/.config/roster/config.yaml. The contexts for all users of this host
+are in `+contexts.HostFile+`. If both files have a context with the same name, commands use
+yours. Such a file looks like this:
 
     current: mail
     contexts:
@@ -33,19 +37,22 @@ The keys are:
     ca         file with the certificate of the cluster's authority
     cert, key  files with your certificate and its key
 
-Give all of ca, cert and key, or none for a cluster on loopback. Relative paths start at the
-folder of the file. Your own context hides a context of the host with the same name.
+Give all of ca, cert and key. Leave them out only for a cluster on a loopback address. Relative
+paths start at the folder of the file.
 
-To use another context than the current one, give --context or set ROSTER_CONTEXT. Flags
-such as --member replace single values of the context.
+Commands take their settings from these places, in order of priority:
 
-If one of the variables ROSTER_MEMBERS, ROSTER_CA, ROSTER_CERT and ROSTER_KEY is set,
-commands use these variables instead of a context. Flags still have priority over them.
+1. Flags such as --member. Each flag replaces only its own value.
+2. The variables ROSTER_MEMBERS, ROSTER_CA, ROSTER_CERT and ROSTER_KEY. If one of them is set,
+   commands use no context.
+3. The context.
 
-Each command saves the addresses of the present members, so a context still works after its
-members were replaced. The addresses usually go into the context. They go into
-~/.config/roster/members.json instead if you have edited the context's file, or if the context
-has only other addresses, such as that of a balancer.`,
+Each command saves the current addresses of the members in the context. So a context still
+works after you have replaced the members. In two cases, the addresses go into
+~/.config/roster/members.json instead:
+
+- You have edited the context's file.
+- The context has no member's address, but only that of a balancer, for example.`,
 		newContextList(sh), newContextUse(sh))
 	cmd.Annotations = map[string]string{clidoc.Topic: "Contexts"}
 	return cmd

@@ -33,18 +33,25 @@ func newDebug(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "debug [FILE]",
 		Short: "Write an archive that you can attach to a bug report",
-		Long: `Write an archive that you can attach to a bug report. It has versions, topology, nodes, incidents
-and the last 1000 events. For each member, it has status, goroutines and metrics. You need the
-role admin. The command works without a leader, and names the parts that it cannot get.
+		Long: `Write an archive that you can attach to a bug report. You need the role admin. The command also
+works without a leader, and then names the parts that are missing.
 
-The archive has no key, token or password of Roster, and no mail address of a user. It leaves
-out the output of your commands and the lines of logs, which can have passwords. It has names
-and addresses of hosts, and quotes servers and operators. Read the files before you publish them.
+The archive contains:
+
+- the versions, the topology, the nodes, the incidents and the last 1000 events
+- the status, goroutines and metrics of each member
+
+The archive contains no key, token or password of Roster, and no user's mail address. It leaves
+out log lines and the output of your own commands, such as checks, because these can contain
+passwords.
+
+Read the files before you publish them. They contain the names and addresses of your hosts, and
+texts from your servers and operators.
 
 FILE must not exist. Its default is roster-debug-TIME.tar.gz.`,
 		Args: arguments(0, 1),
 	}
-	cmd.Flags().BoolVar(&d.withOutput, "with-output", false, "keep the output of commands and the lines of logs")
+	cmd.Flags().BoolVar(&d.withOutput, "with-output", false, "also include log lines and the output of your own commands; they can contain passwords")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		name := cmp.Or(cmp.Or(args...), "roster-debug-"+time.Now().UTC().Format("20060102-150405")+".tar.gz")
 		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

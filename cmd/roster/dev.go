@@ -40,20 +40,28 @@ func newDev(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a test cluster on this host",
-		Long: `Run a test cluster on this host: members and mail nodes in one process. You need no mail
-servers. Small built-in servers answer in their place, on the loopback address. They share one
-inbox in memory, and relay nothing. Its user is ` + mailbox.User + `, with the password "` + mailbox.Password + `".
+		Long: `Run a test cluster on this host, so that you can try Roster without mail servers. The members
+and the nodes all run in this one process.
 
-The terminal shows the state of the cluster until you press Ctrl-C. To use other commands
-with this cluster, paste the printed "export" line into a second shell.
+1. Run "roster dev". It shows the state of the cluster until you press Ctrl-C.
+2. Paste the "export" line that it prints into a second shell.
+3. In that shell, try other commands, such as "roster status" or "roster dev kill node-3".
 
-So that you need not wait, a node counts as down after ` + dev.Timings.DownAfter.String() + `, and loses its slots after ` + dev.Timings.ReplaceAfter.String() + `.
-A stand-in leaves ` + dev.Timings.ReturnAfter.String() + ` after the repair. These times replace those of the topology.
+Each node has small built-in mail servers on the loopback address. They share one inbox in
+memory, and send no mail to other hosts. To log in, use the name ` + mailbox.User + ` and the
+password "` + mailbox.Password + `".
 
-With --dns-listen, member m1 answers DNS. A model gets the zone ` + devZone + `; a file
-needs its own "dns" key.
+The test cluster reacts faster than a real one, and ignores the times that the topology sets
+for this:
 
-With -o json, the command prints one JSON object for each change.`,
+- A node is down after ` + dev.Timings.DownAfter.String() + ` without a report.
+- A node that is down loses its slots after ` + dev.Timings.ReplaceAfter.String() + `.
+- A stand-in leaves ` + dev.Timings.ReturnAfter.String() + ` after the failed node works again.
+
+With --dns-listen, the member m1 answers DNS queries for the zone ` + devZone + `. If you
+give your own topology with -f, name the zone there, under the key "dns".
+
+With -o json, the command prints one JSON object each time the state changes.`,
 		Example: `  roster dev
   roster dev --model weighted
   roster dev --model elastic
@@ -62,17 +70,17 @@ With -o json, the command prints one JSON object for each change.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDev(cmd.Context(), sh, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.model, "model", "", "`model` of the topology: "+devModels()+" (default service-specific)")
-	flags.StringVarP(&f.file, "file", "f", "", "topology `file`, instead of a model; - reads standard input")
+	flags.StringVar(&f.model, "model", "", "use the example topology of this `model`: "+devModels()+" (default service-specific)")
+	flags.StringVarP(&f.file, "file", "f", "", "use this topology `file` instead of an example; - reads standard input")
 	flags.StringVar(&f.nodes, "nodes", "", "`number` of nodes, or a file that lists them (default: 10 nodes in three regions)")
-	flags.BoolVar(&f.tasks, "tasks", false, "add the background tasks housekeeping, indexing and push to the model")
+	flags.BoolVar(&f.tasks, "tasks", false, "add Stalwart's background tasks (housekeeping, indexing and push) to the example topology")
 	flags.BoolVar(&f.AllowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	flags.IntVar(&f.Options.Members, "members", 3, "`number` of members")
 	flags.BoolVar(&f.Once, "once", false, "wait until the topology is applied, print the status, and exit")
 	flags.DurationVar(&f.Timeout, "settle", 2*time.Minute, "longest `duration` to wait until the topology is applied")
 	flags.StringVar(&f.Options.Daemon, "daemon", dev.Separate, "`kind` of daemons: separate (one for each service) or shared (one for all services of a node)")
-	flags.StringVar(&f.Options.ChangeMode, "change-mode", "restart", "`mode` in which a shared daemon changes its services: live, overlap or restart")
-	flags.DurationVar(&f.Options.StartDelay, "start-delay", time.Second, "`duration` from the start of a daemon until it answers")
+	flags.StringVar(&f.Options.ChangeMode, "change-mode", "restart", "with --daemon shared: the `mode` in which a daemon adds or removes a service: live (while it runs), overlap (a second process replaces the first) or restart")
+	flags.DurationVar(&f.Options.StartDelay, "start-delay", time.Second, "let each built-in mail server need this `duration` to start")
 	flags.StringVar(&f.Options.Dir, "dir", "", "`folder` for data (default: a temporary folder)")
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
 	addDNSFlags(cmd, &f.Options.DNS)
@@ -80,7 +88,7 @@ With -o json, the command prints one JSON object for each change.`,
 	exclude(cmd, "tasks", "file")
 	cmd.AddCommand(
 		newDevControl(sh, "kill ID…", "Stop a node or a member of `roster dev` suddenly, as in a crash", "node-3", "m1"),
-		newDevControl(sh, "revive ID…", "Restart a node or a member that `roster dev kill` stopped", "node-3", "m1"),
+		newDevControl(sh, "revive ID…", "Bring back a node or a member that `roster dev kill` stopped", "node-3", "m1"),
 		newDevControl(sh, "break NODE…", "Cut a node of `roster dev` off from its mail store, so that it becomes sick", "node-1"),
 		newDevControl(sh, "fix NODE…", "Give a node its mail store back after `roster dev break`", "node-1"),
 		newDevLoad(sh),

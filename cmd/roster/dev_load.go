@@ -25,12 +25,15 @@ func newDevLoad(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "load SERVICE TOTAL",
 		Short: "Set the simulated load of a service in `roster dev`",
-		Long: `Set the simulated load of a service in "roster dev". The total spreads evenly over the nodes on
-which the service is ready, and stays until you set another one. Pools with "scale" follow it,
-such as those of "roster dev --model elastic".
+		Long: `Set the simulated load of a service in "roster dev". Use it to watch pools grow and shrink, for
+example after "roster dev --model elastic". Only pools with the key "scale" change their size.
 
-If the cluster started with rebalance_sessions for the service, its sessions stay on their nodes,
-as real ones do. Roster then evens them out, which takes some minutes.`,
+TOTAL is the load of the whole service, such as its number of sessions. It is divided evenly
+among the ready nodes, and stays until you set another total.
+
+There is one exception: a service that had "rebalance_sessions" in the topology when the
+cluster started. Its sessions stay on their nodes, as real sessions do. Roster then needs some
+minutes to spread them evenly.`,
 		Example: "  roster dev load imap 9000\n  roster dev load smtp 80\n  roster dev load imap 0",
 		Args:    arguments(2, 2),
 		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
@@ -60,7 +63,7 @@ as real ones do. Roster then evens them out, which takes some minutes.`,
 			return nil
 		}),
 	}
-	cmd.Flags().StringVar(&name, "metric", "", "`name` of the metric (default: the one that the service's pool follows, or sessions)")
+	cmd.Flags().StringVar(&name, "metric", "", "`name` of the metric that TOTAL sets (default: the metric in the pool's \"scale\", or else sessions)")
 	return cmd
 }
 

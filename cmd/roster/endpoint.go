@@ -20,8 +20,10 @@ func newEndpoint(sh *shell) *cobra.Command {
 func newEndpointForget(sh *shell) *cobra.Command {
 	var write writeFlags
 	cmd := &cobra.Command{
-		Use:     "forget NAME",
-		Short:   "Stop expecting reports from a balancer that no longer exists",
+		Use:   "forget NAME",
+		Short: "Stop expecting reports from a balancer that no longer exists",
+		Long: `Stop expecting reports from a balancer that no longer exists. Until you do, "roster status"
+warns that the balancer does not report. NAME is the name in that warning.`,
 		Example: "  roster endpoint forget lb-2",
 		Args:    arguments(1, 1),
 	}

@@ -25,13 +25,19 @@ func newEndpointEnable(sh *shell) *cobra.Command {
 	return &cobra.Command{
 		Use:   "enable haproxy|nginx TOKEN [-- FLAGS]",
 		Short: "Keep the config of this host's balancer current, now and after each boot",
-		Long: `Get a viewer's certificate for this host, write the balancer's config, and start the unit
-roster-render. To create the token, run "roster token create viewer". If TOKEN is "-", the
-command reads it from standard input.
+		Long: `Let Roster keep the config of a balancer current. Run this command on the balancer's host.
+First create TOKEN with "roster token create viewer". If TOKEN is "-", the command reads it
+from standard input.
 
-FLAGS are those of "roster endpoint render". They are saved in ` + renderUnit.envFile() + `. Your own
-config is kept beside the new one, as NAME.before-roster. HAProxy with --https-cert also gets
---node-tls, unless you give --node-tls=false.`,
+The command does these steps:
+
+1. It gets a certificate with which this host can read the cluster's state.
+2. It writes the balancer's config. It keeps your old config file as NAME.before-roster.
+3. It starts the systemd unit roster-render, which updates the config from now on.
+
+FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.
+If you give --https-cert for HAProxy, the command adds --node-tls. To prevent that, give
+--node-tls=false.`,
 		Example: "  roster endpoint enable haproxy roster-viewer-… -- --https-cert /etc/haproxy/site.pem",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -50,19 +50,26 @@ func newRenderer(sh *shell) (*renderer, *cobra.Command) {
 	cmd := &cobra.Command{
 		Use:   "render (--format FORMAT | --template FILE)",
 		Short: "Write the config of a load balancer, or DNS records",
-		Long: `Print a complete config for the cluster's endpoints, or keep a file current.
+		Long: `Print a config that sends clients to the right nodes. The formats are:
 
-Each service gets its usual port, and a second backend NAME-tls if it has endpoints with
-implicit TLS. LMTP and outbound SMTP get a port only with --port.
+    haproxy  a complete config for HAProxy
+    nginx    a complete config for nginx
+    zone     the DNS zone that the members publish
+    records  the MX, SRV and TXT records that point your mail domain at that zone
 
-The format "zone" is the DNS zone that members publish. The format "records" has the MX, SRV and
-TXT records that point a mail domain at that zone.
+In a balancer's config, each service has a backend with the service's name, at its usual port.
+If the nodes also offer implicit TLS, the service has a second backend, such as imap-tls. The
+balancer offers LMTP and outbound SMTP only if you give them a port with --port.
 
-With --out, a file is replaced only if it has changed and passed --check. With --watch, the
-command runs until it is stopped. While no member answers, the last file stays.
+To keep a file current, give --out and --watch. The command then runs until you stop it. Each
+time the config changes, it does these steps:
 
-A shell runs --check and --reload. In --check, {file} is the new file. Without {file}, the new
-file is the last argument. See docs/operate/traffic.md.`,
+1. It writes a new file, and tests it with the shell command of --check. In that command,
+   {file} stands for the new file. Without {file}, the file is added as the last argument.
+2. If the test passes, it replaces the old file.
+3. It runs the shell command of --reload.
+
+While no member answers, the file stays as it is. See docs/operate/traffic.md.`,
 		Example: `  roster endpoint render --format haproxy --https-cert /etc/haproxy/site.pem
   roster endpoint render --format haproxy --out /etc/haproxy/haproxy.cfg --watch \
     --check 'haproxy -c -f {file}' --reload 'systemctl reload haproxy'
@@ -82,19 +89,19 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.StringVar(&r.name, "format", "", "`format` of the file: "+strings.Join(render.Names(), ", "))
 	f.StringVar(&r.templateFile, "template", "", "your own template `file`, instead of a format")
 	f.StringSliceVar(&r.options.Bind, "bind", nil, "IP `address` at which the balancer listens; repeat the flag for more (default 0.0.0.0)")
-	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`; 0 leaves it out")
+	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`, such as imap-tls=1993; port 0 leaves the backend out")
 	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
 	f.BoolVar(&r.useNodeTLS, "node-tls", false, "with --https-cert, let HAProxy use TLS to the nodes, once it can verify them")
-	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "open HAProxy's port 80 for the HTTP-01 challenges of the nodes")
-	f.BoolVar(&r.options.Fragment, "fragment", false, "write a file that HAProxy reads after your own one")
-	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, to confirm reloads and end sessions on nodes that are down")
+	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "let HAProxy pass ACME challenges (HTTP-01) from its port 80 to the nodes")
+	f.BoolVar(&r.options.Fragment, "fragment", false, "write only a part of a config, which HAProxy reads after your own config file")
+	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, so that Roster can confirm reloads, and end the sessions of nodes that are down")
 	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
 	f.StringVar(&r.keeper.Target.Path, "out", "", "write to this `file`")
 	f.StringVar(&r.keeper.Target.Check, "check", "", "`command` that a new file must pass")
 	f.StringVar(&r.keeper.Target.Reload, "reload", "", "`command` to run after the file has changed")
 	f.BoolVar(&r.watch, "watch", false, "keep the file current")
-	f.StringVar(&r.reporter.Name, "name", "", "with --watch, report under this `name`, so that status says if the file is old")
+	f.StringVar(&r.reporter.Name, "name", "", "with --watch, report to the members under this `name`, so that \"roster status\" warns if the file is out of date")
 	addStaleFlag(cmd, &r.stale)
 	must(cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp)))
 	return r, cmd

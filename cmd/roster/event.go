@@ -29,10 +29,12 @@ func newEventList(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List what happened",
-		Long: `List what happened. Tables have the oldest event first. JSON and YAML have the newest first.
+		Long: `List what happened in the cluster. Tables have the oldest event first. JSON and YAML have the
+newest first.
 
-On a terminal, several services of a node share a row if the same happens to them at once. With
---wide, and in a pipe, each event has a row with its index.`,
+On a terminal, one row can stand for the same event of several services on a node. With --wide,
+or in a pipe, each event has its own row. That row shows the event's index, which you can give
+to --after.`,
 		Example: "  roster event list --since 8h\n  roster event list --limit 20 --kind node.",
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "only events after the one with this `index`")
@@ -85,8 +87,8 @@ one line with one JSON object for each event.
 If the connection breaks, the command continues with another member. It does not miss or
 repeat an event.
 
-The events of an incident leave out the output of your checks and commands, because scripts may
-post events to a chat. "roster incident get" shows that output.`,
+Events about an incident do not contain the output of your own checks and commands, because
+scripts may post events to a chat. To see that output, run "roster incident get".`,
 	}
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")

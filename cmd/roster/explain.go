@@ -21,13 +21,17 @@ func newExplain(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain {SERVICE NODE | POOL | user NAME}",
 		Short: "Explain why a service is on a node, the size of a pool, or where a user is",
-		Long: `Explain why a service is on a node, or why it is not. The answer names the pool that needs
-the service there, and says why Roster chose this node. For each other pool with the
-service, it says why the node is not in that pool.
+		Long: `Explain a decision of Roster. You can ask three questions:
 
-With the name of a pool, explain why it has its size, and why it cannot grow. Both forms
-also say if the load is uneven, what Roster does about it, and why it last ended sessions.
-With "user" and a login name, show the group and the node of that user of Dovecot.` + offlineHelp,
+- SERVICE NODE: why does this node run the service, or why not? The answer names the pool that
+  needs the service there, and says why Roster chose the node. It also says why the node is not
+  in the other pools that have this service.
+- POOL: why does this pool have its number of nodes, and what keeps it from growing?
+- user NAME: which node opens the mailbox of this Dovecot user? This is only for pools with the
+  key "users". See docs/mail-servers/dovecot/users.md.
+
+If some nodes have much more load than others, the answer for a service or a pool also says
+what Roster does about that.` + offlineHelp,
 		Example: `  roster explain imap node-3
   roster explain mailbox
   roster explain user ann@example.org

@@ -37,7 +37,7 @@ even on nodes that cannot reach a member.`,
   roster freeze --scope node:mail-3 --no-restart --for 1h --reason "debugging dovecot"`,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&request.Scope, "scope", "all", "`scope` of the freeze")
+	flags.StringVar(&request.Scope, "scope", "all", "freeze only this `scope`, such as node:mail-3")
 	flags.DurationVar(&lasts, "for", 0, "how long the freeze lasts: a `duration` such as 30m")
 	write.addReasonTo(cmd)
 	flags.BoolVar(&request.NoRestart, "no-restart", false, "also do not restart a daemon that crashes")

@@ -24,9 +24,11 @@ func newIncidentList(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List faults, planned work and times without a leader",
-		Long: `List faults, planned work and times without a leader. The column USERS shows the worst
-effect on users, and how long it lasted. Tables have the oldest incident first. JSON and YAML
-have the newest first.`,
+		Long: `List the incidents. An incident is Roster's record of a fault, of planned work, or of a time
+without a leader.
+
+The column USERS shows the worst effect on users, and how long that effect lasted. Tables have
+the oldest incident first. JSON and YAML have the newest first.`,
 		Example: "  roster incident list --since 12h",
 	}
 	cmd.Flags().StringVar(&since, "since", "", "only incidents since this `time`: 12h for the last 12 hours, or a time such as 2026-05-04T03:00:00Z")
@@ -45,8 +47,11 @@ have the newest first.`,
 func newIncidentGet(sh *shell) *cobra.Command {
 	request := &v1.GetIncidentRequest{}
 	cmd := &cobra.Command{
-		Use:     "get ID",
-		Short:   "Show the timeline of an incident",
+		Use:   "get ID",
+		Short: "Show the timeline of an incident",
+		Long: `Show the timeline of an incident: when it began, what caused it, and what users noticed. An
+incident is Roster's record of a fault or of planned work. "roster incident list" shows the
+ids.`,
 		Example: "  roster incident get 3",
 		Args:    arguments(1, 1),
 	}

@@ -80,18 +80,24 @@ func newInit(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init --cluster NAME --name NAME",
 		Short: "Create a new cluster with its first member",
-		Long: `Create a new cluster with its first member. Run this command only once for each cluster, on
-the host of the first member. It creates the member's data folder. To start the member, run
-"roster server". To add more members, run "roster join" on their hosts.
+		Long: `Create a new cluster with its first member. Run this command only once for each cluster, on the
+host of the first member. It does these steps:
 
-The command also creates the cluster's own certificate authority, and an admin certificate
-for you. It does not create them if you give the files of an external authority with --ca,
---cert and --key, or if all addresses are loopback addresses.
+1. It creates the member's data folder.
+2. It creates the cluster's own certificate authority, and an admin certificate for you.
+3. With --start, it starts the member with systemd, and waits for at most 2 minutes or
+   --timeout. It then prints the commands with which other members and agents can join within
+   one hour.
 
-With --start, it always creates them. It starts the package's unit, and prints the commands
-with which members and agents join within one hour. It waits for 2 minutes, or --timeout.
+Without --start, start the member yourself with "roster server". To add more members, run
+"roster join" on their hosts.
 
-All members use the same timing profile:
+The command skips step 2 in two cases:
+
+- You give the files of an external authority, with --ca, --cert and --key.
+- All addresses are loopback addresses, and you give neither --start nor --own-authority.
+
+--profile says how long the members wait for each other. All members use the same profile:
 
     lan      the members are in one region
     wan      the members are in several regions; also set --round-trip
@@ -103,7 +109,7 @@ All members use the same timing profile:
 	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, wait until it leads, and print the commands for other hosts")
 	cmd.Flags().StringVar(&cluster, "cluster", "", "`name` of the cluster")
 	cmd.Flags().BoolVar(&own, "own-authority", false, "create a certificate authority even if all addresses are loopback addresses")
-	cmd.Flags().DurationVar(&validity, "certificate-validity", authority.Validity, "how long certificates are valid: a `duration`; Roster renews them after two thirds of it")
+	cmd.Flags().DurationVar(&validity, "certificate-validity", authority.Validity, "certificates are valid for this `duration`; Roster renews them after two thirds of that time")
 	timing.addTo(cmd, "lan", "timing `profile`: lan, wan or relaxed")
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

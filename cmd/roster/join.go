@@ -23,19 +23,23 @@ func newJoin(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join [TOKEN] --name NAME",
 		Short: "Add a member to a cluster",
-		Long: `Add a member to a cluster. Run this command on the host of the new member. It creates the
-member's data folder. To start the member, add --start, or run "roster server". The member
-gets a vote when it has all data. --start waits for that for 2 minutes, or --timeout.
+		Long: `Add a member to a cluster. To add a mail host, use "roster agent join" instead.
 
-To create the token, run "roster token create member". If TOKEN is "-", the command reads it
-from standard input, so that other users of the host cannot see it. If the cluster uses an
-external certificate authority, give --member, --ca, --cert and --key instead of a token.
+1. Create TOKEN with "roster token create member".
+2. Run this command on the host of the new member. It creates the member's data folder.
+3. Start the member with "roster server". Or add --start in step 2.
 
-With --replace, the new member replaces another one, which may be down. The old member is
-removed when the new one has a vote, and only if the members then still have a quorum. The
-new member needs another name and other addresses than the old one.
+The new member first copies the cluster's data. Then it gets a vote, which means that it counts
+for the quorum. With --start, the command waits for the vote, for at most 2 minutes or
+--timeout. If the command is interrupted, run it again with the same data folder.
 
-If the command was interrupted, run it again with the same data folder.`,
+To hide the token from other users of the host, give "-" as TOKEN, and the token on standard
+input. If the cluster uses an external certificate authority, give --member, --ca, --cert and
+--key instead of a token.
+
+With --replace, the new member replaces an old one, which may be down. Give the new member
+another name and other addresses. Roster removes the old member when the new one has a vote,
+but only if the members then still have a quorum.`,
 		Example: `  roster join roster-member-… --data /var/lib/roster/member --name m2 \
     --address m2.example.net:7401 --raft-address m2.example.net:7400
   roster join --member m1.example.net:7401 --data /var/lib/roster/member --name m2 \

@@ -16,8 +16,10 @@ import (
 
 func newMaintenance(sh *shell) *cobra.Command {
 	return group("maintenance", "Work on hosts in turn, without breaking a floor or the quorum",
-		`A maintenance drains one node after the other, and runs your command for it or replaces its
-daemons. The cluster stores the progress, and has one maintenance at a time.`,
+		`A maintenance works on one node after the other, for example to patch and reboot all hosts. It
+drains a node, and then runs your command or restarts the node's mail daemons.
+
+The cluster stores the progress. Only one maintenance can run at a time.`,
 		newMaintenanceRun(sh), newMaintenanceStatus(sh), newMaintenanceResume(sh), newMaintenanceAbort(sh))
 }
 
@@ -40,9 +42,15 @@ func newMaintenanceAbort(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "abort",
 		Short: "End the maintenance",
-		Long: `End the maintenance. A node that was only draining serves again. A node that failed, or on
-which the work has begun, stays drained until you run "roster node undrain". A command that
-runs is not stopped.`,
+		Long: `End the maintenance before it is finished. What happens to a drained node depends on how far
+the maintenance was:
+
+- If the work on the node has not begun, the node serves again.
+- If the work has begun or has failed, the node stays drained until you run
+  "roster node undrain".
+
+If the command that you gave to "roster maintenance run" still runs for a node, Roster does not
+stop it.`,
 		Example: `  roster maintenance abort --reason "the new kernel does not boot"`,
 	}
 	write.addReasonTo(cmd)

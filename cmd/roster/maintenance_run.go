@@ -42,38 +42,45 @@ func newMaintenanceRun(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [-- COMMAND...]",
 		Short: "Drain each node in turn, and run a command for it",
-		Long: `Work on nodes in turn. For each node: drain it, run the command, wait until the node is back,
-undrain it, and wait until it has been ready for --bake. Without a command, the agent replaces
-the node's daemons, for a new program or config.
+		Long: `Work on one node after the other, for example to patch and reboot all hosts. Roster first shows
+its plan, and asks you to confirm it. Then it does these steps for each node:
 
-The command runs on this machine, without a shell. {node} in its arguments is replaced by the
-node's id. With --reboot, a node is back when its agent reports a new boot id, and the exit
-code 255 of a broken ssh connection is not a failure. To reboot only some hosts, let the command
-exit with --no-reboot-code on the others.
+1. It drains the node, if "roster node ok-to-stop --drain" says yes.
+2. It runs COMMAND on this machine, without a shell. It replaces {node} with the node's id.
+3. It waits until the node is back. With --reboot, the host must have booted again.
+4. It undrains the node, and waits until the node has been ready for the time of --bake.
 
-By default, the work waits until the node's queue is empty, so deferred mail stops the
-maintenance. With --queue keep, that mail stays on the disk, and is delivered afterwards. If the
-work erases the disk, use --queue move, which hands the mail to other nodes.
+Without COMMAND, the agent restarts the node's mail daemons instead, so that they use a new
+program or config.
 
-The work on a node begins only if "roster node ok-to-stop --drain" says yes. The command first
-names the nodes that cannot be drained. It waits during a freeze, safe mode, a pause or a canary.
+--queue says what happens to the mail in a node's queue:
 
-The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
-If this command ends early, no further work begins until "roster maintenance resume".`,
+    wait  wait until the queue is empty; deferred mail then stops the maintenance
+    keep  leave the mail on the disk; the node delivers it after the work
+    move  hand the mail to other nodes; use this if the work erases the disk
+
+You need --allow-stop if a node is the only one that serves some mailboxes, such as those on
+its own disk. Their users cannot read mail during the work on that node. You also need the flag
+if clients would go to sick nodes, or find no node in DNS. The plan lists these outages, and
+Roster causes only one at a time. Even with the flag, no service falls below its floor.
+
+The first failure stops the maintenance, and leaves that node drained. The exit code is then 5.
+After a failure or Ctrl-C, continue with "roster maintenance resume". For more, see
+docs/operate/maintenance.md.`,
 		Example: `  roster maintenance run --queue keep --reboot -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'
   roster maintenance run --queue keep --nodes pool:mailbox --bake 5m`,
 		Args: commandAfterDash,
 	}
-	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "the `selector` of the nodes: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "work only on the nodes of this `selector`: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
 	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes to work on at once")
-	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "the `duration` for which a node must be ready before it is finished")
-	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
-	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: the exit `code` with which the command says that it succeeded, and that its host needs no reboot")
-	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if the drain still waits for mail 10s later (default the topology's drain_timeout)")
-	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "the `duration` within which a node must be back after the command; otherwise the maintenance stops")
+	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "after the work, a node must be ready for this `duration` before it counts as finished")
+	cmd.Flags().BoolVar(&reboot, "reboot", false, "COMMAND reboots the host: wait for the boot, and accept the exit code 255 of a broken ssh connection")
+	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: if COMMAND exits with this `code`, it has succeeded and the host needs no reboot")
+	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end a node's sessions after this `duration`; if the drain still waits for mail 10s later, the maintenance stops (default: drain_timeout in the topology)")
+	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop the maintenance if a node is not back within this `duration` after COMMAND")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also work on nodes whose users have no other node, one at a time; the plan shows these outages")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also work on a node if some users then cannot reach their mailboxes, or clients go to sick nodes")
 	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, keep or move")
 	must(cmd.RegisterFlagCompletionFunc("queue", cobra.FixedCompletions([]string{"wait", "keep", "move"}, cobra.ShellCompDirectiveNoFileComp)))
 	write.addReasonTo(cmd)
@@ -193,14 +200,16 @@ func newMaintenanceResume(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resume [-- COMMAND...]",
 		Short: "Continue a maintenance that stopped or lost its terminal",
-		Long: `Continue a maintenance that stopped or lost its terminal. Give the command again: the cluster
-does not store it. The other settings stay as they were.
+		Long: `Continue a maintenance after a failure, or after "roster maintenance run" was interrupted. Give
+the same COMMAND again, because the cluster does not store it. All other settings stay as they
+were.
 
-Finished nodes are not repeated. The command runs again for a node on which it failed or was
-interrupted. It does not run again for a node that only came back late.
+- Nodes that are finished are skipped.
+- If COMMAND failed or was interrupted for a node, it runs again for that node.
+- If COMMAND succeeded and the node only came back too late, COMMAND does not run again.
 
-If another user's command has not reported a result, it may still run. Make sure that it has
-ended, and add --take-over.`,
+If another user started the maintenance, that user's COMMAND may still run. Make sure that it
+has ended, and then add --take-over.`,
 		Example: `  roster maintenance resume -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'`,
 		Args: commandAfterDash,

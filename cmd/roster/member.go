@@ -14,7 +14,7 @@ import (
 
 func newMember(sh *shell) *cobra.Command {
 	return group("member", "Show and change the members",
-		`A member is a server of the control plane. To add a member, run "roster join" on its host.`,
+		`A member is one of Roster's own servers. To add a member, run "roster join" on its host.`,
 		newMemberList(sh), newMemberRemove(sh), newMemberLeave(sh), newMemberTransfer(sh), newMemberSnapshot(sh),
 		newMemberRestore(sh), newMemberRecover(sh))
 }
@@ -126,10 +126,14 @@ func newMemberLeave(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "leave [MEMBER]",
 		Short: "Remove a running member from the cluster",
-		Long: `Remove a running member from the cluster. If it is the leader, another member becomes the
-leader first. The member's process then ends. Without MEMBER, the command removes the member
-that it connects to. If --member or the context has several members, you must give MEMBER.
-The command fails if the other members would not have a quorum.`,
+		Long: `Remove a running member from the cluster, and end its process. If the member is the leader,
+another member becomes the leader first. The command fails if the other members would not have
+a quorum.
+
+You can leave out MEMBER if the command knows the address of only one member, for example from
+--member. It then removes that member.
+
+To remove a member that is down, use "roster member remove".`,
 		Example:           "  roster member leave --member 127.0.0.1:7401",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(memberNames),

@@ -24,19 +24,21 @@ func newMemberRecover(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover --data FOLDER",
 		Short: "Continue with one member after the quorum was lost permanently",
-		Long: `Continue with one member after the quorum was lost permanently. The cluster forgets all
-other members. Changes that this member does not have are lost. Do not use this command if a
-majority of the members can still be started. Start them instead.
+		Long: `Continue with one member after the quorum was lost permanently. If you can still start more
+than half of the members, start them instead.
+
+The cluster forgets all other members. It also loses the changes that had not reached the
+remaining member. So these steps find the member with the newest data:
 
 1. Stop all members that still run.
-2. On each of their hosts, run this command. It shows two numbers of the member's Raft log,
-   the term and the index, and asks you to confirm. Answer "no".
+2. On the host of each member that you still have, run this command, and answer "no". Note the
+   two numbers that it shows: the term and the index.
 3. Choose the member with the highest term. If terms are equal, choose the highest index.
-   Run the command there again, and answer "yes". Then start this member.
-4. On all other hosts, move the member's data folder away, and run "roster join".
+4. On that member's host, run the command again, and answer "yes". Then start the member.
+5. On all other hosts, move the member's data folder away, and run "roster join".
 
-Also use this command if all members have new addresses, even if all of them can start: they
-cannot find each other. In step 3, give the member's new --address and --raft-address.`,
+Also use these steps if all members have new addresses, because the members then cannot find
+each other. In step 4, give the member's new --address and --raft-address.`,
 		Example: `  roster member recover --data /var/lib/roster/member
   roster member recover --data /var/lib/roster/member \
     --address 10.1.0.1:7401 --raft-address 10.1.0.1:7400`,

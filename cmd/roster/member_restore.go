@@ -20,23 +20,23 @@ func newMemberRestore(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --from FILE --name NAME",
 		Short: "Restore the cluster from a snapshot",
-		Long: `Restore the cluster from a snapshot that "roster member snapshot save" wrote. Use this
-command only if all members are lost. If one is left, "roster member recover" loses less
-data.
+		Long: `Restore the cluster from a snapshot, which is a backup that "roster member snapshot save"
+wrote. Use this command only if all members are lost. If one is left, "roster member recover"
+loses less data.
 
-The command creates the data folder of the first member. To start the member, run
-"roster server". To add more members, run "roster join" on their hosts. The cluster forgets
-its old members, and refuses them if they come back.
+1. Run this command on the host of the first new member. It creates the member's data folder.
+   If the cluster has its own certificate authority, give --recovery-file. Without that file,
+   all agents and users need new certificates.
+2. Start the member with "roster server".
+3. Add more members with "roster join". The cluster refuses its old members and all old join
+   tokens.
+4. If you revoked certificates after the snapshot, revoke them again.
+5. Run "roster status". It names the nodes whose services have changed after the snapshot. Run
+   "roster node adopt" for each of them.
 
-The nodes' services continue to run. Each agent first reports what it runs. Then Roster
-changes the services as the restored topology says. It starts new services before it stops
-old ones. An agent that has newer assignments than the snapshot changes nothing until you run
-"roster node adopt".
-
-If the cluster has its own certificate authority, also give --recovery-file. Without it, the
-cluster gets a new authority, and all agents and users need new certificates. The restore
-ends all join tokens, and the certificates of the old members. Other certificates that were
-revoked after the snapshot are valid again: revoke them again.`,
+The nodes' services continue to run. When the agents have reported, Roster moves services to
+match the restored topology. It starts new services before it stops old ones. For more, see
+docs/operate/members.md.`,
 		Example: `  roster member restore --data /var/lib/roster/member --from roster.snapshot \
     --recovery-file mail.recovery --name m1 --address m1.example.net:7401 \
     --raft-address m1.example.net:7400`,

@@ -17,11 +17,12 @@ import (
 func newMemberSnapshot(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "snapshot [MEMBER]",
-		Short: "Make a member shorten its Raft log",
-		Long: `Make a member write a snapshot of the state to its data folder, which shortens its log.
-Without MEMBER, the member that answers does this.
+		Short: "Save or inspect a backup, or shorten a member's log of changes",
+		Long: `To make a backup, use "roster member snapshot save".
 
-To make a backup, use "roster member snapshot save".`,
+Without "save" or "inspect", this command makes a member shorten its log of changes. For that,
+the member writes a copy of the cluster's state to its own data folder. If you leave out
+MEMBER, the command uses the member that it connects to.`,
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(memberNames),
 	}

@@ -39,7 +39,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),
 	}
-	cmd.Flags().Bool("wide", false, "show a row for each stopped service on a terminal too")
+	cmd.Flags().Bool("wide", false, "show a row for each stopped service; without this flag, a terminal leaves these rows out")
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, request)
@@ -63,7 +63,7 @@ type nodeWrite struct {
 // command completes a command that changes one node.
 func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
-	n.expected.addTo(cmd, "expected-generation", "fail if the node's services have changed since \"roster node get -o json\" showed this `number` as \"generation\"")
+	n.expected.addTo(cmd, "expected-generation", "for scripts: fail if the node's services have changed since you read this `number` from the key \"generation\" of \"roster node get -o json\"")
 	return n.writeFlags.command(sh, cmd, do)
 }
 

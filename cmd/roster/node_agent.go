@@ -18,15 +18,17 @@ func newNodeActivate(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "activate NODE…",
 		Short: "Let Roster manage a node's services",
-		Long: `Let Roster manage a node's services. Until now, the node's agent only reported. It takes
-control of the services that already run, without a restart.
+		Long: `Let Roster start and stop the services of a node whose agent has only observed so far. The
+agent takes control of the services that already run, without a restart.
 
-The command fails if the node runs a service that the topology does not place there, because
-Roster would stop this service. To allow this, add --allow-stop.
+The command fails if the node runs a service that the topology does not place there. To keep
+that service, add the node to a pool that has it. Or add --allow-stop: Roster then drains and
+stops the service on this node, and its clients must connect to another node.
 
-Several nodes are activated in order, until one fails. JSON and YAML show the last one.`,
+If you name several nodes, the command activates them in order, and stops at the first failure.
+With -o json or -o yaml, it prints only the result for the last node.`,
 	}
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "allow Roster to stop services that the topology does not place on this node")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "let Roster stop the services that the topology does not place on this node; their sessions end")
 	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, nodes []string) (err error) {
 		if len(nodes) > 1 && len(givenFlags(cmd, "request-id", "expected-generation")) > 0 {
 			return exit.Usagef("--request-id and --expected-generation are for one node\n  fix: leave them out, or name one node")
@@ -74,12 +76,15 @@ func newNodeAdopt(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt NODE",
 		Short: "Make an agent follow the cluster again after a restore",
-		Long: `Make an agent follow the cluster again after a restore. If the cluster was restored from an
-old snapshot, an agent can have newer assignments than the cluster. The agent then ignores
-the cluster, and its services continue to run.
+		Long: `Make an agent follow the cluster again after "roster member restore". "roster status" names the
+nodes that need this.
 
-After this command, the agent accepts the cluster's assignments. If a service should not run
-there, Roster stops it after its replacement is ready.`,
+A node needs it if Roster changed the node's services after the backup was saved. The agent's
+list of services is then newer than the list in the restored cluster. So the agent ignores the
+cluster, and keeps its services running.
+
+After this command, the agent runs the services that the restored cluster gives it. If a
+service must move to another node, Roster stops it here only when it is ready there.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).AdoptNode, &v1.AdoptNodeRequest{
@@ -95,13 +100,19 @@ func newNodeReplace(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replace NODE",
 		Short: "Let an agent on a new host take over a node",
-		Long: `Let an agent on a new host take over a node, with its slots and settings. After this
-command, write the old node id into the agent's config on the new host. Run "roster agent
-join" there with a new token, and start the agent. The old agent cannot connect again. The
-services on the old host continue to run. It keeps its users of Dovecot until you power it
-off and run "roster node fenced".
+		Long: `Let a new host take the place of a node, for example after the old host is lost. The new host
+gets the node's id, slots and settings.
 
-The command fails if the old agent is up. To replace it anyway, add --force.`,
+1. Run this command. From then on, the old agent cannot connect to the cluster.
+2. On the new host, write the node's id into the agent's config.
+3. On the new host, run "roster agent join" with a new token, and start the agent.
+
+The command fails if the old agent is still up. To replace that agent anyway, add --force. The
+command does not stop the services on the old host.
+
+If the node's pool has the key "users", also power the old host off, and then run
+"roster node fenced". Until then, no other host may open the mailboxes of that node's Dovecot
+users.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "replace the agent even if it is up")
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {

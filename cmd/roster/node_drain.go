@@ -30,29 +30,37 @@ func newNodeDrain(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Move all services away from a node",
-		Long: `Move all services away from a node, for example before maintenance. If other nodes can take
-the services, they start them first. Then the services on this node end their sessions and
-stop. The drain never takes a service below its floor, even after the deadline.
+		Long: `Move all services away from a node, for example before you work on its host. Roster does these
+steps:
 
-Roster places no services on the node until you run "roster node undrain". That command also
-cancels a drain that is not finished.
+1. It starts the services on other nodes, if there are nodes that can take them.
+2. It sends no new clients to this node, and lets its sessions and its mail queue finish.
+   It ends the remaining sessions after --deadline, or after drain_timeout in the topology.
+3. It stops the services on this node.
 
-The command fails if no other node can serve some mailboxes, such as those on the node's own
-disk. The drain waits while sick nodes would get the clients. To accept both, add --allow-stop.
+If a service would fall below its floor, the drain waits, even with --deadline or --allow-stop.
+The node stays drained until you run "roster node undrain". That command also cancels an
+unfinished drain.
 
-If a member runs on the node's host, the command says whether the members would keep their
-quorum without it. It fails if they would lose the quorum because another member does not
-answer, also at the end of --wait. To accept this, add --allow-stop.
+In three cases, the drain needs --allow-stop:
 
-With --wait, the command shows what is left on the node. It exits with 3 if the time limit
-passes, and with 5 if the drain needs an operator, for example because the node is down. If
-you press Ctrl-C, the drain continues.`,
+- No other node serves some mailboxes, such as those on this node's own disk. With the flag,
+  their users cannot read mail until you undrain the node. Without it, the command fails.
+- Clients would go to sick nodes, or find no node in DNS. With the flag, these clients may get
+  errors. Without it, the drain waits.
+- A member runs on this host, and the quorum needs it because another member does not answer.
+  With the flag, you accept that Roster repairs nothing while the host is off. Without it, the
+  command fails.
+
+With --wait, the command shows what is left on the node until the node is empty. It exits with
+3 if the time limit passes. It exits with 5 if you must do something first, for example because
+the node is down. If you press Ctrl-C, the drain continues.`,
 		Example: `  roster node drain node-3 --deadline 30m --reason "new disk" --wait && ssh node-3 poweroff`,
 	}
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
 	write.addReasonTo(cmd)
-	cmd.Flags().BoolVarP(&write.wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "drain even if some mailboxes lose their last node, sick nodes get the clients, or the quorum needs this host")
+	cmd.Flags().BoolVarP(&write.wait, "wait", "w", false, "wait until the node is empty, at most --timeout (default: --deadline plus 5m, or 1h without --deadline)")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "drain even if some users then cannot reach their mailboxes, clients go to sick nodes, or the quorum needs this host")
 	checkFirst(cmd, func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
 			return exit.Usagef("--deadline must be a duration such as 30m")
@@ -128,8 +136,8 @@ func newNodeUndrain(sh *shell) *cobra.Command {
 		Short: "Allow services on a drained node again, or cancel a drain",
 		Long: `Allow services on a drained node again, or cancel a drain.
 
-If the drain is not finished, the node keeps the services that it still has. The
-replacements on other nodes stop later.`,
+If the drain is not finished, the node keeps the services that it still has. If other nodes
+have already started these services in its place, Roster stops them there later.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		done := sh.effectOfUndrain(ctx, link, args[0])

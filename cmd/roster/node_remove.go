@@ -22,18 +22,22 @@ func newNodeRemove(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
-		Long: `Remove a node from the cluster. It must be down and have no assignments, unless you add
---force. Its last report must also show an empty queue, because no other node can deliver
-that mail. Services that still run on its host continue to run. A member on that host stays
-in the cluster, and the command names it.
+		Long: `Remove a node from the cluster permanently. The usual steps are:
 
-With --force, services can fall below their floors, because the node no longer counts. The
-command shows why "roster node ok-to-stop" says no.
+1. Run "roster node drain NODE --wait", so that the node has no services and no queued mail.
+2. Stop the node's agent, and wait until the node is down.
+3. Run this command.
+
+If you cannot drain the node, for example because its host is lost, add --force. Services can
+then fall below their floors, and no other node delivers the mail in the node's queue.
+
+The command stops no service on the host. If a member runs there, the member stays in the
+cluster.
 
 The node's agent cannot connect again. To add the host again, move the agent's data folder
 away, and run "roster agent join" with a new token.`,
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up, or has assignments or queued mail")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up, or still has services or queued mail")
 	write.addYesTo(cmd)
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		cost := sh.costOfRemoval(ctx, link, args[0], force)

@@ -21,27 +21,32 @@ func newNodeOKToStop(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ok-to-stop [NODE…] [--with-member MEMBER]",
 		Short: "Check whether you can stop nodes now",
-		Long: `Check whether you can stop nodes now, all at the same time. The exit code is 0 for yes, and
-2 for no. The answer is no in these cases:
+		Long: `Check whether you can stop these nodes now, all at the same time. The exit code is 0 for yes,
+and 2 for no. The command changes nothing, and the answer can change at any time.
+
+The answer is no in these cases:
 
 - A service would fall below its floor.
-- The members would lose their quorum. The members on the nodes' hosts count as stopped. For
-  any other member that you want to stop, add --with-member.
-- Mail is queued only on these nodes. If they will return with their disks, add --queue keep.
-- No other node serves some mailboxes, or sick nodes would get the clients. To accept this, add
-  --allow-stop.
+- The members would lose their quorum. Members that run on these nodes' hosts count as stopped.
+  To ask about other members too, add --with-member.
+- The nodes have queued mail on their disks. If they will return with these disks, add --queue
+  keep.
+- No other node serves some mailboxes, so their users could not read mail.
+- Clients would go to sick nodes, or find no node in DNS.
 
-The command changes nothing, and the answer can change at any time. To move the services
-away first, run "roster node drain". To ask whether you could stop them after a drain, as in
-a maintenance, add --drain.`,
+--allow-stop accepts the last two cases. It never accepts a broken floor or a lost quorum.
+All rules are in docs/operate/maintenance.md.
+
+If you plan to drain the nodes before you stop them, add --drain. The answer then also counts
+the nodes that would take over.`,
 		Example:           "  roster node ok-to-stop node-3 && ssh node-3 reboot",
 		Args:              arguments(0, 1000),
 		ValidArgsFunction: sh.completeNodes,
 	}
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
-	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "say yes even if some mailboxes lose their last node, or sick nodes get the clients")
-	cmd.Flags().BoolVar(&request.Drain, "drain", false, "answer for a stop after a drain, in which other nodes start the services first")
-	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait, or keep it on the disk until the node returns")
+	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "say yes even if some users could not reach their mailboxes, or clients would go to sick nodes")
+	cmd.Flags().BoolVar(&request.Drain, "drain", false, "assume that you drain the nodes first, so that other nodes can take over")
+	cmd.Flags().StringVar(&queue, "queue", "wait", "the `action` for queued mail: wait (say no until the queue is empty) or keep (the mail may stay on the disk until the node returns)")
 	checkFirst(cmd, func() error {
 		if queue != "wait" && queue != "keep" {
 			return exit.Usagef("--queue is %q; fix: use wait or keep, or move the mail first with `roster queue move`", queue)

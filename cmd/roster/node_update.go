@@ -30,7 +30,7 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 	}
 	cmd.Flags().StringVar(&region, "region", "", "`region` of the node")
 	cmd.Flags().StringVar(&zone, "zone", "", "`zone` of the node")
-	cmd.Flags().Uint32Var(&capacity, "capacity", 0, "relative `capacity` of the node; 100 is usual")
+	cmd.Flags().Uint32Var(&capacity, "capacity", 0, "`capacity` of the node: 100 is a usual node, and 200 can carry twice its load")
 	cmd.Flags().StringSliceVar(&labels, "label", nil, "set the label `key=value`; separate several with commas")
 	cmd.Flags().StringSliceVar(&remove, "remove-label", nil, "remove the label with this `key`, if an operator has set it; separate several with commas")
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {

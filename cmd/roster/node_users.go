@@ -15,11 +15,14 @@ func newNodeFenced(sh *shell) *cobra.Command {
 	var write writeFlags
 	cmd := &cobra.Command{
 		Use:   "fenced NODE",
-		Short: "State that a lost host is powered off, so that other nodes get its users",
-		Long: `State that a lost host is powered off, so that other nodes get its users.
+		Short: "Tell Roster that a lost host is powered off, so that other nodes get its users",
+		Long: `Tell Roster that a lost host is powered off, so that other nodes get its Dovecot users.
 
-Power the host off first. A host that is only frozen, paused or cut off can still write to
-the mailboxes later, and corrupts them. It is safe to boot the host again at any time.`,
+You need this only for a pool with the key "users". There, only one node opens each user's
+mailbox. If that node is down, its users stay offline until Roster knows that the host is off.
+
+Power the host off before you run this command. A host that is only paused or unreachable can
+write to the mailboxes later, and corrupt them. You can safely boot the host again at any time.`,
 		Example:           "  roster node fenced mail-2",
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),

@@ -35,11 +35,12 @@ type offlineFlags struct {
 // for a real or a simulated cluster.
 const offlineHelp = `
 
-The answer is for the cluster with its current topology, or with the topology of -f FILE.
+By default, the command uses the cluster's nodes and its current topology. To try another
+topology, give its file with -f.
 
-With --nodes, the command contacts no cluster. It uses the nodes that you give, and the
-topology of -f. A file of nodes has lines such as "- {id: node-1, region: a, zone: a1}".
-It can also be the output of "roster node list" with -o json or -o yaml.`
+To work without a cluster, give both -f and --nodes. The file for --nodes has lines such as
+"- {id: node-1, region: a, zone: a1}". It can also be the output of "roster node list" with
+-o json or -o yaml.`
 
 // otherTopologyUsage describes -f for commands that otherwise use the current topology.
 const otherTopologyUsage = "use this topology `file` instead of the current topology; - reads standard input"
@@ -55,7 +56,7 @@ func (o *offlineFlags) addTo(cmd *cobra.Command, file string) {
 }
 
 func (o *offlineFlags) addFromFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: `file` with the old topology, which says what the nodes run now (default: no services, or those in the output of node list)")
+	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: assume that the nodes now run the topology in this `file` (default: they run nothing, or what the saved output of \"roster node list\" shows)")
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }
 

@@ -17,10 +17,13 @@ import (
 
 func newPlan(sh *shell) *cobra.Command {
 	return group("plan", "Approve or reject moves that Roster proposes",
-		`If policy.repair or policy.rebalance is "approve" in the topology, Roster proposes a plan
-and waits for your approval. If it is "off", Roster only shows the plan.
+		`Roster usually moves services by itself, for example when a node fails. The keys policy.repair
+and policy.rebalance in the topology can change that:
 
-Changes that you make yourself need no approval: topology apply and rollback, node drain and
+    approve  Roster proposes the moves as a plan, and waits until you approve it
+    off      Roster only shows the plan
+
+Your own changes never need approval: topology apply, topology rollback, node drain and node
 undrain. To see what a topology file would change, run "roster topology plan" instead.`,
 		newPlanList(sh), newPlanShow(sh), newPlanApprove(sh), newPlanReject(sh))
 }

@@ -48,13 +48,17 @@ func newQueueMove(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move NODE --to NODE",
 		Short: "Hand the queue of a drained node to another node",
-		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
+		Long: `Move the queued mail of a drained node to another node, the target. Use this command if a drain
+waits for mail that the node cannot deliver. The target must be ready for smtp-outbound.
 
-Each recipient gets the same copies, by the same transport, and with the same or better
-TLS. If a message cannot move in that way, it stays: the command names it, and exits with 1. Held
-messages move too, and the target holds them. The target must be ready for smtp-outbound.
+A message moves only if the target would send it in the same way: to the same recipients, by
+the same transport, and with the same or better TLS. Other messages stay on the drained node.
+The command then names them, and exits with 1.
 
-The move continues if this command ends. The same command then shows its progress again.`,
+Messages that are on hold move too, and stay on hold on the target.
+
+The command waits until the move has ended. If you press Ctrl-C, the move continues. To see its
+progress, run the same command again.`,
 		Example:           "  roster queue move mail-3 --to mail-1",
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),
@@ -64,7 +68,7 @@ The move continues if this command ends. The same command then shows its progres
 	cmd.Flags().BoolVar(&request.KeepHeld, "keep-held", false, "leave held messages on the node")
 	cmd.Flags().BoolVar(&request.ReleaseHeld, "release-held", false, "end the hold of the messages that move, so that the target delivers them")
 	cmd.Flags().BoolVar(&request.AllowOtherTls, "allow-other-tls", false,
-		"also move messages that the target may send with weaker TLS, or keep until they expire")
+		"also move messages for which the target has other TLS settings; it may send them with weaker TLS, or fail to send them")
 	cmd.Flags().BoolVar(&request.AllowOtherTransport, "allow-other-transport", false,
 		"also move messages that the target sends to another next hop or with other settings; they may bounce")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the running move; the messages that are left stay on the node")

@@ -26,8 +26,8 @@ Exit codes:
 
     0  success
     1  error, refusal, wrong usage, or no member was reached
-    2  with --detailed-exitcode: there are changes, or a promise is not kept;
-       for "roster node ok-to-stop": no
+    2  with --detailed-exitcode: there are changes, or "roster survive" found a problem;
+       for "roster node ok-to-stop": the answer is no
     3  the time limit passed
     4  the members have no leader
     5  --wait ended early, because an operator must do something first
@@ -78,7 +78,7 @@ func refuseArguments(cmd *cobra.Command) {
 func addWideToLists(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		if sub.Name() == "list" {
-			sub.Flags().Bool("wide", false, "show every column and row on a terminal too")
+			sub.Flags().Bool("wide", false, "show all columns and rows; without this flag, a terminal may get fewer")
 		}
 		addWideToLists(sub)
 	}

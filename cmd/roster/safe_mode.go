@@ -15,10 +15,15 @@ import (
 
 func newSafeMode(sh *shell) *cobra.Command {
 	return group("safe-mode", "Show or end safe mode",
-		`Roster enters safe mode if many nodes go down or become sick at the same time. The
-cause may be the network or a shared database. In safe mode, Roster at first only
-starts services that are below their floors. After safe_mode_max, which the topology sets,
-it also makes other repairs, slowly.`,
+		`Roster enters safe mode if many nodes go down or become sick at the same time. The cause is
+then probably the network or a shared database, and moving services could overload the other
+nodes.
+
+In safe mode, Roster starts a service only if the service is below its floor. It makes no other
+moves.
+
+If safe mode lasts longer than safe_mode_max in the topology, Roster slowly begins to make
+other repairs too. The default is 15 minutes.`,
 		newSafeModeStatus(sh), newSafeModeExit(sh))
 }
 
@@ -27,6 +32,8 @@ func newSafeModeStatus(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether Roster is in safe mode, since when and why",
+		Long: `Show whether Roster is in safe mode, since when and why. Roster enters safe mode if many nodes
+fail at once. It then moves almost no services, because the cause may be only the network.`,
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewSafeModeServiceClient(link).GetSafeMode, request)
@@ -40,8 +47,10 @@ func newSafeModeExit(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exit --reason TEXT [--for DURATION]",
 		Short: "End safe mode and prevent it for some time",
-		Long: `End safe mode and prevent it for some time. Do this if the nodes that are down have really
-failed. Roster then replaces them.`,
+		Long: `End safe mode, and prevent it for some time. Roster enters safe mode if many nodes fail at
+once. It then moves almost no services, because the cause may be only the network.
+
+Run this command if you know that the nodes have really failed. Roster then replaces them.`,
 		Example: `  roster safe-mode exit --for 1h --reason "room 2 has no power"`,
 	}
 	cmd.Flags().DurationVar(&lasts, "for", time.Hour, "how long Roster does not enter safe mode again: a `duration` of at most 24h")

@@ -22,19 +22,20 @@ func newServer(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "server [--data FOLDER]",
 		Short: "Run a member of the cluster",
-		Long: `Run the member that "roster init" or "roster join" created on this host. When you stop it,
-it first makes another member the leader.
+		Long: `Run the member that "roster init" or "roster join" created on this host. If you stop the
+leader, it first makes another member the leader.
 
-The member renews its certificate itself. If the cluster uses an external certificate
-authority, give --ca, --cert and --key. A member without a certificate accepts only
-connections from its own host.
+The member renews its certificate by itself. If the cluster uses an external certificate
+authority, give --ca, --cert and --key. A member without a certificate accepts only connections
+from its own host.
 
-If the member has new addresses, give them once with --address and --raft-address. The
-member stores them and tells the others.
+If the member has new addresses, give them once with --address and --raft-address. The member
+stores them, and tells the other members.
 
-When all members run a new version, the cluster moves to that version's schema, and older
-versions can no longer run. To try a new version first, start it with --max-schema and the
-cluster's present schema. See docs/operate/upgrades.md.`,
+The schema is the format of the data that the members store. When all members run a new version
+of Roster, the cluster moves to that version's schema. After that, you cannot go back to the
+old version. To keep the way back open, give --max-schema with the cluster's current schema.
+See docs/operate/upgrades.md.`,
 		Example: `  roster server --data /var/lib/roster/member
   roster server --data /var/lib/roster/member \
     --ca ca.pem --cert member-m1.pem --key member-m1-key.pem`,
@@ -96,7 +97,7 @@ func withPermanentExitCode(err error) error {
 func addDNSFlags(cmd *cobra.Command, config *server.DNSConfig) {
 	flags := cmd.Flags()
 	flags.StringVar(&config.Listen, "dns-listen", "", "`address` to listen on for DNS, over UDP and TCP (default: none)")
-	flags.StringSliceVar(&config.AllowTransfer, "dns-allow-transfer", nil, "IP addresses or `networks` that may transfer the zone (default: any that has the key, or none)")
+	flags.StringSliceVar(&config.AllowTransfer, "dns-allow-transfer", nil, "IP addresses or `networks` that may transfer the DNS zone (default: all that have the key of --dns-tsig-key; without that flag, none)")
 	flags.StringVar(&config.KeyFile, "dns-tsig-key", "", "`file` with the TSIG key that a zone transfer needs, as tsig-keygen writes it")
 	flags.StringSliceVar(&config.Notify, "dns-notify", nil, "IP `addresses` of the name servers to tell when the zone changes")
 }

@@ -30,14 +30,22 @@ func newSimulate(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate {--fail WHAT[,WHAT…] | --load FILE} [-f FILE] [--nodes FILE]",
 		Short: "Show what Roster would do after a failure, or under a recorded load",
-		Long: `Show what Roster would do if nodes, zones, regions or members failed at the same time. The
-answer has every step: which services are ready immediately after the failure, what Roster
-starts and stops then, and what is ready after that. The command changes nothing.
+		Long: `Show what Roster would do after a failure, or under a recorded load. The command changes
+nothing.
 
-With --load, replay recorded load against the pools with "scale", and show their sizes over
-time. This needs --nodes and -f. The file comes from "roster top --since 24h -o csv", from
-Grafana as CSV, or from Prometheus' query_range as JSON. The query for both is
-"` + loadfile.Query + `".` + offlineHelp,
+With --fail, name the nodes, zones, regions or members that fail at the same time. The answer
+shows:
+
+1. which services are still ready immediately after the failure
+2. what Roster then starts and stops
+3. which services are ready in the end
+
+With --load, the command shows how pools with the key "scale" would grow and shrink under a
+recorded load. This also needs --nodes and -f. To record the load, run
+"roster top --since 24h -o csv". Or export this query from Grafana as CSV, or from Prometheus'
+query_range as JSON:
+
+    ` + loadfile.Query + offlineHelp,
 		Example: `  roster simulate --fail node-3,zone:a1
   roster simulate --fail region:b --return
   roster simulate --fail member:m2 --fail node:node-3

@@ -25,25 +25,27 @@ func newStatus(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the state of the cluster",
-		Long: `Show the state of the cluster. Each problem has its effect on users, its cause, what Roster
-does about it, and your next step. The worst one comes first.
+		Long: `Show the state of the cluster, and its problems, with the worst one first. For each problem,
+you see its effect on users, its cause, what Roster does about it, and what you should do.
 
-The first line has one of these states. The number is the exit code with --check, which is
-for monitoring:
+The first line has one of these states. The number is the exit code with --check, which is for
+monitoring:
 
     0  OK
-    1  DEGRADED, floors kept       something failed, but all services have enough nodes
-    1  SAFE MODE                   see "roster safe-mode"
-    1  FROZEN                      see "roster freeze"
-    2  FLOOR BROKEN                a service is below its floor, or users are offline
+    1  DEGRADED, floors kept           something failed, but all services have enough nodes
+    1  SAFE MODE                       many nodes failed at once; see "roster safe-mode"
+    1  FROZEN                          an operator has stopped changes; see "roster freeze"
+    2  FLOOR BROKEN                    a service is below its floor, or users are offline
     2  NO QUORUM, nodes keep serving   the members have no leader; services continue to run
-    3  UNKNOWN                     no member answered
+    3  UNKNOWN                         no member answered
 
-Without a leader, the command still works, but the answer may be out of date. Without
---check, the exit code is then 4. If a pool has "users", reboot no node while there is no
-leader: the users of that node would stay offline.`,
+The command also works while the members have no leader, but its answer may be out of date. The
+exit code is then 4, unless you give --check.
+
+If a pool has the key "users", do not reboot its nodes while there is no leader. The Dovecot
+users of a rebooted node would stay offline until there is a leader again.`,
 	}
-	cmd.Flags().BoolVarP(&all, "all", "a", false, "show every finding, and the tables of nodes and members")
+	cmd.Flags().BoolVarP(&all, "all", "a", false, "show all problems and notes, and the tables of nodes and members")
 	cmd.Flags().BoolVar(&check, "check", false, "print one line that begins with the state, and use the exit codes for monitoring")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the output until you press Ctrl-C; with -o json, print one line for each change")
 	cmd.Flags().StringVar(&at, "at", "", "show which nodes served what at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")

@@ -24,20 +24,24 @@ func newSurvive(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "survive [-f FILE] [--nodes FILE]",
 		Short: "Show which failures the cluster survives",
-		Long: `Show which failures the cluster survives. The command looks at the failure of each node,
-each pair of nodes, each zone and each region, and of one or more members. It shows how many
-nodes would be ready for each service: immediately after the failure, and after other nodes
-have taken over.
+		Long: `Show which failures the cluster survives. The command changes nothing. It simulates the loss of
+each node, each pair of nodes, each zone, each region, and of one or more members.
 
-"Out until failover" counts the failures that leave a service without a ready node at first.
-"Stays broken" counts those after which it stays below its floor. JSON calls them fatal_at_once
-and fatal. The answer has a fix if Roster found one. The command changes nothing.` + offlineHelp,
+The answer counts two kinds of bad results:
+
+- "Out until failover": a service has no ready node until another node has started it. In JSON,
+  this is fatal_at_once.
+- "Stays broken": a service stays below its floor, even after other nodes have taken over. In
+  JSON, this is fatal.
+
+For these failures, the answer shows how many nodes would be ready. It also suggests a fix if
+Roster finds one.` + offlineHelp,
 		Example: `  roster survive
   roster survive --nodes nodes.yaml -f mail.yaml -o json
   roster survive -f new.yaml --no-pairs --detailed-exitcode`,
 	}
 	input.addTo(cmd, otherTopologyUsage)
-	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not list pairs of nodes; a promise of the topology about two nodes is still checked")
+	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not list the failures of two nodes; the command still checks them if \"survives\" in the topology asks for that")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the cluster would not survive a failure that is listed under \"survives\" in the topology")
 	addStaleFlag(cmd, &request.Stale)
 

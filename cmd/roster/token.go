@@ -33,9 +33,12 @@ func newTokenCreate(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create agent|member|viewer",
 		Short: "Create a join token",
-		Long: `Create a join token and print it. You cannot print it again later, because the cluster
-stores only its hash. On the new host, run "roster agent join" or "roster join" with this
-token. A viewer's token is for "roster endpoint enable" on a balancer's host.`,
+		Long: `Create a join token and print it. You cannot print it again later, because the cluster stores
+only its hash. Give the token to one of these commands on the new host:
+
+    agent   "roster agent join", on a mail host
+    member  "roster join", on the host of a new member
+    viewer  "roster endpoint enable" on a balancer, or "roster verify enable"`,
 		Example: `  roster token create agent --uses 20 --expires 24h
   roster token create member`,
 		Args:      arguments(1, 1),

@@ -26,17 +26,22 @@ func newTop(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top",
 		Short: "Show the load of services, pools and nodes",
-		Long: `Show the load of services, pools and nodes, with a chart of up to an hour. Only ready
-services count, and "-" means unknown. For a pool with "scale", TARGET is the load that one
-node of capacity 100 should have, and PER NODE is the load that it has on average.
-FULLEST NODE names a node with more load than both of these. While the sessions of a
-service are uneven, SHARE is the number that each node should have.
+		Long: `Show the load of services, pools and nodes, with charts of up to one hour. On a terminal, the
+command updates the tables until you press q. Otherwise it prints them once.
 
-On a terminal, the tables are updated until you press q. Otherwise they are printed once.
+Only ready services count, and "-" means unknown. These columns are for pools with the key
+"scale", whose size follows their load:
 
-With -o csv, the command prints the history of each service, as the total over all nodes.
-"roster simulate --load" reads that file. The leader keeps at most 24 hours, and a new leader
-begins a new history. With -o json or yaml, --since adds the history.`,
+    TARGET        the load that one node with capacity 100 should have
+    PER NODE      the load that such a node has on average
+    FULLEST NODE  a node whose load is above both TARGET and PER NODE
+
+The column SHARE appears if the sessions of a service are spread unevenly. It shows how many
+sessions each node should have.
+
+With -o csv, the command prints the history of each service's total load.
+"roster simulate --load" can read that file. To get the history in JSON or YAML, add --since.
+The leader keeps at most 24 hours of history, and a new leader begins with none.`,
 		Example: `  roster top
   roster top --since 24h -o csv > load.csv`,
 	}

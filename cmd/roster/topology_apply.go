@@ -16,18 +16,28 @@ func newTopologyApply(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Apply a topology file to the cluster",
-		Long: `Apply a topology file to the cluster. The command shows the plan and asks you to confirm it.
-If the cluster changes before you answer, it shows the new plan and asks again.
+		Long: `Apply a topology file to the cluster. The command shows the plan and asks you to confirm it. If
+the cluster changes before you answer, it shows the new plan and asks again.
 
 In a script, add one of these flags:
 
 - --yes applies the topology without a question.
-- --plan ID applies it only if the plan is still the one that "roster topology plan"
-  showed. The ID is in its line "Basis".
+- --plan ID applies it only if the plan is still the one that "roster topology plan" showed.
+  That command prints the ID in the line "Basis".
 
-The command fails if the cluster would not survive a failure that is listed under "survives"
-in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
---allow-below-floor. "roster topology plan --check" fails in the same cases.`,
+You need --allow-stop for these changes:
+
+- The change removes a service from all nodes. Clients then cannot use that service at all.
+- The change stops more than 20 % of the services that run on the nodes. Their clients must
+  connect again, to other nodes.
+- The change stops the last node that serves some mailboxes. Their users then cannot read mail.
+
+--allow-stop does not let the remaining services fall below their floors. That needs
+--allow-below-floor.
+
+The command also fails if the cluster would not survive a failure that is listed under
+"survives" in the topology. To test all this without a change, run
+"roster topology plan --check".`,
 		Example: "  roster topology apply -f mail.yaml --wait\n  roster topology apply -f mail.yaml --plan ID",
 	}
 	addFileFlag(cmd, &path, "topology `file`; - reads standard input, and then needs --yes or --plan")

@@ -40,7 +40,7 @@ type topologyChange struct {
 
 func (c *topologyChange) addTo(cmd *cobra.Command) {
 	c.addYesTo(cmd)
-	cmd.Flags().StringVar(&c.basis, "plan", "", "do not ask you to confirm; apply the plan with this `id` (its line \"Basis\"), and fail if the plan has changed")
+	cmd.Flags().StringVar(&c.basis, "plan", "", "apply without a question, but only if the plan still has this `id`; \"roster topology plan\" prints the id in the line \"Basis\"")
 	addConsentFlags(cmd, &c.allowed)
 	addWideFlag(cmd, &c.wide)
 	c.addWaitTo(cmd)

@@ -27,18 +27,26 @@ func newTopologyCompare(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare [MODEL] [--nodes FILE|NUMBER] [--load FILE]",
 		Short: "Compare the five models for your nodes",
-		Long: `Compare the five models for your nodes. For the preset of each model, the command shows
-whether it fits, the nodes for each service, which single losses interrupt a service, and the
-moves to get there. It changes nothing. With MODEL, it also lists the losses of that model, and
-ends with the commands for it.
+		Long: `Compare the five models for your nodes. A model is a way to divide the services among the
+nodes; "roster topology preset --help" lists them. The command changes nothing. For each model,
+it shows:
 
-The command asks the cluster for its nodes. With --nodes, it contacts no cluster. Give it a file
-that lists the nodes, such as the output of "roster node list -o json". With a number, it
-assumes that the nodes are in three regions, and that each can run all services.
+- whether the model fits your nodes
+- how many nodes each service gets
+- which single failures interrupt a service
+- the moves that a change to this model needs
+- the sessions and connections of the busiest node, if the load is known
 
-If the cluster has figures, the command shows the sessions and connections of the busiest node.
---load takes them from a file instead, with each service at its peak. "roster simulate --help"
-describes that file.`,
+With MODEL, the command also lists the failures for that model, and prints the commands that
+apply it.
+
+By default, the command uses the cluster's nodes and their current load. To work without a
+cluster, give --nodes with a file, such as the output of "roster node list -o json". Or give
+--nodes with a number: the command then assumes nodes in three regions, which can run all
+services.
+
+With --load, the command takes the highest load of each service from a file.
+"roster simulate --help" describes that file.`,
 		Example: `  roster topology compare
   roster topology compare paired
   roster topology compare --nodes 10 --load week.csv
@@ -48,7 +56,7 @@ describes that file.`,
 	}
 	addPresetFlags(cmd, &input, &with)
 	input.addFromFlag(cmd)
-	cmd.Flags().StringVar(&load, "load", "", "CSV or JSON `file` with recorded load; - reads standard input (default: the present figures of the cluster)")
+	cmd.Flags().StringVar(&load, "load", "", "CSV or JSON `file` with recorded load; - reads standard input (default: the cluster's current load)")
 	must(cmd.MarkFlagFilename("load", "csv", "json"))
 	addStaleFlag(cmd, &request.Stale)
 

@@ -30,12 +30,11 @@ func newTopologyExport(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export [-o yaml|mermaid] [-f FILE --nodes FILE]",
 		Short: "Print the topology as a file or as a diagram",
-		Long: `Print the current topology as YAML, or as a diagram in the Mermaid format
-(mermaid). The diagram shows which nodes should run which services. Many nodes with the same
-services are one box.
+		Long: `Print the current topology as YAML, or with -o mermaid as a Mermaid diagram. The diagram shows
+which nodes should run which services. If many nodes have the same services, they share one
+box.
 
-With --nodes, the command contacts no cluster. It uses the nodes that you give, and the
-topology of -f.`,
+To work without a cluster, give the topology with -f, and the nodes with --nodes.`,
 		Example: `  roster topology export -o mermaid --by region > cluster.mmd
   roster topology export -o mermaid --nodes nodes.yaml -f mail.yaml`,
 	}

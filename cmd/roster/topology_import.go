@@ -31,26 +31,27 @@ func newTopologyImport(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import [-f FILE]",
 		Short: "Write a topology for the services that already run",
-		Long: `Write a topology for the services that already run. Use this command if you start to use
-Roster with mail servers that already run. Nodes that run the same services are in one
-pool, which lists their names. The command changes nothing in the cluster.
+		Long: `Write a topology that describes what your nodes run now. Use this command when you begin to use
+Roster with existing mail servers. It changes nothing in the cluster.
 
-It also shows the plan for this topology. The plan should be empty, because the topology
-matches what runs. If it is not empty, find the reason before you apply the topology.
+Nodes that run the same services go into one pool, which lists them by name.
+
+The command also shows what Roster would change if you applied this topology. That plan should
+be empty. If it is not empty, find the reason before you apply the topology.
 
 With --tasks, the topology also gets pools for Stalwart's background tasks: housekeeping,
-indexing and push. Each store gets those that its nodes can run. The plan is then not empty,
-but it changes only these tasks.`,
+indexing and push. A store gets a pool for a task only if its nodes can run that task. The plan
+is then not empty, but it changes only these tasks.`,
 		Example: "  roster topology import -f mail.yaml\n  roster topology apply -f mail.yaml\n  roster node activate node-1",
 	}
 	addFileFlag(cmd, &path, "write the topology to this `file`, instead of standard output")
 	cmd.Flags().StringVar(&name, "name", "imported", "`name` of the topology")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
-	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
-	cmd.Flags().DurationVar(&with.DrainIdle, "drain-idle", 0, "let a drain end sessions of imap, jmap and managesieve that were quiet for this `duration`")
+	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add pools for Stalwart's background tasks: housekeeping, indexing and push")
+	cmd.Flags().DurationVar(&with.DrainIdle, "drain-idle", 0, "let a drain end sessions of imap, jmap and managesieve that were idle for this `duration`")
 	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false,
-		"let Roster end quiet sessions of imap and managesieve to even them out; they get a drain_idle of 30s unless you give one")
+		"let Roster end idle sessions of imap and managesieve on busy nodes, so that their clients move to other nodes; --drain-idle then has the default 30s")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
 			return exit.Usagef("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)

@@ -26,18 +26,19 @@ func newTopologyPlan(sh *shell) *cobra.Command {
 		SuggestFor: []string{"validate", "check", "lint"},
 		Long: `Show what Roster would do if you applied a topology now: which services start and stop on
 which nodes, in which order, and why. The command changes nothing.
-"roster plan" is a different command: it approves moves that Roster proposes by itself.
 
-The plan has waves. A wave starts when the one before it is finished. These signs stand for
-the moves of a wave:
+The plan has waves. A wave is a group of moves that Roster makes at the same time. Each wave
+starts when the one before it is finished. These signs stand for the moves:
 
     +  start a service
     ~  drain a service: its sessions end
     -  stop a service
     =  move a node to another pool; its services do not change
 
-With --check, the exit code is 1 if "roster topology apply" would refuse the topology. Add the
-same --allow flags as for apply. A refusal exits with 1 even with --detailed-exitcode.` + offlineHelp,
+With --check, the exit code is 1 if "roster topology apply" would refuse the topology. That is
+also true with --detailed-exitcode. Add the same --allow flags that you would give to apply.
+
+To approve moves that Roster proposes by itself, use "roster plan" instead.` + offlineHelp,
 		Example: `  roster topology plan -f mail.yaml
   roster topology plan -f mail.yaml --check --allow-stop
   roster topology plan --revision 3

@@ -28,11 +28,14 @@ func newTopologyPreset(sh *shell) *cobra.Command {
     paired            nodes run related services together, such as imap and jmap
     geographic        each region has its own pools
 
-The command asks the cluster for its nodes, and uses their regions and services. It leaves out
-each service that no node can run, and each pool that then has no service. With --nodes,
-it contacts no cluster. Give it a file that lists the nodes, such as the output of
-"roster node list -o json". With a number, it assumes that the nodes are in three regions, and
-that each can run all services. "roster topology compare" helps to choose a model.`,
+"roster topology compare" helps you to choose a model.
+
+By default, the command uses the cluster's nodes, with their regions and the services that they
+can run. If no node can run a service, the topology leaves that service out.
+
+To work without a cluster, give --nodes with a file, such as the output of
+"roster node list -o json". Or give --nodes with a number: the command then assumes nodes in
+three regions, which can run all services.`,
 		Example: `  roster topology preset paired > mail.yaml
   roster topology preset weighted --nodes 10 > mail.yaml
   roster topology preset geographic --nodes nodes.yaml`,
@@ -75,8 +78,8 @@ that each can run all services. "roster topology compare" helps to choose a mode
 func addPresetFlags(cmd *cobra.Command, input *offlineFlags, with *topology.PresetOptions) {
 	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes (default: the nodes of the cluster)")
 	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
-	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add shared pools for housekeeping, indexing and push")
-	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end quiet sessions of imap to even them out")
+	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add pools for Stalwart's background tasks: housekeeping, indexing and push")
+	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end idle imap sessions on busy nodes, so that their clients move to other nodes")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
 }
 

@@ -23,8 +23,10 @@ func newUnfreeze(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unfreeze [ID | --scope SCOPE | --all]",
 		Short: "End a freeze early",
-		Long: `End one freeze, all freezes of one scope, or all freezes. Roster then makes the changes that
-the freeze has prevented. "roster freeze list" shows the ids.`,
+		Long: `End a freeze early. A freeze, which you start with "roster freeze", keeps Roster from changing
+services. When it ends, Roster makes the changes that had to wait.
+
+Give the ID of one freeze, or --scope, or --all. "roster freeze list" shows the ids.`,
 		Example:           "  roster unfreeze f-1a2b3c4d\n  roster unfreeze --scope zone:eu/1",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(freezeIDs),

@@ -33,12 +33,15 @@ func newUserList(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the users that the cluster knows",
-		Long: `List the users that the cluster knows: those in its events, and those who have connected to
-the answering member since it started.
+		Long: `List the people and scripts that have access to the cluster, as far as the cluster knows them.
+It knows a user in two cases:
 
-A certificate can be valid although its user is not listed. An external authority issues
-certificates without telling the cluster, and a restore loses the users that were created
-after the snapshot.`,
+- The user appears in a stored event.
+- The user has connected to the member that answers this command, since that member started.
+
+A user who is not listed can still have a valid certificate. For example, the certificate may
+come from an external authority. Or the user was created after a backup that you have since
+restored.`,
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewUserServiceClient(link).ListUsers, request)

@@ -42,13 +42,19 @@ func newVerifier(sh *shell) (*verifier, *cobra.Command) {
 	cmd := &cobra.Command{
 		Use:   "verify --user ADDRESS --password-file FILE",
 		Short: "Send and read a test message through each node",
-		Long: `Test each node that gets clients, with the test account of --user. The command sends a message,
-reads one, waits for a new one with IMAP IDLE, and writes a file by WebDAV. Then it deletes what
-it has written.
+		Long: `Test mail through each node that gets clients, as a mail client would. The command logs in to
+the test account of --user, and does these tests:
 
-The password goes only to mail servers whose certificate is verified. With --watch, the command
-repeats, and reports to the members. See docs/operate/verify.md. With "roster dev", it needs
-no flags.
+- It sends a message.
+- It reads a message.
+- It waits for a new message with IMAP IDLE.
+- It writes a file by WebDAV.
+
+Afterwards, it deletes what it has written. It sends the password only to mail servers whose
+certificate it can verify.
+
+With --watch, the command repeats the tests, and reports each result to the members. For a
+cluster of "roster dev", the command needs no flags. For more, see docs/operate/verify.md.
 
 The exit codes are those of monitoring plugins:
 
@@ -72,19 +78,19 @@ The exit codes are those of monitoring plugins:
 		SuggestionsMinimumDistance: 2,
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&v.users, "user", nil, "mail `address` of the test account; with several stores, repeat it as STORE=ADDRESS")
-	f.StringArrayVar(&v.passwordFiles, "password-file", nil, "`file` with the password; give one for all accounts, or one for each")
+	f.StringArrayVar(&v.users, "user", nil, "mail `address` of the test account; with several stores, give one account for each, as STORE=ADDRESS")
+	f.StringArrayVar(&v.passwordFiles, "password-file", nil, "`file` with the password; give one file for all accounts, or repeat the flag for each account")
 	f.StringArrayVar(&v.logins, "login", nil, "`name` with which each account logs in (default: its address)")
 	f.StringSliceVar(&v.config.Plan.Via, "via", nil, "also test this public `name` or IP address; repeat the flag for more")
-	f.StringSliceVar(&v.ports, "via-port", nil, "the public port of a backend, as `NAME=PORT`, such as imap-tls=993; 0 leaves it out")
+	f.StringSliceVar(&v.ports, "via-port", nil, "with --via: the public port of a service, as `NAME=PORT`, such as imap-tls=993; port 0 skips that test")
 	f.StringSliceVar(&v.config.Plan.TLSNames, "tls-name", nil, "`name` for which the nodes' certificates must be valid; repeat the flag to allow more")
 	f.StringVar(&v.caFile, "tls-ca", "", "`file` with further authorities for the mail servers' certificates")
 	f.BoolVar(&v.config.Trust.Unverified, "allow-unverified", false, "also send the password to servers with any certificate, or without TLS")
 	f.StringVar(&v.config.Folder, "webdav-path", "", "`path` of the WebDAV folder for the test file (default: ask the server)")
-	f.DurationVar(&v.config.Wait, "patience", verify.DefaultWait, "how long an answer or a message may take, as a `duration`")
+	f.DurationVar(&v.config.Wait, "patience", verify.DefaultWait, "wait at most this `duration` for an answer or a message")
 	f.BoolVar(&v.watch, "watch", false, "repeat the test, and report each result to the members")
 	f.StringVar(&v.name, "name", "", "with --watch, report under this `name`")
-	f.DurationVar(&v.interval, "interval", verify.DefaultInterval, "with --watch, the pause between two rounds, as a `duration`")
+	f.DurationVar(&v.interval, "interval", verify.DefaultInterval, "with --watch, wait for this `duration` before the tests are repeated")
 	addStaleFlag(cmd, &v.config.Stale)
 	exitAsPlugin(cmd)
 	return v, cmd

@@ -20,12 +20,18 @@ func newVerifyEnable(sh *shell) *cobra.Command {
 	return &cobra.Command{
 		Use:   "enable [TOKEN] -- FLAGS",
 		Short: "Test mail from this host, now and after each boot",
-		Long: `Get a viewer's certificate for this host, test mail once, and start the unit roster-verify.
-To create the token, run "roster token create viewer". If TOKEN is "-", the command reads it from
-standard input. To change the flags later, repeat the command without a token.
+		Long: `Run "roster verify --watch" on this host, now and after each boot. First create TOKEN with
+"roster token create viewer". If TOKEN is "-", the command reads it from standard input.
 
-FLAGS are those of "roster verify". They are saved in ` + verifyUnit.envFile() + `. The default of
---name is the host's name.`,
+The command does these steps:
+
+1. It gets a certificate with which this host can connect to the members.
+2. It tests mail once.
+3. It starts the systemd unit roster-verify, which repeats the test.
+
+FLAGS are flags of "roster verify". The default of --name is the host's name. The command saves
+the flags in ` + verifyUnit.envFile() + `. To change them later, run the command again without a
+token.`,
 		Example: "  roster verify enable roster-viewer-… -- --user probe@example.org --password-file probe.password",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {

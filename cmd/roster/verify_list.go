@@ -25,8 +25,13 @@ func newVerifyList(sh *shell) *cobra.Command {
 func newVerifyForget(sh *shell) *cobra.Command {
 	var write writeFlags
 	cmd := &cobra.Command{
-		Use:     "forget NAME",
-		Short:   "Stop expecting reports from a verifier, so that no work waits for it",
+		Use:   "forget NAME",
+		Short: "Stop expecting reports from a verifier, so that no work waits for it",
+		Long: `Stop expecting reports from a verifier, which is a running "roster verify --watch". Use this
+command after you have stopped a verifier permanently. Otherwise, maintenances and changes of
+the topology can wait for its next test.
+
+"roster verify list" shows the names.`,
 		Example: "  roster verify forget office",
 		Args:    arguments(1, 1),
 	}

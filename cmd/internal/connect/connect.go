@@ -72,7 +72,7 @@ func (f *Flags) AddTo(flags *pflag.FlagSet) {
 	flags.StringVar(&f.Files.Cert, "cert", "", "`file` with your own certificate (ROSTER_CERT)")
 	flags.StringVar(&f.Files.Key, "key", "", "`file` with the private key of your certificate (ROSTER_KEY)")
 	flags.StringVar(&f.ClusterID, "cluster-id", "", "connect only to members of the cluster with this `id`")
-	flags.DurationVar(&f.Timeout, "timeout", 0, "time limit: a `duration` for one call (default 10s), for a watch (default: none) or for --wait (default 10m, node drain 1h)")
+	flags.DurationVar(&f.Timeout, "timeout", 0, "give up after this `duration` (default: 10s for one request, 10m with --wait, 1h for node drain --wait, no limit for a watch)")
 }
 
 // FromEnvironment sets the flags that were not given from environment
