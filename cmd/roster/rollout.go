@@ -43,9 +43,9 @@ func newRolloutPause(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pause",
 		Short: "Pause the rollout",
-		Long: `Pause the rollout. Roster finishes the moves that it has started, and starts no others until
-you run "roster rollout resume" or apply a new topology. It still repairs services that fall
-below their floors.`,
+		Long: `Pause the rollout. Roster begins no new move until you run "roster rollout resume" or apply a
+changed topology. A start or a drain that has begun continues, but the drained service does not
+stop. Roster still replaces nodes that are down or sick.`,
 		Example: `  roster rollout pause --reason "look at imap first"`,
 	}
 	write.addReasonTo(cmd)

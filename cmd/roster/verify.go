@@ -61,7 +61,7 @@ The exit codes are those of monitoring plugins:
     0  OK        everything passed
     1  WARNING   nothing failed, but something was not tried
     2  CRITICAL  something failed
-    3  UNKNOWN   nothing was tried: a wrong password or flag, or no member answered`,
+    3  UNKNOWN   nothing was tried: a wrong password or flag, or no node or member answered`,
 		Example: `  roster verify --user probe@example.org --password-file probe.password --via mail.example.org
   roster verify --user nfs-1=p1@example.org --user nfs-2=p2@example.org --password-file password
   roster verify --user probe@example.org --password-file probe.password --watch --name office`,
