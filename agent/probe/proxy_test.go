@@ -3,6 +3,7 @@ package probe_test
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -71,7 +72,9 @@ func TestAPortThatIsNotReadyYetIsNotTakenForOneThatNeedsAHeader(t *testing.T) {
 				defer s.running.Wait()
 				p := probe.Prober{Dial: s.dial, HeaderOptional: true}
 				for time.Now().Before(s.answers) {
-					_ = p.Check(t.Context(), e)
+					if err := p.Check(t.Context(), e); !c.needsHeader && errors.Is(err, probe.ErrSetting) {
+						t.Errorf("%+v after %v: the check blames a setting: %v", c, wait, err)
+					}
 				}
 				s.running.Wait()
 				s.headers.Store(0)
