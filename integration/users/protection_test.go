@@ -95,7 +95,7 @@ func TestABrokenFenceIsFoundAndThePortsStayProtected(t *testing.T) {
 	s.refusesStrangers(h)
 	s.nodes[1].sh("exec 3<>/dev/tcp/" + h.address + "/7430")
 	for _, out := range []string{h.fails("roster agent check"), s.CLI("status").String()} {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), "reboot no node") {
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), "do not reboot a node") {
 			t.Errorf("this does not warn of reboots:\n%s", out)
 		}
 	}

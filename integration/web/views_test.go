@@ -28,7 +28,7 @@ func TestEveryViewFitsAndKeepsThePolicy(t *testing.T) {
 	for _, view := range [][2]string{
 		{"overview", "node-4 is down"}, {"load", "Pool web"}, {"history", "node-4"}, {"plan", "Show the plan"},
 		{"incidents", "node-4 is down"}, {"incidents/1", "noticed"},
-		{"whatif", "would break"}, {"whatif", "do not count"}, {"topology", "node-4: down"}, {"node/node-1", "not assigned"},
+		{"whatif", "would break"}, {"whatif", "also takes down"}, {"topology", "node-4: down"}, {"node/node-1", "not assigned"},
 	} {
 		b.run("location.hash = '#/" + view[0] + "'")
 		b.shows("main > [data-key^='"+view[0]+"']", view[1])

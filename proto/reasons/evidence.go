@@ -10,7 +10,7 @@ const (
 var evidenceTexts = map[string]string{
 	MailStalls: `mail does not leave ` + ofDaemon +
 		`{{if eq .why "not_picked_up"}}: mail of local programs waits in maildrop, and nothing picks it up` +
-		`{{else if eq .why "untried"}}: no delivery is tried` +
+		`{{else if eq .why "untried"}}: the daemon tries no delivery` +
 		`{{else if eq .why "peer_delivers"}} for {{.domain}}, although {{.peer}} delivers there` +
 		`{{else if eq .why "all_fail"}} for any destination` +
 		`{{else if .domain}} for {{.domain}}{{end}}{{with .details}}: {{join . "; "}}{{end}}` +
@@ -22,5 +22,5 @@ var evidenceTexts = map[string]string{
 		withAnswer + "; fix: repair it{{if .canary}}, or go back with `roster rollout abort`{{end}}" +
 		"{{if not .verifier}}, or go on without the node: `roster node cordon {{.node}}`{{else}}" +
 		"{{if not .canary}}, or run `roster maintenance abort`{{end}}. " +
-		"You may drain {{.node}} meanwhile, but a test message must then pass there" + ifVerifierIsWrong + "{{end}}",
+		"You may drain {{.node}} meanwhile, but the wait ends only when a test message passes through that node" + ifVerifierIsWrong + "{{end}}",
 }

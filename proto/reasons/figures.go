@@ -13,9 +13,9 @@ const (
 )
 
 var figureTexts = map[string]string{
-	NoFigures: `{{nodes . "sends" "send"}} no figures{{with .pool}}, so the load of pool {{.}} is not fully known{{end}}; ` +
+	NoFigures: `{{nodes . "reports" "report"}} no load figures{{with .pool}}, so the load of pool {{.}} is not fully known{{end}}; ` +
 		"fix: upgrade the agent if `roster node list` shows an older version",
-	MetricMissing: `{{nodes . "sends" "send"}} no figure for {{.metric}}, so the load of pool {{.pool}} is not fully known; ` +
+	MetricMissing: `{{nodes . "reports" "report"}} no figure for {{.metric}}, so the load of pool {{.pool}} is not fully known; ` +
 		"fix: {{if .own}}add {{.metric}} to `metrics` of the service in the agent's config, and {{end}}run `roster agent check` there",
 }
 

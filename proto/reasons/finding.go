@@ -36,17 +36,17 @@ var findingTexts = map[string]string{
 	EffectUnknown:    `unknown; Roster cannot see {{if .routes}}where clients are sent{{else}}{{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}{{end}}`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
-	EffectTaskWaits:  `the work of {{list .services}} waits`,
+	EffectTaskWaits:  `the jobs of {{list .services}} are delayed`,
 	EffectNotStarted: `not affected yet; {{subject .services "is" "are"}} starting for the first time`,
 
 	DaemonFails:    `{{subject .daemons "is" "are"}} {{if or .check .sick}}sick{{else if .stopped}}stopped{{else}}sick or stopped{{end}} on {{list .nodes}}`,
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,
-	HostsFenced:    `{{nodes . "was" "were"}} fenced; fix: power {{list .nodes}} on, which is safe at any time`,
+	HostsFenced:    `{{nodes . "was" "were"}} powered off (fenced); fix: power {{list .nodes}} on again; that is safe at any time`,
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
-	CheckNeverPassed: `the check has never passed on {{nodes .}}, so drains that depend on {{if several .nodes}}them{{else}}it{{end}} wait`,
+	CheckNeverPassed: `the check has never passed on {{nodes .}}, so a drain waits if it needs {{if several .nodes}}these nodes{{else}}this node{{end}}`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
 }

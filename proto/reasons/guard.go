@@ -14,11 +14,11 @@ const (
 
 var guardTexts = map[string]string{
 	FreezeEnded:       `{{.scope}} is no longer frozen`,
-	FreezeEndedEarly:  `the freeze was ended before {{.until}}`,
-	FreezeExpired:     `the freeze has reached its end`,
-	SafeModeEntered:   `Roster entered safe mode and only restores floors`,
-	SafeModeRepairs:   `Roster has been in safe mode for safe_mode_max; it now also repairs one node of each pool at a time`,
-	SafeModeRestricts: `from now on, Roster again only restores floors`,
+	FreezeEndedEarly:  `an operator ended the freeze early; it would have lasted until {{.until}}`,
+	FreezeExpired:     `the freeze has expired`,
+	SafeModeEntered:   `Roster entered safe mode: it now repairs only services that are below their floor`,
+	SafeModeRepairs:   `safe mode has lasted longer than safe_mode_max, so Roster now also repairs one node of each pool at a time`,
+	SafeModeRestricts: `safe mode is strict again: Roster repairs only services that are below their floor`,
 	SafeModeExited:    `Roster left safe mode`,
 	SafeModePrevented: `Roster does not enter safe mode until {{.until}}`,
 }

@@ -35,17 +35,17 @@ var identityTexts = map[string]string{
 	MailCertificateOld:     ofDaemon + " serves an older certificate than {{.file}}{{with .details}}: {{join . \"; \"}}{{else}}; fix: reload it, or let the agent do that with `reload_certificate: true`{{end}}",
 	MailCertificateReload:  "`reload_certificate` does not work for " + ofDaemon,
 	MailCertificateName:    `the certificate of ` + ofDaemon + ` lacks {{list .names}}, which clients dial; fix: renew it with all names`,
-	MailCertificateUnknown: `the certificate of ` + ofDaemon + " is unknown until it serves{{with .details}}: {{join . \"; \"}}{{end}}; fix: give the agent a `certificate_file` that it can read",
-	LastValidCertificate:   `{{.node}} must keep {{.service}}, because no other node that serves it has a valid certificate; renew theirs first`,
+	MailCertificateUnknown: `the certificate of ` + ofDaemon + " is unknown until the daemon runs{{with .details}}: {{join . \"; \"}}{{end}}; fix: give the agent a `certificate_file` that it can read",
+	LastValidCertificate:   `{{.node}} must keep {{.service}}, because no other node that serves it has a valid certificate; renew their certificates first`,
 	SenderFault: `{{if eq .check "helo"}}receivers may distrust{{else}}receivers refuse{{end}} mail from {{.node}}, because ` +
-		`{{if eq .check "ptr"}}no PTR record leads back to{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
+		`{{if eq .check "ptr"}}there is no matching PTR record for{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
 		`{{else}}its HELO name{{with .name}} {{.}}{{end}} does not resolve to{{end}} {{.address}}; fix: {{.fix}}`,
 	SenderUnknown:      `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
-	SenderUnchecked:    `{{.service}} starts on {{.node}} once its agent has reported on PTR and SPF`,
+	SenderUnchecked:    `{{.service}} starts on {{.node}} once the agent there has checked the PTR and SPF records`,
 	NodeMayNotSend:     `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
-	NodeWouldNotReturn: `{{.node}} would not serve again after a drain`,
+	NodeWouldNotReturn: `{{.node}} would not get its services back after a drain`,
 	DomainsUnchecked:   "agents check new `domains` only after you apply the topology, so the nodes that send may differ from this plan",
-	SendingMayMove:     "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
+	SendingMayMove:     "after a failure, smtp-outbound can move to any node, even to one without PTR or SPF records; to prevent that, set `domains` for smtp-outbound",
 	QueueGrows:         `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
 }
 

@@ -21,8 +21,8 @@ var incidentTexts = map[string]string{
 	IncidentNoticed:      `noticed`,
 	IncidentClientsMoved: `clients moved`,
 	IncidentEffect:       `users`,
-	IncidentStandIn:      `{{nodes . "starts" "start"}} {{list .services}}{{if .stand_in}}, to stand in{{end}}`,
+	IncidentStandIn:      `{{nodes . "starts" "start"}} {{list .services}}{{if .stand_in}} as a stand-in{{end}}`,
 	IncidentReady:        `{{list .services}} {{if several .services}}are{{else}}is{{end}} ready on {{list .nodes}}{{if .again}} again{{end}}`,
-	IncidentRecovery:     `recovery {{.count}}; the fault returned after {{.duration}}`,
+	IncidentRecovery:     `the fault ended (recovery {{.count}}), but returned after {{.duration}}`,
 	IncidentOver:         `over`,
 }

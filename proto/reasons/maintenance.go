@@ -63,50 +63,50 @@ const (
 )
 
 var maintenanceTexts = map[string]string{
-	SpareMustPass: "{{.node}} is not done until that check passes; fix: repair it, or go on without it: `roster node cordon {{.node}}`",
+	SpareMustPass: "the maintenance of {{.node}} is not done until the failed check passes; fix: repair the cause, or go on without the node: `roster node cordon {{.node}}`",
 
 	MaintenanceActive:  "the maintenance by {{.actor}} has not ended; fix: `roster maintenance status` says what it waits for",
 	MaintenanceBlocked: `the maintenance cannot start` + afterColon,
-	NoMaintenance: "{{if .run}}the cluster does not know run {{.run}} of a maintenance; if it was restored, it has also lost the drains of that run; " +
+	NoMaintenance: "{{if .run}}the cluster does not know run {{.run}} of a maintenance; if the cluster was restored, the drains of that run are lost too; " +
 		"fix: use `roster node drain` for each node whose work has not ended" +
 		"{{else}}no maintenance is in progress; `roster maintenance status` shows the last one{{end}}",
-	MaintenanceResumed:    "the maintenance belongs to another run now, which {{.actor}} began; `roster maintenance status` shows it",
-	MaintenanceConnected:  "the maintenance is still connected to the run of {{.actor}}; fix: end that command first, or use `roster maintenance abort`",
+	MaintenanceResumed:    "{{.actor}} has taken over the maintenance with another command; `roster maintenance status` shows its progress",
+	MaintenanceConnected:  "a command of {{.actor}} still runs this maintenance; fix: end that command first, or use `roster maintenance abort`",
 	MaintenanceNotGranted: `the maintenance expects no result for {{.node}} now`,
 	MaintenanceHasNode:    "a maintenance works on {{.node}}, which must stay drained meanwhile; fix: `roster maintenance status` says what it waits for, and `roster maintenance abort` ends it",
-	GrantOfOtherUser:      mayStillRun + `; fix: ask {{.actor}}, or make sure on the host that it has ended, then add --take-over`,
-	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait for that node, or use --allow-stop`,
+	GrantOfOtherUser:      mayStillRun + `; fix: ask {{.actor}}, or check on the host that the command has ended, then add --take-over`,
+	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait until that host is back, or use --allow-stop`,
 
 	NodeNotTaken: `the maintenance cannot work on {{.node}}` + afterColon,
-	HostNeededForQuorum: `its host runs member {{list .members}}; without it, {{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must` +
+	HostNeededForQuorum: `the node's host runs member {{list .members}}; without that host, only {{.answering}} of {{plural .voters "voting member"}} would answer, but a quorum needs {{.needed}}` +
 		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .granted}}; the maintenance may stop {{list .}} now{{end}}` +
 		`{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}`,
 	NodeHasOutage: `while {{.node}} is away, its users have an outage` + afterColon,
-	OutageWaits:   `its users have an outage, so it waits until the maintenance works on no other node`,
+	OutageWaits:   `work on this node causes an outage, so the node waits until no other node is in maintenance`,
 	DrainWaits:    `the drain waits until other nodes can take over` + afterColon,
-	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; a node that it has drained stays drained " +
-		"unless it serves; fix: check these hosts, then use `roster node undrain`",
+	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; nodes that the maintenance has drained stay drained, " +
+		"unless their services run; fix: check these hosts, then use `roster node undrain`",
 	UsersWithoutNode:    `the users of {{list .services}} {{with .store}}in store {{.}}{{else}}on {{.node}}{{end}} have no node until {{.node}} serves them`,
-	NoBootID:            `its agent reports no boot id; fix: upgrade Roster there, and restart the agent`,
-	DaemonIsExternal:    `its agent does not start or stop the daemon of {{.service}}; fix: name a command that restarts it`,
-	CordonLosesServices: "it is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",
-	LeadershipMoves:     `its host runs the leader, so another member must become the leader first`,
+	NoBootID:            `the node's agent reports no boot id, so Roster cannot see a reboot; fix: upgrade Roster there, and restart the agent`,
+	DaemonIsExternal:    `the node's agent does not start or stop the daemon of {{.service}}; fix: give the maintenance a command that restarts the daemon`,
+	CordonLosesServices: "{{.node}} is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",
+	LeadershipMoves:     `the node's host runs the leader, so another member must become the leader first`,
 	DaemonsStillRun:     `the daemon of {{list .services}} has not stopped`,
-	NotRebooted:         `its host has not rebooted`,
+	NotRebooted:         `the node's host has not rebooted`,
 	MemberNotBack:       `member {{list .members}} does not answer or has not caught up`,
-	AgentLags:           `its agent has not applied the last change yet`,
-	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and {{list .}} had not begun to drain{{end}}` + afterColon,
+	AgentLags:           `the node's agent has not applied the last change yet`,
+	DrainTookTooLong:    `{{.node}} did not finish its drain by the deadline{{with .serving}}, and {{list .}} had not begun to drain{{end}}` + afterColon,
 	WorkFailed:          `the work on {{.node}} failed` + afterColon,
 	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
-	BakeTestsNothing:    `{{.node}} has no service, so the wait after the work cannot show that it is healthy`,
-	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without it: `roster node cordon {{.node}}`",
+	BakeTestsNothing:    `{{.node}} has no service, so Roster cannot test whether the node is healthy after the work`,
+	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without the node: `roster node cordon {{.node}}`",
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
-		"fix: repair it and let a pool give it {{.service}}, or go on without it: `roster node cordon {{.node}}`",
-	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first` +
-		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
+		"fix: repair the daemon and let a pool place {{.service}} there, or go on without the node: `roster node cordon {{.node}}`",
+	DoneNodeNotReady: `the work on {{.node}} is done, but the maintenance waits until {{.service}} is ready there` +
+		"{{if .failed}}; fix: repair {{.service}} and run `roster node retry {{.node}}`, or go on without the node: `roster node cordon {{.node}}`{{end}}",
 
-	ForMaintenance:      `a maintenance works on it`,
+	ForMaintenance:      `a maintenance works on this node`,
 	PlannedWork:         `this is planned work; nothing has failed`,
 	PlannedOutage:       `{{nodes . "is" "are"}} away for planned work`,
 	PlannedMemberOutage: `member {{list .members}} is away for planned work`,
@@ -118,6 +118,6 @@ var maintenanceTexts = map[string]string{
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
 		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,
 	CommandMayRun:      mayStillRun,
-	GrantLeftOpen:      `the maintenance was aborted, and ` + mayStillRun + `; fix: ask {{.actor}}, or check the host, before you undrain it`,
+	GrantLeftOpen:      `the maintenance was aborted, and ` + mayStillRun + `; fix: ask {{.actor}}, or check the host, before you undrain the node`,
 	MaintenanceOverdue: `{{nodes . "has" "have"}} not come back from the maintenance; fix: check the host, its agent and its member`,
 }

@@ -18,14 +18,14 @@ const (
 )
 
 var partTexts = map[string]string{
-	SeenDifferently:    `{{.node}} changed since the leader looked at it`,
-	CountUncertain:     `{{.service}} is counted as ready on {{.on}}, which {{if .unconfirmed}}has not reported since the cluster was restored{{else}}changed since the leader looked at it{{end}}`,
+	SeenDifferently:    `{{.node}} changed after the leader had planned this step`,
+	CountUncertain:     `this move needs a ready {{.service}} on {{.on}}, but {{.on}} {{if .unconfirmed}}has not reported since the cluster was restored{{else}}changed after the leader had planned the move{{end}}`,
 	NamedTwice:         `{{with .service}}{{.}} on {{end}}{{.node}} is named twice in one command`,
-	RepairKeepsFloors:  `a repair may not break a floor`,
-	MoveOfOtherNode:    `the move is for {{.node}}`,
+	RepairKeepsFloors:  `a repair must not take a service below its floor`,
+	MoveOfOtherNode:    `the command lists a move for {{.node}} under another node`,
 	NotAssigned:        `{{.service}} is not assigned to {{.node}}`,
 	PoolWithoutService: `pool {{.pool}} of revision {{.revision}} does not have {{.service}}`,
-	ServesAlready:      `{{.service}} serves on {{.node}} already; only its pool can change`,
+	ServesAlready:      `{{.service}} is already assigned to {{.node}}; a move can only change its pool`,
 	DoesNotServe:       `{{.service}} is not assigned to {{.node}}, so its pool cannot change there`,
 	ReadySoDrain:       `{{.service}} is ready on {{.node}}; drain it first`,
 	UnknownValue:       `this version of Roster does not know the value {{.value}}`,

@@ -83,27 +83,27 @@ const (
 )
 
 var placementTexts = map[string]string{
-	SlotKept:             `keeps its slot`,
-	SlotKeptForNode:      `keeps its slot, because no other node can take it`,
-	SlotFromStandIn:      `already stands in for the pool`,
-	SlotServesAlready:    `already serves {{list .services}}`,
-	SlotLeftOver:         `is eligible, and no other pool needs it`,
-	SlotSpreads:          `keeps the pool spread over {{list .labels}}`,
-	SlotRank:             `was the next free node: larger nodes come first, and equal ones in the order of their names`,
+	SlotKept:             `the node keeps its slot`,
+	SlotKeptForNode:      `the node keeps its slot, because no other node can take the slot`,
+	SlotFromStandIn:      `the node already stands in for the pool`,
+	SlotServesAlready:    `the node already serves {{list .services}}`,
+	SlotLeftOver:         `the node fits the pool, and no other pool needs it`,
+	SlotSpreads:          `the node keeps the pool spread over {{list .labels}}`,
+	SlotRank:             `the node was the next free one, by capacity and then by name`,
 	PoolHasLowerPriority: `pool {{.pool}} has a lower priority`,
 	NodeAway:             `{{nodes . "has" "have"}} been unavailable for longer than replace_after`,
 
 	StandInForMember: `{{with .details}}{{join . "; "}}; {{end}}this node` + chosen,
 	StandInForFloor: `{{.service}} needs {{plural .floor "node"}} {{if .sick}}to take the clients of its sick nodes{{else}}for its floor{{end}}{{with .part}} in {{part .}}{{end}}` +
 		`{{with .details}}, but {{join . "; "}}{{end}}; this node` + chosen,
-	StandInHasMailboxes:  `keeps {{.service}}, because its mailboxes exist on this node only`,
-	StandInStays:         `stays until pool {{.pool}} is complete`,
+	StandInHasMailboxes:  `the node keeps {{.service}}, because no other node has these mailboxes`,
+	StandInStays:         `the stand-in stays until pool {{.pool}} has all its nodes`,
 	NodeCameBack:         `{{.node}} came back recently{{if and .failures (ne .failures "1")}} after {{.failures}} failures{{end}}, and must stay up until {{.until}}` + inLeft,
 	ServiceReadyRecently: `{{.service}} became ready on {{.node}} recently, and must stay ready until {{.until}}`,
 	PoolHasOpenSlots:     `pool {{.pool}} has {{plural .slots "open slot"}}`,
 	NoOtherNode:          `no other node can serve {{.service}}`,
 
-	NothingPlaced: `the topology cannot work with any nodes`,
+	NothingPlaced: `Roster cannot place any service with this topology`,
 	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: it can use {{.eligible}} of {{plural .registered "node"}}` +
 		`{{if .pools}}, and {{pools .pools "needs" "need"}} them too{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorShort: `{{list .service}} {{if several .service}}each need{{else}}needs{{end}} {{plural .floor "node"}} for {{if several .service}}their{{else}}its{{end}} floor` +
@@ -111,15 +111,15 @@ var placementTexts = map[string]string{
 		`{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorAboveSlots: `{{.service}} has a floor of {{.floor}}{{with .part}} in {{part .}}{{end}}, but its pools have only {{plural .slots "slot"}}{{if .part}} there{{end}}` +
 		`{{if .stand_ins}}, so {{plural .stand_ins "node"}} must stand in{{end}}; enlarge pool {{either .pools}}, or lower the floor`,
-	SpreadPlaceEmpty: `pool {{.pool}} has no node in {{part .place}}, although its "spread" asks for one` +
-		`{{with .node}}; the start on {{.}} is held{{end}}{{with .details}}: {{join . "; "}}{{end}}`,
-	NoNodeHasLabel:     `no node has the label {{either .labels}}, which "where" of pool {{.pool}} asks for`,
-	SimilarNames:       `"{{.key}}" of pool {{.pool}} may mean {{list .similar}}, which it does not name`,
+	SpreadPlaceEmpty: `pool {{.pool}} has no node in {{part .place}}, although its "spread" rule asks for one` +
+		`{{with .node}}; the start on {{.}} must wait{{end}}{{with .details}}: {{join . "; "}}{{end}}`,
+	NoNodeHasLabel:     `the "where" rule of pool {{.pool}} asks for the label {{either .labels}}, but no node has that label`,
+	SimilarNames:       `"{{.key}}" of pool {{.pool}} may have a typing error; it does not name the similar {{list .similar}}`,
 	SlotsStayOpen:      `slots stay open until {{nodes . "is" "are"}} back`,
 	NodesNotRegistered: `"{{.key}}" of pool {{.pool}} names {{nodes .}}, but no such node is registered{{if .similar}} (similar: {{list .similar}}){{end}}; register it, or remove the name`,
 
 	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "node"}}`,
-	PoolLacksShare:   `pool {{.pool}} needs nodes that the weights give to {{list .pools}}`,
+	PoolLacksShare:   `pool {{.pool}} needs more nodes, but the pools' weights give those nodes to {{list .pools}}`,
 	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many nodes` +
 		`{{if .pools}} while {{pools .pools "keeps its size" "keep their sizes"}}{{end}}`,
 	RuleFloor:            `{{.service}} has a floor of {{.floor}}`,
@@ -127,28 +127,28 @@ var placementTexts = map[string]string{
 	RulePoolWhere:        `pool {{.pool}} wants nodes with {{.label}} {{either .values}}`,
 	RulePoolNodes:        `pool {{.pool}} takes only {{list .nodes}}`,
 	RulePoolSize:         `pool {{.pool}} wants {{if .least}}at least {{end}}{{plural .size "node"}}`,
-	RulePoolWeight:       `pool {{.pool}} has a share of weight {{.weight}}`,
+	RulePoolWeight:       `pool {{.pool}} gets a share of the nodes by its weight of {{.weight}}`,
 	RulePoolAll:          `pool {{.pool}} takes every node that is left`,
 	RuleNodesRegistered:  `{{plural .registered "node"}} {{if eq .registered "1"}}is{{else}}are{{end}} registered`,
 	RuleNodesRun:         `{{if .nodes}}only {{nodes .}}{{else}}no registered node{{end}} can run {{.service}}`,
 	RuleNodesUnavailable: `{{nodes .}} cannot take a slot`,
 
-	MembersStay:         `while a slot is empty, no node gives up its own`,
-	NodeLeavesSlotFirst: `{{.node}} must give up another slot first`,
+	MembersStay:         `Roster moves no node to another pool while a slot is empty`,
+	NodeLeavesSlotFirst: `{{.node}} has failed in another pool, and must leave that pool before it can join this one`,
 	NodeNeededElsewhere: `{{pools .pools "needs" "need"}} {{.node}} to fill all slots`,
-	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
+	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: its weight is only {{.weight}} of a total of {{.weights}}` +
 		`{{else if .size}}: its count is {{.size}}{{end}}`,
 	ObserversKeepSlots:   `nodes that only observe keep their slots`,
-	HealthyNodesFirst:    `nodes that are up and not cordoned come first`,
-	BetterGradeFirst:     `healthier nodes come first`,
-	AbortRestoresSlots:   `an aborted rollout or a maintenance gives slots back to the nodes that had them before`,
+	HealthyNodesFirst:    `Roster prefers nodes that are up and not cordoned`,
+	BetterGradeFirst:     `Roster prefers healthier nodes`,
+	AbortRestoresSlots:   `after an aborted rollout or a maintenance, Roster gives each slot back to the node that had it`,
 	FloorNeedsOthers:     `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
 	SpreadWorse:          `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
-	MoreStarts:           `choosing it would start {{plural .more "more service"}}`,
-	MoreRestarts:         `choosing it would restart {{plural .more "more service"}}`,
-	MoreUndrains:         `{{plural .more "more drain"}} would be cancelled`,
-	MoreSlotsMove:        `{{plural .more "more slot"}} would move`,
-	SharedAvoidsOnlyNode: `a shared pool avoids a node that is the only one for a service`,
+	MoreStarts:           `choosing this node would start {{plural .more "more service"}}`,
+	MoreRestarts:         `choosing this node would restart {{plural .more "more service"}}`,
+	MoreUndrains:         `choosing this node would cancel {{plural .more "more drain"}}`,
+	MoreSlotsMove:        `choosing this node would move {{plural .more "more slot"}}`,
+	SharedAvoidsOnlyNode: `this node is the only node of another service, and a shared pool avoids such nodes`,
 	OtherNodeFirst: `{{or .node "another node"}} ` +
 		`{{if not .by}}has more capacity or an earlier name{{else if eq .by "capacity"}}has more capacity{{else}}is just as good, and its name comes first{{end}}`,
 	NodeIsMember:     `{{.node}} is in pool {{.pool}}`,
@@ -156,12 +156,12 @@ var placementTexts = map[string]string{
 	NodeInNoPool:     `{{.node}} is not in any pool with {{.service}}`,
 	NoPoolHasService: `no pool has {{.service}}`,
 	FloorIsMet:       `{{.service}} needs no stand-in for its floor`,
-	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{.wanted}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +
-		`{{if .stand_in}} as a stand-in{{end}}{{else}}should not run{{end}}; ` +
-		`{{if .sick}}it is sick{{else if .stopped}}it does not listen{{else if .state}}its agent reports {{.state}}{{else}}its state is not known{{end}}`,
+	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should {{if eq .wanted "serving"}}run{{else}}be {{.wanted}}{{end}}{{if .pool}} for pool {{.pool}}{{end}}` +
+		`{{if .stand_in}} as a stand-in{{end}}{{if .since}} (since {{.since}}){{end}}{{else}}should not run{{end}}; ` +
+		`{{if .sick}}it is sick{{else if .stopped}}it does not listen{{else if .state}}the agent reports {{reported .state}}{{else}}its state is not known{{end}}`,
 }
 
 // chosen says why this node stands in, and not another one.
 const chosen = `{{if .member_of}} of pool {{.member_of}}{{end}} ` +
-	`{{if eq .by "serving"}}serves it already{{else if eq .by "same_zone"}}is in the same zone{{else if eq .by "same_region"}}is in the same region` +
-	`{{else}}is the best choice by its priority, its load and its name{{end}}`
+	`stands in, because it {{if eq .by "serving"}}already runs the service{{else if eq .by "same_zone"}}is in the same zone{{else if eq .by "same_region"}}is in the same region` +
+	`{{else}}is the best choice by priority, load and name{{end}}`

@@ -12,6 +12,10 @@
 // write it after a colon or into a table. If it is a whole sentence, they add
 // the full stop.
 //
+// Readers know only the terms of docs/start/concepts.md. So a text explains any other term, and has no
+// word that only the code uses. If no argument names the subject, write "the node" or "the service"
+// instead of "it".
+//
 // A reason can have other reasons as details. If the template does not use
 // them, they follow the text: `imap stays on mail-2: mail-1 is down`.
 //

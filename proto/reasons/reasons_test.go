@@ -49,6 +49,12 @@ var samples = map[string]string{
 	"SIZE_FOLLOWS_LOAD reported": "50000", "SIZE_GIVEN_AWAY reported": "50000", "ABOVE_TARGET reported": "50000", "POOL_OVERLOADED needed": "5",
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
+	"ALSO_RUNS_TASK service": "housekeeping", "ALWAYS_ON_NEEDS_POOL service": "smtp-outbound", "EFFECT_TASK_WAITS services": "housekeeping",
+	"HOST missing": leftOut, "SIMILAR_NAMES similar": "mail-01",
+
+	"NODE label": "zone", "NODE values": "a1", "NODE has": "a2", "STORE label": "zone", "STORE value": "b7", "STORE values": "a1,a2",
+	"WORSE_NODES_LEFT_OUT ready": "3", "WORSE_NODES_LEFT_OUT count": "2", "WORSE_NODES_LEFT_OUT floor": "3",
+
 	"only_zones": "true",
 	"maybe":      "true", "STAND_IN_FOR_FLOOR sick": "true", "DAEMON_FAILS sick": "true", "SERVICE_ON_NODE sick": "true", "EVENT sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
 	"NEEDS_RESTART version": "3.7.11", "NODE_DRAINING why": "queue", "QUEUE_CANNOT_MOVE why": "serves", "QUEUE_CANNOT_MOVE service": "smtp-inbound", "QUEUE_TARGET_UNFIT why": "sends",
@@ -112,6 +118,7 @@ func write(t *testing.T) string {
 		"Everything that Roster says about its decisions is a reason: a code with arguments, and the same in English.\n" +
 		"Scripts read `code` and `args`; the text may change with any release.\n" +
 		"Arguments in parentheses are there only where they apply.\n" +
+		"Some texts are always shown after other words. This page has an example of those words in *italics*.\n" +
 		"Lists are separated by commas. Points in time are in RFC 3339 and UTC; durations read `1m30s`.\n\n" +
 		"The tests of `proto/reasons` write this page.\n\n" +
 		"| code | arguments | for example |\n|---|---|---|\n")
@@ -125,7 +132,8 @@ func write(t *testing.T) string {
 		if full := Text(r); full != texts[0] {
 			texts = append(texts, full)
 		}
-		for _, text := range texts {
+		for i, text := range texts {
+			texts[i] = leadOf(code) + text
 			if text == Key(r) || text == Key(bare) || Lacking(r) != nil || Lacking(bare) != nil || strings.HasSuffix(text, ".") || strings.Contains(text, " ,") {
 				t.Errorf("%s reads %q", code, text)
 			}
@@ -271,7 +279,7 @@ func TestText(t *testing.T) {
 			With(New(ServiceCheckFails, "service", "imap", "node", "mail-1"), Quote("check: the daemon does not work: daemon stalwart: no store")),
 			"imap is sick on mail-1: no store",
 		},
-		{With(New(CheckFails), Quote("check: no store")), "its check fails: no store"},
+		{With(New(CheckFails), Quote("check: no store")), "the service fails its check: no store"},
 		{With(New(ObservationUnknown, "what", "health", "node", "mail-1"), Quote("the daemon does not work: no store")), "the health on mail-1 is unknown: no store"},
 		{New("NEXT_YEARS_CODE", "b", "2", "a", "1"), "NEXT_YEARS_CODE a=1 b=2"},
 	} {
@@ -303,6 +311,8 @@ func examples(t *testing.T, code string) (_ []string, _, _ *v1.Reason) {
 			r.Args[name] = value
 		}
 	}
+	With(bare, sampleDetails[code])
+	With(r, sampleDetails[code])
 	if code == AboveTarget { // it needs one of two arguments
 		bare.Args["place"] = samples["place"]
 	}

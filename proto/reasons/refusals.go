@@ -62,27 +62,27 @@ var refusalTexts = map[string]string{
 	Internal:             `internal error in Roster`,
 	NotInitialised:       "the cluster is not initialised; run `roster init` on its first member",
 	AlreadyInitialised:   `the cluster is initialised already, as {{.name}}`,
-	RequestIDInvalid:     `request id {{.id}} is not a UUID, or not the UUIDv7 that schemas 1 and 2 need; fix: send one, or leave request_id out`,
+	RequestIDInvalid:     `request id {{.id}} is not valid: it must be a UUID, and a UUIDv7 at schemas 1 and 2; fix: send such an id, or leave request_id out`,
 	RequestIDReused:      `request id {{.id}} was used before for another request; make a new id for each request`,
-	RequestIDTooOld:      `request id {{.id}} is older than the results that are kept, so the request may have been done; check whether it was, and otherwise repeat it with a new id`,
+	RequestIDTooOld:      `request id {{.id}} is so old that Roster no longer knows whether it did the request; check that yourself, and repeat the request with a new id if needed`,
 	RequestIDAhead:       `request id {{.id}} is more than a day ahead of the clock of the cluster, {{.time}}; set the clock of the host that made it`,
-	StaleRevision:        `the topology is at revision {{.revision}}, not {{.expected}}; look at it and plan again`,
+	StaleRevision:        `the topology is at revision {{.revision}}, not {{.expected}}; read the current topology, and plan again`,
 	StaleBasis:           `the topology or some nodes changed since the plan was made; plan again`,
 	ChangedWhilePlanning: `the topology or the node changed while the leader planned; try again`,
 	StaleGeneration:      "the services of {{.node}} have changed since you looked (`generation` is {{.generation}}, not {{.expected}}); look again",
-	StaleReport:          `{{.node}} has already reported on its change {{.generation}}, and this report is on change {{.reported}}`,
+	StaleReport:          `this report of {{.node}} is out of date: it is about change {{.reported}}, and the node has already reported change {{.generation}}`,
 	WrongCluster:         `the request is for another cluster`,
-	RevisionNotKept:      "topology revision {{.revision}} is not kept; `roster topology history` shows those that are",
+	RevisionNotKept:      "topology revision {{.revision}} is not stored; `roster topology history` shows the stored revisions",
 	NoNode:               "there is no node {{.node}}; `roster node list` shows all nodes",
 	NodeRemoved:          `this agent of {{.node}} was removed or replaced; to bring its host back, move its data directory away and give it another id`,
-	NodeInUse:            "{{.node}} is in use: {{if .assignments}}it still has {{plural .assignments \"assignment\"}}; drain it first, or use --force{{else if .down}}it is not down; stop its agent first, or use --force{{else}}its agent{{with .address}} at {{.}}{{end}} is live; stop that agent, use another id, or run `roster node replace`{{end}}",
-	OtherInstance:        `another agent is registered as {{.node}} now; reports of this one do not count`,
+	NodeInUse:            "{{.node}} is in use: {{if .assignments}}it still has {{plural .assignments \"assigned service\"}}; drain it first, or use --force{{else if .down}}it is not down; stop its agent first, or use --force{{else}}its agent{{with .address}} at {{.}}{{end}} still runs; stop that agent, use another id, or run `roster node replace`{{end}}",
+	OtherInstance:        `another agent is registered as {{.node}} now, so Roster ignores the reports of this agent`,
 	NoMember:             "there is no member {{.member}}; `roster member list` shows all members",
 	MemberExists:         `member {{.member}} has the same {{.field}}; use another one, or remove that member first`,
 	LastMember:           `member {{.member}} is the last one; a cluster keeps at least one`,
 	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: {{with .keys}}remove {{list .}} from the file, or {{end}}upgrade every member, and start it without --max-schema",
 	AgentsTooOld:         unshown("capability") + "the agent on {{list .nodes}} is too old for this; fix: upgrade Roster there, and restart the agent",
-	Full: `there are {{.count}} {{.kind}}{{with .identity}} of {{.}}{{end}} already, which is the limit; remove one first` +
+	Full: `there are {{.count}} {{.kind}}{{with .identity}} of {{.}}{{end}} already, and no more are allowed; remove one first` +
 		"{{if eq .kind \"verifiers\"}}; fix: as an operator, run `roster verify forget NAME`{{end}}" +
 		"{{if eq .kind \"renderers\"}}; fix: as an operator, run `roster endpoint forget NAME`{{end}}",
 	FreezeExists:         `there is a freeze with the id {{.id}} already; use another one`,
@@ -90,10 +90,10 @@ var refusalTexts = map[string]string{
 	Observes:             "{{.node}} only observes, so its agent stops nothing; run `roster node activate {{.node}}` first, or stop its services on the host",
 	Acts:                 "{{.node}} has `mode: act` in its agent's config; write `mode: observe` there, or run `roster freeze --scope node:{{.node}}`",
 	NothingFailed:        "{{or .service \"no service\"}} {{if .service}}did not fail{{else}}failed{{end}} on {{.node}}, so there is nothing to try again; `roster node get {{.node}}` shows its services",
-	NotAhead:             `the agent of {{.node}} already follows the cluster`,
-	NoTopology:           `no topology was applied yet, so nothing is proposed`,
+	NotAhead:             `the agent of {{.node}} already takes orders from the cluster`,
+	NoTopology:           `the cluster has no topology yet, so there is no plan to approve or reject`,
 	NotAsked:             `policy.{{.policy}} is {{.automation}}, so its plans need no approval`,
-	StaleOrder:           `the rollout of revision {{.revision}} has a newer order ({{.order}}); look again`,
+	StaleOrder:           `the rollout of revision {{.revision}} has changed meanwhile (its order is now {{.order}}); look at it again`,
 	StaleEpoch:           unshown("epoch", "next") + `the cluster has been restored or recovered meanwhile`,
 	NoRollout:            "no rollout is in progress; `roster freeze` stops what Roster does by itself, and `roster topology rollback` goes back to an older revision",
 	NotPaused:            "the rollout is not paused; `roster rollout status` says what it waits for",
@@ -106,16 +106,16 @@ var refusalTexts = map[string]string{
 	TokenUnknown:         "the cluster does not know this join token; it was revoked, or belongs to another cluster; create one with `roster token create`",
 	TokenWrongKind:       "the join token is for {{if eq .kind \"member\"}}members; run `roster join`{{else}}agents; run `roster agent join`{{end}}, or create another one",
 	TokenExpired:         "the join token expired at {{.since}}; create another one with `roster token create`",
-	TokenUsedUp:          "the join token was used {{plural .count \"time\"}}, which is its limit; create another one with `roster token create`",
+	TokenUsedUp:          "the join token has reached its limit of {{plural .count \"use\"}}; create another one with `roster token create`",
 	NeedsAllowBelowFloor: `the operator did not allow the rollout of revision {{.revision}} to break a floor`,
 
-	QueueCannotMove: `the queue of {{.node}} cannot move, because {{if eq .why "down"}}its agent is down; fix: start the agent` +
+	QueueCannotMove: `the queue of {{.node}} cannot move, because {{if eq .why "down"}}the node is down; fix: start its agent` +
 		`{{else if eq .why "passive"}}its agent only observes, or its host has a freeze file; fix: activate the node, or remove its freeze file` +
 		`{{else if eq .why "several"}}several daemons have messages{{with .names}}: {{list .}}{{end}}; fix: choose one with --daemon` +
 		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
-		"{{else}}its agent knows no way to move {{with .daemon}}that of daemon {{.}}{{else}}it{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
-	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}it has the queue{{else if eq .why "drains"}}it is drained, or its own queue moves` +
-		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no ready SMTP endpoint that other hosts reach without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
+		"{{else}}its agent knows no way to move {{with .daemon}}the queue of daemon {{.}}{{else}}this queue{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
+	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}the queue is already on that node{{else if eq .why "drains"}}it is drained, or its own queue moves` +
+		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no suitable SMTP endpoint (ready, reachable from other hosts, no implicit TLS, no PROXY header){{end}}; fix: choose another node`,
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
-	NoQueueMove:   `no queue of {{.node}} moves`,
+	NoQueueMove:   `no queue move from {{.node}} is in progress`,
 }

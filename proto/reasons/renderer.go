@@ -14,11 +14,11 @@ const (
 const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer no longer exists"
 
 var rendererTexts = map[string]string{
-	RendererFailing:     `the balancer {{.name}} does not run the current file`,
-	RendererSilent:      "the balancer {{.name}} may have an old file, because its renderer has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
-	RendererLockedOut:   "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
+	RendererFailing:     `the balancer {{.name}} does not use the current config from Roster`,
+	RendererSilent:      "the balancer {{.name}} may have an old config, because roster-render on its host has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
+	RendererLockedOut:   "the balancer {{.name}} gets no new config, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
 	BalancerSendsPlain:  "the balancer {{.name}} sends the passwords of JMAP and WebDAV to nodes without TLS; fix: follow docs/operate/traffic.md#tls-for-jmap-and-webdav; the note at the top of its config says what is missing",
-	RendererExists:      "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
+	RendererExists:      "{{.identity}} already uses the balancer name {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
 	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
-	NoRenderer:          `no renderer has reported as {{.name}}`,
+	NoRenderer:          `no balancer has reported with the name {{.name}}`,
 }

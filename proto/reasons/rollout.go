@@ -101,58 +101,58 @@ const leftThere = `{{if .sessions}}{{plural .sessions "session"}}{{end}}{{if and
 	`{{if .messages}}{{plural .messages "queued message"}}{{end}} left`
 
 var rolloutTexts = map[string]string{
-	ServiceNeededAgain:  `pool {{.pool}} needs it here again`,
+	ServiceNeededAgain:  `pool {{.pool}} needs the service on this node again`,
 	SlotGivenAway:       `{{if several .nodes}}other nodes have the slots{{else}}another node has the slot{{end}} of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}`,
 	PoolChanged:         `{{.node}} is now in pool {{.pool}}; the service keeps running`,
-	BecomesStandIn:      `the service keeps running without a slot`,
+	BecomesStandIn:      `the service keeps running as a stand-in, without a slot`,
 	OtherNodesServe:     `other nodes serve {{.service}} now`,
-	PoolComplete:        `pool {{.pool}} is complete again`,
+	PoolComplete:        `pool {{.pool}} has all its nodes again`,
 	ServiceReadyOnNodes: `{{.service}} is ready on {{plural .ready "node"}}`,
-	DrainEnded:          `its drain has ended`,
-	DrainTimedOut:       `its drain has reached its limit of {{.timeout}}`,
-	NothingToDrain:      `it does not serve, so there is nothing to drain`,
-	MoveBreaksFloor:     `the floor breaks with any order of the moves`,
+	DrainEnded:          `the service has finished its drain`,
+	DrainTimedOut:       `the drain has reached its time limit of {{.timeout}}`,
+	NothingToDrain:      `the service takes no clients, so there is nothing to drain`,
+	MoveBreaksFloor:     `a service falls below its floor, whichever move comes first`,
 
 	PlanApproved: `plan {{.plan}} for {{.policy}} was approved: ` + planContent,
 	PlanRejected: `plan {{.plan}} for {{.policy}} was rejected: ` + planContent,
 
-	SafeModeHolds:       `safe mode allows only moves that restore a floor`,
-	SafeModeOneNode:     `safe mode repairs pool {{.pool}} one node at a time`,
+	SafeModeHolds:       `in safe mode, Roster repairs only services that are below their floor`,
+	SafeModeOneNode:     `in safe mode, Roster repairs pool {{.pool}} one node at a time`,
 	RolloutPaused:       `{{if .actor}}{{.actor}}{{else}}Roster{{end}} paused the rollout at {{.since}}{{if .canary}}, because the canary failed{{end}}`,
-	CanaryFirst:         `the canary must pass first{{if .nodes}} on {{list .nodes}}{{end}}`,
+	CanaryFirst:         `the change must first pass its trial on {{if .nodes}}{{list .nodes}}{{else}}a few nodes{{end}} (the canary)`,
 	PolicyOff:           `policy.{{.policy}} is off`,
 	PolicyNeedsApproval: `policy.{{.policy}} needs an approval`,
 
 	LastNodeOfStore: `{{.node}} must keep {{.service}}: no other node serves it{{with .store}} from store {{.}}{{end}}; ` +
 		`add such a node, or drain with --allow-stop`,
 	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
-		`give one an endpoint with an IP address and without a PROXY header`,
+		`give one of them an endpoint with an IP address and without a PROXY header`,
 	ServiceHasGrade: `{{state .service .node .grade .signal}}: {{fault .signal .result}}`,
 	FloorNeedsNode:  `{{.service}} needs {{.node}} for a floor of {{.floor}}`,
 	DrainHeld:       `the drain of {{.service}} on {{.node}} is no longer safe, and begins again later`,
-	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, since ` +
-		`it {{if .grade}}would be less healthy{{else}}is not known to work{{end}} on {{list .others}}` +
-		`{{with .signal}} (see its {{test .}} in roster node get){{end}}; ` +
+	OthersUnproven: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}, because ` +
+		`{{if .grade}}the service would be less healthy{{else}}Roster does not know whether the service works{{end}} on {{list .others}}` +
+		`{{with .signal}} (roster node get shows the {{test .}}){{end}}; ` +
 		`repair that or {{if .grade}}add a node{{else}}drain {{list .others}}{{end}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
-		`{{if eq .ready "0"}}may work only there; a drain needs a ready node, or --allow-stop` +
+		`{{if eq .ready "0"}}{{.node}} may be the only node that still works; a drain needs a ready node, or --allow-stop` +
 		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,
-	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +
+	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because that would also restart {{.restarts}}{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,
-	NodeNotHeard:       `two reports of {{.node}} are missing, so nothing is drained or stopped there`,
+	NodeNotHeard:       `{{.node}} has missed two reports, so Roster drains and stops nothing there`,
 	ServiceStarting:    `{{list .service}} on {{.node}} {{if several .service}}are{{else}}is{{end}} still starting`,
 	ServiceUnchecked:   `the agent of {{.node}} has just started, and still checks {{.service}}`,
 	ServiceFails:       `{{.service}} is sick or stopped on {{.node}}`,
 	ServiceCheckFails:  `{{subject .service "is" "are"}} sick on {{list .node}}` + checkSays,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,
-	ServiceDrainBegins: `{{.service}} on {{.node}} drains, and accepts new sessions until {{.until}}, so that balancers notice`,
+	ServiceDrainBegins: `{{.service}} on {{.node}} drains, but accepts new sessions until {{.until}}, so that balancers have time to react`,
 	ServiceDraining: `{{.service}} on {{.node}} drains{{if .task}}{{with .sessions}}: {{plural . "job"}} left{{end}}; its work ends` +
 		`{{else}}{{if or .sessions .messages}}: ` + leftThere + `{{end}}; its sessions end{{end}} by {{.until}}`,
 	ServiceQueued:      `{{.service}} on {{.node}} keeps running until its queue is empty: {{plural .messages "queued message"}} left`,
-	StartRetried:       `its agent tries again at {{.until}}` + inLeft,
+	StartRetried:       `the agent tries to start the service again at {{.until}}` + inLeft,
 	StandInDue:         `a spare stands in for {{.node}} if it is still sick at {{.until}}` + inLeft,
-	RepairWaits:        `a failed check may have a cause that all nodes share, so no stand-in starts before {{.until}}` + inLeft,
+	RepairWaits:        `the cause of the failed check may affect all nodes, so no stand-in starts before {{.until}}` + inLeft,
 	ServiceDrained:     `{{.service}} on {{.node}} has drained, and has not stopped yet`,
 	ServiceStays:       `{{.service}} stays on {{.node}} for now`,
 	ChangesWaitForNode: `{{.node}} is {{.state}}; {{list .services}} will change there when its agent reports again`,
@@ -163,29 +163,29 @@ var rolloutTexts = map[string]string{
 	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves{{else}}services without a pool move on{{end}} at most {{plural .limit "node"}} at once; others wait`,
 	MoreReasons:        `{{plural .more "more reason"}}`,
 
-	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went down at once, which may be a network fault`,
+	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went down at once; the cause may be a network fault`,
 	ManyChecksFail:   `{{.failing}} of {{plural .registered "node"}} became sick at once{{if .silent}}, and {{plural .silent "node"}} went down{{end}}; their database may be down, or a dead node may still hold locks in it`,
-	FewNodesSilent:   `{{.silent}} of {{plural .registered "node"}} are down or sick, less than half of safe_mode_above ({{.percent}}%)`,
+	FewNodesSilent:   `only {{.silent}} of {{plural .registered "node"}} are still down or sick; that is less than half of the limit safe_mode_above ({{.percent}}%)`,
 	AllNodesHeard:    `all nodes report again`,
 	ChecksPassAgain:  `no node is sick any more`,
-	OnePlaceSilent:   `only {{part .place}} is down or sick, with {{plural .silent "node"}}`,
+	OnePlaceSilent:   `all nodes that are down or sick ({{.silent}}) are in {{part .place}}`,
 	OperatorOverrode: `the operator confirmed that the nodes have really failed`,
 
-	StepStart:          `its agent starts it`,
-	StepRestarts:       `{{list .services}} restart with it`,
-	StepReconnects:     `{{if .sessions}}{{plural .sessions "session"}}{{else}}all sessions{{end}} of {{list .services}} end and reconnect`,
-	StepReady:          `its probe passes, and it counts as ready`,
-	StepNoNewSessions:  `it no longer counts as ready; after drain_delay it accepts no new sessions`,
-	StepSessionsEnd:    `{{if .task}}it takes no new work, and its work ends{{else}}its sessions end{{end}} within {{.timeout}}`,
-	StepStopsLater:     `a later wave stops it`,
-	StepStop:           `its agent stops it`,
-	StepNewSessions:    `it accepts new sessions again`,
-	StepRecordChanges:  `only its record changes; the service keeps running`,
-	RevertLateStart:    `if it does not become ready within {{.timeout}}, the rollout goes on without it`,
-	RevertDrain:        `if the drain is cancelled before it stops, it serves again at once`,
-	RevertStop:         `it starts again`,
-	RevertUndrain:      `it drains again`,
-	RevertRecordChange: `its record changes back`,
+	StepStart:          `the agent starts the service`,
+	StepRestarts:       `this step also restarts {{list .services}}`,
+	StepReconnects:     `{{if .sessions}}{{plural .sessions "session"}}{{else}}all sessions{{end}} of {{list .services}} end, and the clients reconnect`,
+	StepReady:          `the service answers the agent's probe, and counts as ready`,
+	StepNoNewSessions:  `the service no longer counts as ready; after drain_delay it accepts no new sessions`,
+	StepSessionsEnd:    `{{if .task}}the service takes no new jobs, and its jobs end{{else}}the open sessions end{{end}} within {{.timeout}}`,
+	StepStopsLater:     `a later wave of moves stops the service`,
+	StepStop:           `the agent stops the service`,
+	StepNewSessions:    `the service accepts new sessions again`,
+	StepRecordChanges:  `only Roster's records change; the service keeps running`,
+	RevertLateStart:    `if the service does not become ready within {{.timeout}}, the rollout goes on without it`,
+	RevertDrain:        `if the drain is cancelled before the service stops, the service takes clients again at once`,
+	RevertStop:         `the service starts again`,
+	RevertUndrain:      `the service drains again`,
+	RevertRecordChange: `Roster changes its records back`,
 }
 
 const planContent = `{{with .service}}evening out the sessions of {{.}}{{end}}{{with .moves}}{{plural . "move"}}{{end}}`

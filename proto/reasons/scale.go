@@ -45,48 +45,48 @@ const (
 )
 
 const (
-	poolLoad   = `{{load .load .metric}}{{if .capped}} (capped: only {{.capped}} reports {{amount .reported}}){{end}}`
+	poolLoad   = `{{load .load .metric}}{{if .capped}} (Roster does not trust the {{amount .reported}} that only {{.capped}} reports){{end}}`
 	needsNodes = `pool {{.pool}} needs {{plural .needed "node"}} for ` + poolLoad
 )
 
 var scaleTexts = map[string]string{
-	SizeFollowsLoad:  `{{if .window}}at most {{end}}` + poolLoad + `{{with .window}} for {{.}}{{end}}, target {{amount .target}} a node`,
-	SizeGivenAway:    `pool {{.to}} needs the nodes more; this one has ` + poolLoad + `, target {{amount .target}} a node`,
-	SizeAsBefore:     `it had these nodes when the last rollout began`,
-	SizeAtRestore:    `these nodes served when the cluster was restored`,
-	SizeFromTopology: `that is the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
+	SizeFollowsLoad:  `the load {{if .window}}was at most{{else}}is{{end}} ` + poolLoad + `{{with .window}} for {{.}}{{end}}; the target is {{amount .target}} per node`,
+	SizeGivenAway:    `pool {{.to}} needs the nodes more urgently; this pool has ` + poolLoad + `, and its target is {{amount .target}} per node`,
+	SizeAsBefore:     `the pool had this size when the last rollout began`,
+	SizeAtRestore:    `this many nodes served the pool when the cluster was restored`,
+	SizeFromTopology: `the pool has the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
 	SizeDoesNotFit:   `the other pools need all remaining nodes`,
 	SizesKept:        `no pool gives up a node {{with .during}}during a {{.}}{{else}}in safe mode{{end}}`,
 	PoolHasSize: `pool {{.pool}} has {{plural .size "node"}}{{with .since}} since {{.}}{{end}}` +
-		`{{with .count}}: its count is {{.}}{{end}}{{with .weight}}: its weight of {{.}} is its share of the nodes that are left{{end}}{{if .all}}: it takes all nodes that are left{{end}}`,
+		`{{with .count}}: its count is {{.}}{{end}}{{with .weight}}: it gets a share of the remaining nodes by its weight of {{.}}{{end}}{{if .all}}: it takes all nodes that are left{{end}}`,
 	PoolAtMax: needsNodes + `, but its max is {{.max}}; fix: raise scale.max`,
 	PoolLacksNodes: needsNodes + `, and cannot grow{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: add {{plural .missing "node"}} for {{list .services}}{{with .part}} with {{part .}}{{end}}` +
 		`{{with .drained}}, unless the pool can use {{list .}} after the drain{{end}}{{with .lost}}, and bring back or replace {{list .}}{{end}}`,
-	PoolWaits:      needsNodes + `, and waits`,
-	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
+	PoolWaits:      needsNodes + `, but must wait before it grows`,
+	PoolOverloaded: needsNodes + `, but has {{plural .ready "ready node"}}`,
 	NodesOverloaded: `{{nodes . "is" "are"}} overloaded in pool {{.pool}}{{with .room}}, while {{list .}} {{if several .}}have{{else}}has{{end}} room{{end}}: ` +
 		`{{.fullest}} has {{load .load .metric}}, {{.percent}} % of its target`,
-	LoadStays: `{{if .rebalances}}Roster evens the sessions out when they have been uneven for 30s{{else}}Roster does not move this load{{end}}; ` +
+	LoadStays: `{{if .rebalances}}Roster evens the sessions out when they have been uneven for 30s{{else}}Roster does not move this load to other nodes{{end}}; ` +
 		"fix: if it lasts, check the capacity of {{.node}}, and {{if eq .metric \"queue\"}}why mail waits there{{else}}whether the balancer follows Roster's weights{{end}}",
-	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
+	FigureCapped: `{{.node}} reports {{load .reported .metric}}, but no other node confirms that, so Roster counts the load of pool {{.pool}} as only {{amount .load}}; ` +
 		"fix: if the figure is wrong, run `roster agent check` there",
-	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for it{{end}}`,
-	PoolNeedsStandIn: `with fewer nodes, a stand-in would have to keep a floor or serve local mailboxes`,
+	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its {{with .size}}last {{plural . "node"}}{{else}}capacity{{end}}{{else}}no other node is free for this pool{{end}}`,
+	PoolNeedsStandIn: `a smaller pool would need a stand-in, to keep a floor or to serve local mailboxes`,
 	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
 	LoadOfSickNodes:  `only sick nodes have reported this load`,
 	EmptiestLeaves:   `a pool that shrinks gives up the nodes with the fewest sessions`,
-	PoolScales:       `pool {{.pool}} begins with {{plural .size "node"}}, and follows its load up to {{.most}}{{with .max}}; the other pools leave too few nodes for its max of {{.}}{{end}}`,
-	PoolMayShrink:    `if the pools with scale grow as far as they can, pool {{.pool}} keeps {{.least}} of its {{plural .size "node"}}`,
-	AboveTarget: `without {{with .place}}{{part .}}{{end}}{{with .nodes}}{{list .}}{{end}}, the {{plural .ready "remaining node"}} of pool {{.pool}} would carry {{.percent}} % of the target: ` +
-		poolLoad + `, target {{amount .target}} a node`,
-	LoadUnknown:      `the load of pool {{.pool}} is not fully known, so its remaining nodes may be above their target`,
+	PoolScales:       `pool {{.pool}} begins with {{plural .size "node"}}, and can grow to {{.most}} with its load{{with .max}}; the other pools leave too few nodes for its max of {{.}}{{end}}`,
+	PoolMayShrink:    `pool {{.pool}} keeps only {{.least}} of its {{plural .size "node"}} if the pools with "scale" grow as far as they can`,
+	AboveTarget: `without {{with .place}}{{part .}}{{end}}{{with .nodes}}{{list .}}{{end}}, the {{plural .ready "remaining node"}} of pool {{.pool}} would carry {{.percent}} % of their target load: ` +
+		poolLoad + ` in all, with a target of {{amount .target}} per node`,
+	LoadUnknown:      `the load of pool {{.pool}} is not fully known, so its remaining nodes may be overloaded`,
 	FixScale:         `give pool {{.pool}} a scale.min of {{.count}} instead of {{.before}}`,
 	ReplayNoRows:     `pool {{.pool}} keeps its smallest size: the file has no rows with {{.metric}} of {{either .services}}`,
-	ReplayRowsUnused: `the topology has no service {{either .services}}, so these rows are not used`,
-	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; in a gap, the last value holds, or 0 before the first`,
-	ReplayRepeats:    "{{.metric}} of {{.service}} repeats in groups of {{.count}} rows, and each row counts as the total; fix: if they are nodes, add a column `node`",
-	ReplayAddsNodes:  `{{.metric}} of {{.service}} is the sum of {{.count}} nodes in the file{{with .ready}}, and at times of only {{.}}{{end}}`,
+	ReplayRowsUnused: `the topology has no service {{either .services}}, so the replay ignores those rows of the file`,
+	ReplayGap:        `the file has {{plural .count "gap"}} in {{.metric}} of {{.service}}, {{if ne .count "1"}}the longest {{end}}for {{.window}} from {{.since}}; the replay fills a gap with the value before it, or with 0 at the start`,
+	ReplayRepeats:    "{{.metric}} of {{.service}} comes in groups of {{.count}} rows, and the replay takes each row as the total load; fix: if each row is for one node, add a column `node`",
+	ReplayAddsNodes:  `{{.metric}} of {{.service}} is the sum of {{.count}} nodes in the file{{with .ready}}, but at some times the file has only {{.}} of them{{end}}`,
 	ReplayReadsDate:  `{{.written}} in line {{.line}} is read as {{.date}}, not as {{.other}}; fix: if that is wrong, write dates as YEAR-MONTH-DAY`,
 	NumberReadAs:     `{{.written}} in line {{.line}} is read as {{.decimal}}; fix: write {{.decimal}}, or {{.thousands}} if you mean thousands`,
 	ReplayAssumes:    `the file names no metric, so its values count as {{.metric}}`,

@@ -92,8 +92,13 @@ func stateOn(services, nodes, grade, signal string) string {
 
 // reported describes a state in an agent's report. The agent has one state for a failed probe and a failed start.
 func reported(state string) string {
-	if state == "failing" {
-		return "that it is sick or cannot start"
+	switch state {
+	case "failing":
+		return "that the service is sick or cannot start"
+	case "serving":
+		return "that the service runs"
+	case "stopped", "starting", "draining", "drained":
+		return "that the service is " + state
 	}
-	return state
+	return "the state " + state
 }

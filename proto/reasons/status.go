@@ -86,7 +86,7 @@ const inLeft = `{{with .left}} (in {{.}}){{end}}`
 
 var statusTexts = map[string]string{
 	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}its automatic renewal has failed, and the log of its host says why{{else}}renew it before then, as docs/operate/security.md says{{end}}",
-	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let it join again with a new token of `roster token create`{{else}}issue a new one, as docs/operate/security.md says{{end}}",
+	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let its host join again with a new token from `roster token create`{{else}}issue a new one, as docs/operate/security.md says{{end}}",
 
 	MemberVersions: `members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
 	AgentVersions:  `agents and members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
@@ -97,19 +97,19 @@ var statusTexts = map[string]string{
 	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} {{if eq .silent "1"}}is{{else}}are{{end}} down: {{list .nodes}}`,
 	SafeModeFailing: `{{.failing}} of {{plural .registered "node"}} {{if eq .failing "1"}}is{{else}}are{{end}} sick: {{list .nodes}}`,
 	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are down or sick, or when only one whole zone or region is down`,
-	SafeModeLimits:  `in safe mode Roster restores floors{{if .until}} and nothing else; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
+	SafeModeLimits:  `in safe mode, Roster repairs {{if .until}}only {{end}}services that are below their floor{{if .until}}; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
 
 	NoLeader: `the members have no leader, so nothing can be changed or repaired; nodes keep serving` +
-		`{{if .users}}, but reboot no node: its users would stay offline until there is a leader{{end}}`,
+		`{{if .users}}; do not reboot a node, because its users would stay offline until there is a leader{{end}}`,
 	StatusOld:     `this is the last state that member {{.member}} knows, and it may be old`,
 	MemberStarted: `member {{.member}} has not found a leader since it started, so it does not know the nodes yet`,
 	MemberSilent: `member {{.member}}{{with .address}} at {{.}}{{end}}{{if .without_vote}}, which has no vote yet,{{end}} has not answered{{with .duration}} for {{.}}{{end}}` +
 		`{{if .runs}} at its raft address, although it runs{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
-		`; fix: {{if .runs}}open that port in the firewall, or start it with its new --raft-address{{else}}start it; if it ends again, its log says why{{end}}`,
+		`; fix: {{if .runs}}open that port in the firewall, or start it with its new --raft-address{{else}}start it; if it stops again, its log says why{{end}}`,
 	MemberUnreached:      `{{list .by}} cannot reach member {{.member}}{{with .address}} at {{.}}{{end}}{{with .duration}} for {{.}}{{end}}; fix: open this port in the firewall, or start {{.member}} with its new --address`,
-	LeaderUnreached:      `member {{.member}} still leads, because no other member that most members reach has caught up`,
+	LeaderUnreached:      `member {{.member}} stays the leader, because no other member is both up to date and reachable by most members`,
 	MemberBehind:         `member {{.member}} is back, and has not caught up with the leader yet; wait for it before you stop another member`,
-	MemberTwice:          "member {{.member}} runs in two processes: at {{.address}}, and on {{.other}}, which is refused; fix: stop the second one, move its data folder away, and run `roster join` there",
+	MemberTwice:          "member {{.member}} runs in two processes: at {{.address}}, and on {{.other}}; the second one is refused; fix: stop the second one, move its data folder away, and run `roster join` there",
 	MemberLostEntries:    `member {{.member}} lost {{.entries}} log entries that it had stored, and got them again; fix: check its disk, and never restore the disk of a member from a backup`,
 	MemberRestoredBeside: "member {{.member}} at {{.address}} was recovered or restored while the others worked, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
 	MemberOfOldEpoch:     "member {{.member}} on {{.address}} runs with data from before this cluster was recovered or restored, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
@@ -121,21 +121,21 @@ var statusTexts = map[string]string{
 	FloorNotReached:      `{{.service}} is ready on {{plural .ready "node"}}, and has not reached its floor of {{.floor}} yet`,
 	GetsNoClients: `{{.node}} gets no {{.service}} clients, because ` +
 		`{{if .certificate}}other nodes have a valid certificate{{else}}its {{if .check}}check{{else}}probe{{end}} fails{{if not .gone}} and enough other nodes are ready{{end}}{{end}}`,
-	OddCapacity:  `{{.node}} has a capacity of {{.capacity}}, but most nodes have {{.usual}}, so balancers treat it as {{.counted}}; correct ` + "`capacity`" + ` if it is wrong`,
-	OddProxy:     `{{.service}} on {{.node}} {{if .needs}}takes a{{else}}takes no{{end}} PROXY header, unlike the other nodes, and nginx can use only one kind; use the same ` + "`proxy_protocol`" + ` on all nodes`,
+	OddCapacity:  `{{.node}} has a capacity of {{.capacity}}, but most nodes have {{.usual}}, so balancers use a capacity of {{.counted}} for it; correct ` + "`capacity`" + ` if it is wrong`,
+	OddProxy:     `{{.service}} on {{.node}} {{if .needs}}expects a{{else}}expects no{{end}} PROXY header, unlike the other nodes, and nginx cannot mix both kinds; use the same ` + "`proxy_protocol`" + ` on all nodes`,
 	MoreLikeThis: `{{.more}} more like this`,
 
-	CanaryReverted: `the canary of revision {{.revision}} failed{{with .details}} ({{join . "; "}}){{end}}; Roster went back to the topology of revision {{.restored}}, which is now revision {{.current}}`,
+	CanaryReverted: `revision {{.revision}} failed on its first nodes, the canary{{with .details}} ({{join . "; "}}){{end}}; Roster went back to the topology of revision {{.restored}}, which is now revision {{.current}}`,
 	StandInServes: `{{.node}} {{if .starting}}has been starting{{else}}has served{{end}} {{list .services}} ` +
-		`{{if .missing}}for {{list .missing}}{{else if .pool}}for pool {{.pool}}{{else}}outside every pool{{end}} since {{.since}}`,
-	StandInLeftOver: `{{.node}} has served {{list .services}} since {{.since}}, but pool {{.pool}} no longer needs it`,
-	RolloutAborting: `the rollout is aborted, and services go back to where they were before it; this is revision {{.revision}}`,
-	CanaryBegins:    `revision {{.revision}} begins with a canary: a few nodes of each pool`,
+		`{{if .missing}}in place of {{list .missing}}{{else if .pool}}for pool {{.pool}}{{else}}outside every pool{{end}} since {{.since}}`,
+	StandInLeftOver: `{{.node}} has served {{list .services}} since {{.since}}, but pool {{.pool}} no longer needs this stand-in`,
+	RolloutAborting: `the rollout is aborted, and services go back to their earlier nodes; the topology is now at revision {{.revision}}`,
+	CanaryBegins:    `revision {{.revision}} runs on a few nodes of each pool first (the canary)`,
 	CanaryRuns: `revision {{.revision}} runs on {{list .nodes}} first; the other nodes follow ` +
 		`{{if .until}}at {{.until}}` + inLeft + `, if nothing fails{{else}}when nothing has failed{{with .duration}} for {{.}}{{end}}{{end}}`,
 	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take the places{{else}}another node {{if .details}}may take{{else}}takes{{end}} the place{{end}} ` +
 		`of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
-	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only{{if .down}} (unless only the agent is down){{end}}`,
+	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because no other node has them{{if .down}} (unless only the agent is down){{end}}`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .waiting}}; {{subject . "does" "do"}} not run, and must still move{{end}}` +
 		`{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
@@ -143,25 +143,25 @@ var statusTexts = map[string]string{
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing` +
 		`{{if not .busy}}{{if not .stale}} and can be stopped{{end}}{{end}}`,
 	TwoAgents:    `two agents use the name {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
-	InvalidValue: "{{.node}} has the {{.key}} {{.value}}, which still counts, but is no longer a valid value{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
-	SameEndpoint: `{{list .nodes}} say that they serve {{.service}} at {{.address}}; they count as one server, because a stop of one node may end it for all`,
+	InvalidValue: "the {{.key}} {{.value}} of {{.node}} is no longer a valid value, although Roster still uses it{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
+	SameEndpoint: `{{list .nodes}} report the same address {{.address}} for {{.service}}; Roster counts them as one server, because a stop of one node may stop the service for all of them`,
 	NodeRenamed:  `{{.node}} is called {{.name}} now`,
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
 	FixCheckNetwork:   "run `nc -vz {{.address}}` on a node that is down; if it cannot reach that member, repair the network",
-	FixAskAgain:       "change nothing because of this answer, which may be old; run `roster status` again when the members have a leader",
+	FixAskAgain:       "this answer may be old, so do not act on it; run `roster status` again when the members have a leader",
 	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
-	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give that one a `node` of its own and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
+	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give the copy its own `node` name and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
 	FixSameEndpoint:   "correct `endpoints` in the agent's config on the node that does not have this address",
 	FixForgetName:     "to forget the old name, run `roster node remove {{.node}}`",
 	FixDecidePlan:     "a plan of {{plural .moves \"move\"}} for {{.policy}} needs your approval: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
 	FixShowPlan:       "policy.{{.policy}} is off; `roster plan show {{.plan}}` shows {{plural .moves \"move\"}} that Roster would make",
 	FixResumeRollout:  "{{with .revision}}to go back to revision {{.}}, run `roster rollout abort`; {{end}}to continue the rollout, run `roster rollout resume`",
 	FixExitSafeMode:   "if these nodes have really failed, run `roster safe-mode exit --for 1h --reason TEXT`",
-	FixUnfreeze:       "if its owner agrees{{if .urgent}} or cannot be reached{{end}}, end the freeze of {{scope .scope}}: run `roster unfreeze {{.freeze}}`",
-	FixAdoptNode:      "if the cluster was restored on purpose, run `roster node adopt {{.node}}`, so that its agent follows the cluster again",
-	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the right to act`,
-	FixAddToPool:      "once a pool has a slot for it, run `roster node activate {{.node}}`; without one, Roster would stop its services",
+	FixUnfreeze:       "end the freeze of {{scope .scope}} if the person who set it agrees{{if .urgent}} or cannot be reached{{end}}: run `roster unfreeze {{.freeze}}`",
+	FixAdoptNode:      "if the cluster was restored on purpose, run `roster node adopt {{.node}}`, so that its agent takes orders from the cluster again",
+	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the rights to start and stop services`,
+	FixAddToPool:      "once a pool has a slot for {{.node}}, run `roster node activate {{.node}}`; without a slot, Roster would stop the node's services",
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
 	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",

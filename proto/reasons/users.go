@@ -39,40 +39,40 @@ const (
 )
 
 var userTexts = map[string]string{
-	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user; ` +
-		"fix: give its pool `users: by-name`, or, if your own proxy prevents that, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
+	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open the same user's mailbox; ` +
+		"fix: give its pool `users: by-name`, or, if your own proxy keeps each user on one node, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
 	UsersOffline: userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
-	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
+	UsersMove:    userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
 	UsersArrive:  `other nodes are taking these users over`,
-	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
-		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
-	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
-	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed their mailboxes{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
+	UsersRegroup: `all sessions on store {{.store}} end once; afterwards ` +
+		`{{if .on}}only one node opens each user's mailbox{{else}}every node may open every mailbox, and that corrupts mailboxes unless a proxy keeps each user on one node{{end}}`,
+	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, although the topology does not say so; fix: apply a topology with that key, or with `users: off`",
+	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed the mailboxes of these users{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
-	UserHostLost: `{{.node}} {{if .details}}is lost and not fenced, because {{join .details "; "}}{{else}}does not answer{{end}}` +
+	UserHostLost: `{{.node}} {{if .details}}is lost and was not powered off (fenced), because {{join .details "; "}}{{else}}does not answer{{end}}` +
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: bring {{.node}} back; if you cannot, ` + fenceByHand + `{{end}}`,
-	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent reports from there; fix: repair the agent; if you cannot, ` + fenceByHand,
+	UserHostSilent: `the users of {{nodes .}} cannot move to other nodes, because no agent reports from there; fix: repair the agent; if you cannot, ` + fenceByHand,
 	UserHostFails:  `Dovecot is sick or stopped on {{.node}}`,
-	OldUserHost:    `the old machine of {{.node}} may still have users open; fix: power off that machine, not a new one with its name` + thenConfirm,
+	OldUserHost:    `the old machine of {{.node}} may still have mailboxes open; fix: power off the old machine, not the new one with the same name` + thenConfirm,
 	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
 		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
-	NoNodeForUsers: `no ready node can take them`,
-	NoUserGuard: `{{nodes .}} {{if .runs}}can open the users of other nodes{{else}}cannot get users{{end}}{{with .details}}: {{join . "; "}}{{else}}; ` +
+	NoNodeForUsers: `no ready node can take these users`,
+	NoUserGuard: `{{nodes .}} {{if .runs}}can open the mailboxes of other nodes' users{{else}}cannot get users{{end}}{{with .details}}: {{join . "; "}}{{else}}; ` +
 		"fix: run `roster agent check` there; it needs the guard, a current agent, `preset: dovecot` and a shared `storage`{{end}}",
-	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
-		`{{else}}its name may belong to another machine by now{{end}}`,
+	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "a `fence` command" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
+		`{{else}}the node's name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
-	UserReportIgnored: `its agent reports {{with .node}}for the host of {{.}}{{else}}a table that cannot exist{{end}}; ` +
+	UserReportIgnored: `Roster ignores the agent's report of its users, because the report {{with .node}}is for the host of {{.}}{{else}}has an impossible version{{end}}; ` +
 		`fix: reboot its host, and revoke its certificate if that does not help`,
 	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}, which is overloaded or behind a firewall; ` +
 		`fix: let the other nodes reach its peer ports, which begin at {{.address}}`,
-	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
-	FenceAssumed:  "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
-	FenceFailed:   "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",
-	FenceUntested: "the fence for {{list .nodes}} is untested; fix: add `fence_test` to the config of each agent",
-	FenceTestFails: `the fence for {{list .peers}} fails its test on {{list .nodes}}{{with .details}} ({{join . "; "}}){{end}}; ` +
+	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add that node to login_trusted_networks, and reload`,
+	FenceAssumed:  "this answer assumes that the agents have a `fence` command; without one, the users of a lost node stay offline until an operator acts",
+	FenceFailed:   "the `fence` command has failed{{with .details}} ({{join . \"; \"}}){{end}}",
+	FenceUntested: "the command that powers off {{list .nodes}} (`fence`) is untested; fix: add `fence_test` to the config of each agent",
+	FenceTestFails: `the fence command that powers off {{list .peers}} fails its test on {{list .nodes}}{{with .details}} ({{join . "; "}}){{end}}; ` +
 		"fix: repair the fence until `roster agent check` passes there",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
 		`{{else}}off: its {{if eq .cause "heard"}}agent still reports{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,

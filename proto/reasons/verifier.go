@@ -19,20 +19,20 @@ const (
 )
 
 var verifierTexts = map[string]string{
-	VerifyFails: `a user's work through ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
+	VerifyFails: `a test of ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
 		"; fix: {{if .nodes}}read the mail server's log there. `roster node drain` moves the users away from a faulty node" +
 		"{{else}}unless a node fails too, check the balancer, the firewall and DNS{{end}}",
-	VerifyNotTried: `the verifier {{.verifier}} has not tried ` + verifiedPath +
+	VerifyNotTried: `the verifier {{.verifier}} has not tested ` + verifiedPath +
 		`{{if eq .why "unreachable"}}, because it cannot connect` +
 		`{{else if eq .why "untrusted"}}, because it does not trust the certificate` +
-		`{{else if eq .why "caller_refused"}}, because the server limits or delays it` +
+		`{{else if eq .why "caller_refused"}}, because the server limits or delays the verifier` +
 		`{{else if eq .why "no_account"}}, because it has no account there{{end}}` + withAnswer +
 		"; fix: `roster verify list` shows why",
 	VerifyAwaited: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits until a test message of the verifier {{.verifier}} ` +
-		`has passed through {{.node}}{{if .mailbox}} as the owner of its mailbox; that node gets its other users afterwards{{end}}` + withAnswer +
+		`has passed through {{.node}}{{if .mailbox}} into a test mailbox on that node; the node gets its other users afterwards{{end}}` + withAnswer +
 		"{{if .stuck}}; fix: repair that" + ifVerifierIsWrong + "{{end}}",
 	VerifierFailing: `the verifier {{.verifier}} cannot test mail` + withAnswer + fixVerifier,
 	VerifierSilent:  `the verifier {{.verifier}} has not reported since {{.since}}` + fixVerifier,
-	VerifierExists:  "{{.identity}} reports as the verifier {{.verifier}}; fix: choose another --name, or run `roster verify forget {{.verifier}}`",
-	NoVerifier:      "no verifier has reported as {{.verifier}}; fix: `roster verify list` shows the names",
+	VerifierExists:  "{{.identity}} already uses the verifier name {{.verifier}}; fix: choose another --name, or run `roster verify forget {{.verifier}}`",
+	NoVerifier:      "no verifier has reported with the name {{.verifier}}; fix: `roster verify list` shows the names",
 }

@@ -67,33 +67,33 @@ var whatIfTexts = map[string]string{
 	StageAtOnce:       `at once`,
 	StageAfterDown:    `after down_after`,
 	StageAfterReplace: `after replace_after`,
-	StageAfterReturn:  `after return`,
+	StageAfterReturn:  `after the return`,
 	NodesSilent:       `{{nodes . "has" "have"}} stopped reporting, and will be down after {{.duration}}`,
-	QuorumLost:        `{{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
+	QuorumLost:        `only {{.answering}} of {{plural .voters "voting member"}} would answer, and a quorum needs {{.needed}}: Roster could not change or repair anything, but nodes would keep serving`,
 
-	OutBeforeLoss: `{{.service}} has no ready node even before a loss`,
+	OutBeforeLoss: `{{.service}} has no ready node now, before any failure is simulated`,
 	WorseNodesLeftOut: `{{.service}} is ready on {{plural .ready "node"}}, and this answer counts only the {{.count}} healthiest` +
-		`{{with .floor}}; that is below its floor of {{.}} already, so a loss counts as lasting only if it leaves even fewer{{end}}`,
+		`{{with .floor}}; that is already below its floor of {{.}}, so a loss counts as lasting only if even fewer nodes stay ready{{end}}`,
 
-	MembersLeftOut:        `"survives.members" is not checked, because these nodes are not a running cluster`,
-	PairsLeftOut:          `losses of two nodes are examined for at most {{.most}} nodes, and there are {{.count}}`,
+	MembersLeftOut:        `"survives.members" is not checked, because this check runs without a cluster, and knows no members`,
+	PairsLeftOut:          `Roster checks the loss of two nodes at once only in clusters of up to {{.most}} nodes, and this cluster has {{.count}}`,
 	HarmlessLossesLeftOut: `the list leaves out {{plural .count "kind"}} of losses that break no floor`,
 	LossNotSurvived:       `without {{if .place}}{{part .place}}{{else}}{{nodes .}}{{end}}{{with .details}}, {{join . " and "}}{{end}}`,
 	ServiceLost:           `no node is ready for {{list .services}}`,
-	FloorNotRestored:      `{{.service}}{{with .part}} in {{part .}}{{end}} stays at {{.ready}} ready, below its floor of {{.floor}}`,
+	FloorNotRestored:      `{{.service}}{{with .part}} in {{part .}}{{end}} stays at {{plural .ready "ready node"}}, below its floor of {{.floor}}`,
 
 	StoreLost: `{{with .store}}store {{.}}{{else}}the store{{end}} of {{list .services}} is lost`,
-	StoresLeftOut: `losses of {{if .only_zones}}zones{{else}}zones and regions{{end}} do not count {{with .stores}}store {{list .}}{{else}}the store{{end}}; ` +
+	StoresLeftOut: `Roster does not know whether the loss of a {{if .only_zones}}zone{{else}}zone or region{{end}} also takes down {{with .stores}}store {{list .}}{{else}}the store{{end}}; ` +
 		`fix: write {{if several .stores}}their{{else}}its{{end}} {{if .only_zones}}zones{{else}}place{{end}} under "stores" in the topology`,
 	StoreUnknown:      `"stores" names {{.store}}, but no node has that store; fix: write {{with .stores}}{{either .}}{{else}}default{{end}}`,
-	StorePlaceUnknown: `"stores" puts {{.store}} into {{.label}} "{{.value}}", where no node is; check that name{{with .values}}: the nodes have {{list .}}{{end}}`,
+	StorePlaceUnknown: `"stores" puts {{.store}} into {{.label}} "{{.value}}", but no node is there; check that name{{with .values}}: the nodes have {{list .}}{{end}}`,
 
 	PromiseBroken: `"survives.{{.promise}}: {{.count}}" is not kept{{with .details}}: {{index . 0}}{{end}}` +
 		`{{if .more}}; the same is true for {{plural .more "other loss"}}{{end}}{{with .details}}{{with slice . 1}}; fix: {{join . ", or "}}{{end}}{{end}}`,
-	PromiseMembersBroken: `"survives.members: {{.count}}" is not kept: {{.answering}} of {{plural .voters "voting member"}} answer, and {{.needed}} must; fix: {{if .size}}run {{plural .size "member"}}{{else}}start the members that do not answer{{end}}`,
+	PromiseMembersBroken: `"survives.members: {{.count}}" is not kept: {{.answering}} of {{plural .voters "voting member"}} answer, and a quorum needs {{.needed}}; fix: {{if .size}}run {{plural .size "member"}}{{else}}start the members that do not answer{{end}}`,
 	PromiseWithoutPlaces: `"survives.{{.promise}}: {{.count}}" cannot be checked, because no node has a {{.label}}; fix: set the {{.label}} of each node`,
 	PromiseLeftToSurvive: "status does not check \"survives.nodes: 2\" here, because that takes too long; `roster survive` checks it",
-	PromiseNotChecked:    `"survives.{{.promise}}: {{.count}}" cannot be checked, because there are {{.kinds}} kinds of nodes, more than {{.most}}; fix: set it to 1`,
+	PromiseNotChecked:    `"survives.{{.promise}}: {{.count}}" cannot be checked, because there are {{.kinds}} kinds of nodes, and the limit is {{.most}}; fix: set it to 1`,
 
 	FixStartNodes: `start {{list .nodes}}, which {{if several .nodes}}are{{else}}is{{end}} down`,
 	FixRepairAuto: `set "policy.repair" to auto`,
@@ -107,32 +107,32 @@ var whatIfTexts = map[string]string{
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
 	FixRepairService: "{{if .stand_in}}to gain a stand-in for{{else}}repair{{end}} {{.service}}{{if .stand_in}}, repair{{else}} or its check on{{end}} {{list .nodes}}" +
 		"; `roster node get {{.node}}` shows the result of its {{test .signal}}",
-	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that under "stores"`,
+	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that {{.label}} under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
 	SpreadLabelMissing:   `pool {{.pool}} is spread over {{.label}}, and no node has that label; fix: set it on the nodes, or spread the pool over another label`,
-	ServiceEnds:          `{{.service}} ends, because no pool has it any more`,
-	DrainIdleUnknown:     `quiet sessions of {{.service}} keep drain_timeout on {{list .nodes}}, whose agents do not know drain_idle; fix: upgrade Roster there, and restart the agent`,
+	ServiceEnds:          `{{.service}} stops on all nodes, because no pool has it any more`,
+	DrainIdleUnknown:     `a drain of {{.service}} on {{list .nodes}} waits the whole drain_timeout for quiet sessions, because the agents there are too old for drain_idle; fix: upgrade Roster there, and restart the agent`,
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
-		`{{if .own}}still sends what a node accepts itself, and some retries{{else}}runs whenever the daemon does{{end}}; ` +
+		`{{if .own}}there still sends the mail that the node accepts itself, and some retries{{else}}always runs while the daemon runs{{end}}; ` +
 		`docs/reference/placement.md says how to make other nodes send it`,
-	PublishesSettings: `each move of a Stalwart task publishes all saved settings on all nodes at once, ` +
-		`and a start of Stalwart may do so too`,
-	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
+	PublishesSettings: `when a Stalwart task moves, all saved Stalwart settings take effect on all nodes at once, ` +
+		`and a start of Stalwart may have the same effect`,
+	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot switch this task off in Stalwart; ` +
 		`fix: upgrade that agent, and list {{.service}} in its config{{if eq .service "push"}}, with the driver stalwart{{end}}`,
-	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +
+	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when the node is drained, so a stop may send some mail twice; ` +
 		`fix: give it a role as docs/mail-servers/stalwart/containers.md says, or accept that with --allow-stop`,
-	AlwaysOnNeedsFloor: `{{.service}} delivers the mail for mailboxes too, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
-	AlwaysOnNeedsPool:  `{{.service}} delivers the mail for mailboxes too, so {{nodes . "needs" "need"}} it as long as anything is served there; fix: add it to a pool`,
+	AlwaysOnNeedsFloor: `{{.service}} also delivers mail into the mailboxes, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
+	AlwaysOnNeedsPool:  `{{.service}} also delivers mail into the mailboxes, so {{nodes . "needs" "need"}} it while any service runs there; fix: add {{.service}} to a pool`,
 
-	StopKeepsFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{.ready}} ready, and its floor is {{.floor}}`,
+	StopKeepsFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, and its floor is {{.floor}}`,
 	StopBreaksFloor: `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, below its floor of {{.floor}}`,
-	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{.ready}} ready, and {{.before}} without this stop; both are below its floor of {{.floor}}`,
-	StopKeepsQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers,
-	StopBreaksQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
-		`, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
+	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} is below its floor of {{.floor}} even without this stop: it would have {{plural .ready "ready node"}} with the stop, and {{.before}} without`,
+	StopKeepsQuorum: `the members keep their quorum without {{list .members}}: {{.answering}} of {{plural .voters "voting member"}} would still answer` + missingMembers,
+	StopBreaksQuorum: `without {{list .members}}, only {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
+		`, and a quorum needs {{.needed}}: Roster could not change or repair anything, but nodes would keep serving`,
 	MemberOnHost:      `the host of {{.node}} also runs member {{list .members}}`,
 	MembersOnDrained:  `the hosts of other drained nodes run members too, so stop these hosts one at a time`,
 	StopWithoutLeader: `the members have no leader, so Roster could not replace the stopped services; this answer comes from one member, and may be old`,
