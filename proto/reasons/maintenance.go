@@ -103,8 +103,8 @@ var maintenanceTexts = map[string]string{
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
 		"fix: repair it and let a pool give it {{.service}}, or go on without it: `roster node cordon {{.node}}`",
-	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first` +
-		"{{if .failed}}; fix: repair it and run `roster node retry {{.node}}`, or go on without it: `roster node cordon {{.node}}`{{end}}",
+	DoneNodeNotReady: `{{.node}} is done, but its {{.service}} must work first{{if .unused}}, in case a pool needs it there{{end}}` + afterColon +
+		"{{if .failed}}; fix: repair it{{if .backoff}} and run `roster node retry {{.node}}`{{end}}, or go on without it: `roster node cordon {{.node}}`{{end}}",
 
 	ForMaintenance:      `a maintenance works on it`,
 	PlannedWork:         `this is planned work; nothing has failed`,

@@ -2,7 +2,6 @@ package maintain
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"roster/cmd/internal/screen"
@@ -63,18 +62,10 @@ func current(m *v1.Maintenance) []*v1.MaintenanceNode {
 		if e.GetPhase() != maintenance.Pending {
 			return true
 		}
-		first := !named[causeOf(e.GetWaiting())]
-		named[causeOf(e.GetWaiting())] = true
-		return first
+		first := !named[view.CauseOfWait(e)]
+		named[view.CauseOfWait(e)] = true
+		return first && !maintenance.Full(m) // otherwise its wait is out of date
 	})
-}
-
-// causeOf identifies why a node waits, without its own name.
-func causeOf(waiting *v1.Reason) string {
-	if waiting.GetCode() == reasons.NodeNotTaken {
-		return strings.Join(reasons.Keys(waiting.GetDetails()), ";")
-	}
-	return reasons.Key(waiting)
 }
 
 func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time) string {

@@ -41,7 +41,7 @@ func TestARebootOnlyMovesForwardAndIsNeverSilent(t *testing.T) {
 }
 
 func TestNodesThatOneFloorHoldsAreOneLine(t *testing.T) {
-	m := new(v1.Maintenance)
+	m := &v1.Maintenance{Settings: &v1.MaintenanceSettings{MaxNodes: 1}}
 	for _, node := range []string{"a", "b"} {
 		why := reasons.With(reasons.New(reasons.NodeNotTaken, "node", node), reasons.New(reasons.FloorBroken, "service", "imap", "ready", "1", "floor", "2"))
 		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: node, Phase: maintenance.Pending, Waiting: why})
@@ -69,6 +69,17 @@ func TestTheBakeOfANodeWithoutServicesIsOneLine(t *testing.T) {
 	}
 	const step = "n: back; it has no service to test, and only waits 0s"
 	if diff := cmp.Diff([]string{step, step + " (40s so far)"}, lines); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// The leader takes one node, and only then removes the old waits of the others.
+func TestAWaitThatHasEndedIsNotPrintedForTheNextNode(t *testing.T) {
+	m := &v1.Maintenance{Settings: &v1.MaintenanceSettings{MaxNodes: 1}, Nodes: []*v1.MaintenanceNode{
+		{Node: "a", Phase: maintenance.Draining},
+		{Node: "b", Phase: maintenance.Pending, Waiting: reasons.New(reasons.DoneNodeNotReady, "node", "m", "service", "imap")},
+	}}
+	if diff := cmp.Diff([]string{"a: draining"}, new(Progress).Lines(m, "", time.Unix(0, 0))); diff != "" {
 		t.Error(diff)
 	}
 }

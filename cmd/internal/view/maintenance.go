@@ -75,6 +75,7 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	}
 	look.sentences(&out, "", notes)
 	t := look.table("NODE", "PHASE", "SINCE", "DETAIL")
+	firstWith := map[string]string{}
 	for _, e := range m.GetNodes() {
 		phase := table.Paint(nil, word.Of(e.GetPhase()))
 		if e.GetFailure() != nil {
@@ -86,10 +87,25 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 		} else if detail == "" && e.GetPhase() == maintenance.Draining {
 			detail = left(e.GetNode())
 		}
+		if cause := CauseOfWait(e); e.GetPhase() == maintenance.Pending && detail != "" {
+			if first := firstWith[cause]; first != "" {
+				detail = "the same as " + first
+			} else {
+				firstWith[cause] = e.GetNode()
+			}
+		}
 		t.Row(e.GetNode(), phase, word.Clock(e.GetChangeTime()), word.Or(detail))
 	}
 	section(&out, t)
 	return out.String()
+}
+
+// CauseOfWait returns a key that is equal for nodes that wait for the same cause.
+func CauseOfWait(e *v1.MaintenanceNode) string {
+	if e.GetWaiting().GetCode() == reasons.NodeNotTaken {
+		return strings.Join(reasons.Keys(e.GetWaiting().GetDetails()), ";")
+	}
+	return reasons.Key(e.GetWaiting())
 }
 
 // unusualWait returns what a node waits for, or nil if that belongs to every restart or reboot.

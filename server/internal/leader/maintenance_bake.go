@@ -131,7 +131,7 @@ func (v *maintenanceView) unreadyDone() (first *v1.Reason, failed bool) {
 		if why == nil {
 			continue
 		}
-		if why = doneButNotReady(n, why.GetArgs()["service"], failed); failed {
+		if why = doneButNotReady(n, why, failed); failed {
 			return why, true
 		}
 		first = cmp.Or(first, why)
@@ -144,8 +144,15 @@ func (v *maintenanceView) doneNodes() []*v1.Node {
 	return slices.DeleteFunc(v.nodes(maintenance.In(v.m, maintenance.Done)), func(n *v1.Node) bool { return !node.Live(n) || takenOut(n) })
 }
 
-func doneButNotReady(n *v1.Node, service string, failed bool) *v1.Reason {
-	return reasons.New(reasons.DoneNodeNotReady, "node", n.GetId(), "service", service, "failed", reasons.Flag(failed))
+// doneButNotReady returns the wait for a finished node. why names one of its services.
+func doneButNotReady(n *v1.Node, why *v1.Reason, failed bool) *v1.Reason {
+	service, inBackoff := why.GetArgs()["service"], len(n.GetBackoffs()) > 0
+	r := reasons.New(reasons.DoneNodeNotReady, "node", n.GetId(), "service", service, "failed", reasons.Flag(failed),
+		"unused", reasons.Flag(node.Assignment(n, service) == nil && !inBackoff), "backoff", reasons.Flag(inBackoff))
+	if failed {
+		reasons.With(r, why)
+	}
+	return r
 }
 
 func takenOut(n *v1.Node) bool {

@@ -34,7 +34,8 @@ func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 				s.start(settingsOf(maintenance.Command, 1))
 				s.pass(15 * time.Minute) // longer than a backoff
 				s.hasWorked("n1")
-				if why := s.entry("n2").GetWaiting(); why.GetCode() != reasons.DoneNodeNotReady || why.GetArgs()["node"] != "n1" || s.drained("n2") {
+				if why := s.entry("n2").GetWaiting(); why.GetCode() != reasons.DoneNodeNotReady || why.GetArgs()["node"] != "n1" ||
+					why.GetArgs()["backoff"] == "" || s.drained("n2") {
 					t.Fatalf("n2 is drained: %v, and waits for %v\n%s", s.drained("n2"), why, s.story())
 				}
 				s.work = func(string) v1.MaintenanceOutcome { return succeeded }
@@ -210,4 +211,28 @@ func TestANewFailureOfAStoppedDaemonFailsTheBakeUntilACordon(t *testing.T) {
 		s.resume()
 		s.awaitState(finished)
 	})
+}
+
+// n1 serves imap, and could serve smtp-inbound. The checks of both need the store.
+func TestAFinishedNodeIsNamedWithAServiceThatItServes(t *testing.T) {
+	const paired = "name: t\npools: [{name: mail, services: [imap], count: 3}, {name: mx, services: [smtp-inbound], count: 2}]\n"
+	lostStore := &v1.ServiceReport{CheckFailed: true, Signals: []*v1.Signal{{Name: health.Works, Value: health.False, Passed: true}}}
+	for want, served := range map[string]*v1.ServiceReport{
+		"DONE_NODE_NOT_READY failed=true node=n1 service=imap":                     lostStore,
+		"DONE_NODE_NOT_READY failed=true node=n1 service=smtp-inbound unused=true": nil,
+	} {
+		inSiteServing(t, fsm.Schema, 5, 0, paired, []string{"imap", "smtp-inbound"}, func(s *site) {
+			s.leader, s.work = "", func(string) v1.MaintenanceOutcome { return succeeded }
+			s.start(settingsOf(maintenance.Command, 1))
+			s.await("n1 is done", func() bool { return s.entry("n1").GetPhase() == maintenance.Done })
+			s.hosts["n1"].extra = served
+			s.hosts["n1"].idle = []*v1.ServiceReport{{Service: "smtp-inbound", State: v1.ServiceState_SERVICE_STATE_STOPPED, Signals: failedIdleCheck.GetSignals()}}
+			s.await("the next node waits", func() bool { return s.entry("n2").GetWaiting().GetArgs()["failed"] != "" })
+			why := s.entry("n2").GetWaiting()
+			got := reasons.Key(&v1.Reason{Code: why.GetCode(), Args: why.GetArgs()})
+			if got != want || why.GetDetails()[0].GetArgs()["service"] != why.GetArgs()["service"] {
+				t.Errorf("n2 waits for %s, want %s", reasons.Key(why), want)
+			}
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"slices"
 
 	"roster/fsm"
@@ -83,8 +84,19 @@ func (v *maintenanceView) unhealthyDone() (untried *v1.Reason) {
 		case why.GetCode() == reasons.CheckNotRepeated:
 			untried = why
 		case why != nil:
-			return reasons.With(doneButNotReady(n, why.GetArgs()["service"], true), why)
+			return doneButNotReady(n, cmp.Or(sickService(n), why), true)
 		}
 	}
 	return untried
+}
+
+// sickService names an assigned service of a node that is sick, or returns nil. One fault often fails the checks
+// of all services, and the operator looks for it in those that the node serves.
+func sickService(n *v1.Node) *v1.Reason {
+	for _, a := range n.GetAssignments() {
+		if health.Of(n, a.GetService()).Sick {
+			return health.Why(n, a.GetService())
+		}
+	}
+	return nil
 }

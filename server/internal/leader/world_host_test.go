@@ -28,6 +28,8 @@ type host struct {
 	unknownHealth bool
 	// extra is added to its report on imap, also while that is stopped. It may be nil.
 	extra *v1.ServiceReport
+	// idle are its reports on services that it does not run.
+	idle []*v1.ServiceReport
 	// members run on the host. stopsDaemons is the flag of the set. queued messages wait on it.
 	members      []string
 	stopsDaemons bool
@@ -104,6 +106,7 @@ func (h *host) reports() (reports []*v1.ServiceReport) {
 		}
 		proto.Merge(slice.Find(reports, (*v1.ServiceReport).GetService, "imap"), h.extra)
 	}
+	reports = append(reports, h.idle...)
 	slices.SortFunc(reports, func(a, b *v1.ServiceReport) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	return reports
 }
