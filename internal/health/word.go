@@ -1,12 +1,23 @@
 package health
 
 import (
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // Word returns the state as people read it, such as "sick".
 func (h Health) Word() string { return reasons.ServiceWord(h.Grade, h.Cause) }
+
+// NotWorking returns the reason for a service that clients cannot use. It says whether the service fails its check
+// or is still starting, where the report shows that.
+func NotWorking(n *v1.Node, service string) *v1.Reason {
+	r, shouldServe := node.Report(n, service), node.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING
+	notBegun := r == nil || r.GetState() == v1.ServiceState_SERVICE_STATE_STOPPED && n.GetReportedGeneration() < n.GetGeneration()
+	starting := shouldServe && (notBegun || r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING)
+	return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId(),
+		"sick", reasons.Flag(node.CheckFailed(r)), "starting", reasons.Flag(starting))
+}
 
 // WordOf is like Health.Word, for the health in an answer of the API.
 func WordOf(h *v1.ServiceHealth) string {

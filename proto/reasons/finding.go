@@ -24,6 +24,8 @@ const (
 
 	CheckNeverPassed = "CHECK_NEVER_PASSED"
 	NoReplacement    = "NO_REPLACEMENT"
+	DrainedNodeSick  = "DRAINED_NODE_SICK"
+	CheckPassesAgain = "CHECK_PASSES_AGAIN"
 )
 
 var findingTexts = map[string]string{
@@ -49,4 +51,6 @@ var findingTexts = map[string]string{
 
 	CheckNeverPassed: `the check has never passed on {{nodes .}}, so drains that depend on {{if several .nodes}}them{{else}}it{{end}} wait`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
+	DrainedNodeSick:  `{{nodes . "is" "are"}} drained, and sick` + checkSays,
+	CheckPassesAgain: `{{subject .service "was" "were"}} sick on {{list .node}}, and the check passes again`,
 }

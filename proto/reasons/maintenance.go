@@ -114,7 +114,8 @@ var maintenanceTexts = map[string]string{
 		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
 		"{{with .waiting}}; it cannot go on with {{list .}} now; `roster maintenance abort` ends it{{end}}",
 	MaintenanceStopped: `the maintenance by {{.actor}} has stopped with ` + maintenanceFar + afterColon +
-		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
+		`{{if .granted}}; ` + mayStillRun + `{{end}}; fix: {{if not .repaired}}repair that, then {{end}}` +
+		`{{if .granted}}ask {{.actor}} to resume{{else}}use ` + resumeOrAbort + `{{end}}`,
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
 		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,
 	CommandMayRun:      mayStillRun,

@@ -57,7 +57,7 @@ var nodeTexts = map[string]string{
 	NodeAhead:         `{{nodes . "has" "have"}} newer orders than the cluster knows, as after a restore`,
 	NodeFrozenByHost:  `{{nodes . "has" "have"}} a freeze file, or an agent that may not start and stop services`,
 	NodeFrozen:        `{{nodes . "is" "are"}} frozen`,
-	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} sick or stopped on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
+	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} {{if .starting}}starting{{else if .sick}}sick{{else}}sick or stopped{{end}} on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
 	ServiceInBackoff: `{{list (or .service "a service")}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and {{if several .service}}are{{else}}is{{end}} in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}` +
 		`{{with .details}}; its last failure: {{join . "; "}}{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,

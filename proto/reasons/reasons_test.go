@@ -55,7 +55,7 @@ var samples = map[string]string{
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
 
-	"backoff": "true", "unused": "true",
+	"backoff": "true", "unused": "true", "repaired": "true", "SERVICE_NOT_READY starting": leftOut,
 	"granted": "mail-3", "waiting": "mail-5", "drained": "m2", "done": "2", "total": "5", "reason": "kernel", "run": "412", "assignments": "2", "capability": "3", "failing": "3", "sick": "2",
 	"addresses": "10.0.0.1:7401,10.0.0.2:7401", "MEMBERS_SILENT members": "m1,m2", "daemons": "dovecot", "command": "systemctl start roster-agent",
 	"capacity": "5000", "usual": "100", "counted": "400", "cause": "no_command", "HOST_NOT_OFF cause": "heard", "grouping": "by-name", "peer": "mail-1", "NO_LEADER users": "true", "peers": "mail-1,mail-2",

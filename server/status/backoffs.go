@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,18 +18,23 @@ import (
 func (t *sources) backoffs() []*problem {
 	lacksNodes := len(t.s.GetShortages())+len(t.f.away) > 0 || voteMissing(t.s) || slices.ContainsFunc(t.f.nodes, t.f.standsIn)
 	all := some(t.f.backoffs(t.in.Now), func(b nodeBackoff) *problem {
-		p := faultIf(t.f.workInProgress && lacksNodes && !isDrained(t.in.State.Node(b.node)), t.inBackoff(b))
+		p := faultIf(t.f.workInProgress && lacksNodes && !b.endsWithDrain, t.inBackoff(b))
 		p.NoSentence, p.Alike, p.Priority = t.f.hasOtherSource(p.Cause), problems.Except(p.Cause, "service"), late
-		p.Advises(reasons.New(reasons.FixRetryService, "node", b.node))
-		return p.Follows(lossOfNode(b.node)...)
+		p.Follows(lossOfNode(b.node)...)
+		if b.endsWithDrain {
+			return p.Follows(sickInDrain(b.node)...).Follows(stoppedAt(b.node)...)
+		}
+		return p.Advises(reasons.New(reasons.FixRetryService, "node", b.node))
 	})
 	return adviseOnce(all)
 }
 
-// retry returns how to end the first backoff, or nil.
+// retry returns how to end the first backoff that needs it, or nil.
 func (t *sources) retry() *v1.Reason {
-	if all := t.f.backoffs(t.in.Now); len(all) > 0 {
-		return reasons.New(reasons.FixRetryService, "node", all[0].node)
+	for _, b := range t.f.backoffs(t.in.Now) {
+		if !b.endsWithDrain {
+			return reasons.New(reasons.FixRetryService, "node", b.node)
+		}
 	}
 	return nil
 }
@@ -38,13 +44,15 @@ type nodeBackoff struct {
 	node    string
 	backoff *v1.Backoff
 	until   time.Time
+	// endsWithDrain means that it needs no command of its own: the node is drained, and an undrain ends each backoff.
+	endsWithDrain bool
 }
 
 func (f *facts) backoffs(now time.Time) (all []nodeBackoff) {
 	for _, n := range f.nodes {
 		for _, backoff := range n.GetBackoffs() {
 			if until, ok := record.BackoffUntil(n, backoff.GetService(), now); ok && f.suits(n, backoff.GetService()) {
-				all = append(all, nodeBackoff{n.GetId(), backoff, until})
+				all = append(all, nodeBackoff{n.GetId(), backoff, until, isDrained(n)})
 			}
 		}
 	}
@@ -68,6 +76,7 @@ func (f *facts) suits(n *v1.Node, service string) bool {
 }
 
 func (t *sources) inBackoff(b nodeBackoff) *v1.Reason {
-	return reasons.With(reasons.New(reasons.ServiceInBackoff, t.until(timestamppb.New(b.until),
+	r := reasons.With(reasons.New(reasons.ServiceInBackoff, t.until(timestamppb.New(b.until),
 		"service", b.backoff.GetService(), "node", b.node, "failures", reasons.Number(b.backoff.GetFailures()))...), b.backoff.GetReason())
+	return cmp.Or(t.afterRepair(r), r)
 }

@@ -99,6 +99,7 @@ var kinds = map[string]kind{
 	reasons.FloorAboveSlots:              {effect: reasons.EffectNone, command: listNodes},
 	reasons.MaintenanceStopped:           {effect: reasons.EffectNone, command: "roster maintenance status", onlyWithoutAdvice: true},
 	reasons.MaintenanceOverdue:           {effect: reasons.EffectNone, command: "roster maintenance status"},
+	reasons.DrainedNodeSick:              {effect: reasons.EffectNone, command: agentCheck},
 	reasons.NoUserGuard:                  {effect: reasons.EffectNone, command: agentCheck},
 	reasons.PoolShort:                    {effect: reasons.EffectNone, command: explainPool},
 	reasons.SpreadPlaceEmpty:             {effect: reasons.EffectNone, command: explainPool},

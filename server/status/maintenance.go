@@ -19,7 +19,7 @@ func (t *sources) maintenance() (all []*problem) {
 	if m := t.s.GetMaintenance(); m != nil {
 		summary := t.runningMaintenance
 		if m.GetState() == maintenance.Stopped {
-			summary = stoppedMaintenance
+			summary = t.stoppedMaintenance
 		}
 		all = append(present(t.overdue(m), summary(m)), notes(maintenance.NoCaller(m))...)
 	}
@@ -42,9 +42,20 @@ func (t *sources) overdue(m *v1.Maintenance) *problem {
 	return p
 }
 
-func stoppedMaintenance(m *v1.Maintenance) *problem {
-	r := maintenance.Summary(m)
+func (t *sources) stoppedMaintenance(m *v1.Maintenance) *problem {
+	r, repaired := maintenance.Summary(m), 0
+	for i, failure := range r.GetDetails() {
+		if now := t.afterRepair(failure); now != nil {
+			r.Details[i] = now
+			repaired++
+		}
+	}
+	failed := slice.Filter(m.GetNodes(), func(e *v1.MaintenanceNode) bool { return e.GetFailure() != nil })
+	if repaired > 0 && repaired == len(failed) {
+		r.Args["repaired"] = reasons.Flag(true)
+	}
 	p := newProblem(problems.Warning, r).Is(stoppedWork).Follows(lossOfNode(namedIn(r)...)...)
+	p.Is(stoppedAt(slice.Map(failed, (*v1.MaintenanceNode).GetNode)...)...)
 	if explain.Has(r, reasons.NoUserGuard) {
 		p.Follows(guardOf(namedIn(r)...)...)
 	}

@@ -34,7 +34,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		seriesConflicts(f.nodes),
 		t.members(),
 		t.lossesOfNodes(), t.agents(), t.identities(),
-		t.floors(), t.failingServices(), t.impairedServices(), t.evidence(), t.repairWait(), t.traffic(),
+		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(),
 		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), plainBalancers(in.State), t.zone(),
 		t.shortages(), t.emptyPlaces(),
@@ -76,6 +76,8 @@ var (
 	usersWaitFor   = keys("users wait for")
 	freezeOf       = keys("freeze")
 	drainOf        = keys("drain")
+	sickInDrain    = keys("sick in a drain")
+	stoppedAt      = keys("maintenance stopped at")
 	bakeOf         = keys("maintenance waits for")
 	keptOn         = keys("kept on")
 	blockedMoveOf  = keys("blocked move")

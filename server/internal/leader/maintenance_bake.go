@@ -71,7 +71,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 	wanted := target.Wanted(v.cluster.Topology)[n.GetId()]
 	for _, c := range n.GetClaims().GetServices() {
 		if wanted[c.GetName()] != "" && !health.Working(n, c.GetName()) {
-			return notReady(n, c.GetName()), false
+			return health.NotWorking(n, c.GetName()), false
 		}
 	}
 	return cmp.Or(stop.Unfit(n, v.cluster.Topology, target.Shortages), v.notBackInPool(n, target)), false
@@ -110,14 +110,14 @@ func (v *maintenanceView) notBackInPool(n *v1.Node, target *placement.Target) *v
 func (v *maintenanceView) unreadyService(n *v1.Node) (why *v1.Reason, failed bool) {
 	for _, a := range n.GetAssignments() {
 		if r := node.Report(n, a.GetService()); health.FailsChange(n, a.GetService(), v.cluster.Topology.GetPolicy(), v.now) {
-			return reasons.With(notReady(n, a.GetService()), diagnosis.QuoteDetail(r)), true
+			return reasons.With(health.NotWorking(n, a.GetService()), diagnosis.QuoteDetail(r)), true
 		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.Serves(r) {
-			why = cmp.Or(why, notReady(n, a.GetService()))
+			why = cmp.Or(why, health.NotWorking(n, a.GetService()))
 		}
 	}
 	for _, b := range n.GetBackoffs() {
 		if !takenOut(n) { // otherwise it may be an old one
-			return reasons.With(notReady(n, b.GetService()), b.GetReason()), true
+			return reasons.With(health.NotWorking(n, b.GetService()), b.GetReason()), true
 		}
 	}
 	return why, false
@@ -157,8 +157,4 @@ func doneButNotReady(n *v1.Node, why *v1.Reason, failed bool) *v1.Reason {
 
 func takenOut(n *v1.Node) bool {
 	return n.GetSettings().GetDrain() != nil || n.GetSettings().GetCordoned()
-}
-
-func notReady(n *v1.Node, service string) *v1.Reason {
-	return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId())
 }
