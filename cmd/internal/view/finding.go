@@ -10,8 +10,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Findings fits the findings into some lines. The first one is always complete, and the others have at
-// least their cause while there is room. Of the notes of one kind it has only the first.
+// Findings fits the findings into some lines. The first one is always complete. Another one is complete only if
+// each later fault still has room for its cause and its next step. Of the notes of one kind it has only the first.
 func Findings(look Look, s *v1.Status, lines int) string {
 	all, noted := findingsOf(s), map[string]bool{}
 	shown := slice.Filter(all, func(f *v1.Finding) bool {
@@ -22,11 +22,16 @@ func Findings(look Look, s *v1.Status, lines int) string {
 	})
 	text, complete := "", 0
 	for i, f := range shown {
-		faults := slice.Filter(shown[i+1:], isFault)
-		if longer := text + look.finding(f); i == 0 || i == complete && look.height(longer)+len(faults)+min(len(all)-i-1, 1) <= lines {
-			text, complete = longer, complete+1
-		} else if look.height(text)+2 <= lines {
-			text += "• " + look.cut(reasons.Text(f.GetCause()), look.forText().Width-2) + "\n"
+		fits := func(more string) bool { return look.height(text+more)+1 <= lines } // the last line says where all are
+		laterFaults := strings.Join(slice.Map(slice.Filter(shown[i+1:], isFault), look.shortFinding), "")
+		endsTheList := i == len(all)-1 && look.height(text+look.finding(f)) <= lines
+		switch {
+		case i == 0, i == complete && (endsTheList || fits(look.finding(f)+laterFaults)):
+			text, complete = text+look.finding(f), complete+1
+		case fits(look.shortFinding(f)):
+			text += look.shortFinding(f)
+		case fits(look.causeOnly(f)):
+			text += look.causeOnly(f)
 		}
 	}
 	if complete < len(all) {
@@ -37,6 +42,19 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		text += look.cut(more, look.forText().Width) + "\n"
 	}
 	return text
+}
+
+// shortFinding returns the cause of a finding on one line, and below it the next step.
+func (l Look) shortFinding(f *v1.Finding) string {
+	var next strings.Builder
+	if f.GetFix() != nil {
+		l.text(&next, "  "+l.Paint.Note("Next: "), reasons.Text(f.GetFix()))
+	}
+	return l.causeOnly(f) + next.String()
+}
+
+func (l Look) causeOnly(f *v1.Finding) string {
+	return "• " + l.cut(reasons.Text(f.GetCause()), l.forText().Width-2) + "\n"
 }
 
 // onlyIn returns the nodes that are the subject of a finding, but of none that is shown.

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -81,5 +82,19 @@ func TestOneWarningHidesNoOtherKind(t *testing.T) {
 	}
 	if got := view.Findings(terminal, s, 24); !strings.Contains(got, "SECOND") {
 		t.Error(got)
+	}
+}
+
+func TestAShortenedFindingKeepsItsNextStep(t *testing.T) {
+	s := &v1.Status{}
+	for i := range 4 {
+		s.Findings = append(s.Findings, &v1.Finding{
+			Effects: []*v1.Reason{reasons.New(reasons.EffectNone)}, Cause: reasons.Quote(strings.Repeat("a long cause ", 12)), Fix: reasons.Quote(fmt.Sprint("step-", i)),
+		})
+	}
+	for lines := 12; lines < 24; lines++ {
+		if got := view.Findings(view.Look{Width: 100}, s, lines); strings.Count(got, "step-") != 4 || strings.Count(got, "\n") > lines {
+			t.Errorf("with room for %d lines:\n%s", lines, got)
+		}
 	}
 }
