@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -114,7 +115,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 		for _, s := range l.pools[k].services {
 			name := l.services[s].GetName()
 			if !n.host.Ready[s] {
-				return reasons.New(reasons.ServiceNotReady, "service", name, "node", n.GetId())
+				return health.NotWorking(n.Node, name)
 			}
 			if until, recently := record.ReadyRecently(n.Node, name, policy, l.now); recently {
 				return reasons.New(reasons.ServiceReadyRecently, "service", name, "node", n.GetId(), "until", reasons.Time(until))

@@ -25,6 +25,8 @@ type facts struct {
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.
 	standIns map[string]map[string]string
+	// placedStandIns has the same stand-ins, with their reasons.
+	placedStandIns []*v1.StandIn
 	// refilled is the result of the function refilled.
 	refilled map[string]int
 	// poolsWithSpares is the result of the function poolsWithSpares.
@@ -78,6 +80,7 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
+	f.placedStandIns = at.target.StandIns
 	f.poolsWithSpares, f.shortUndrained, f.emptyPlaces = at.poolsWithSpares, at.shortUndrained, at.emptyPlaces
 	view := in.cluster().Rollout(in.effective(), at.target)
 	step := rollout.Next(view)

@@ -122,7 +122,7 @@ func (t *sources) standInsFor(l *loss, all []standIn) *v1.Reason {
 	starting := false
 	for _, one := range all {
 		r := t.standIn(one)
-		if r.GetCode() != reasons.StandInServes || !l.isNamedIn(r) {
+		if r.GetCode() != reasons.StandInServes || !slices.ContainsFunc(one.replaced(r), l.has) {
 			continue
 		}
 		starting = starting || !one.ready

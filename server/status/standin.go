@@ -20,7 +20,7 @@ type standIn struct {
 	services []string
 	ready    bool
 	since    *timestamppb.Timestamp
-	reason   *v1.Reason
+	began    *v1.Reason // why it started, which may no longer be true
 	needed   bool // by standInNeeded
 	wanted   bool // it is needed, or a floor still depends on it
 }
@@ -36,7 +36,7 @@ func (t *sources) standInProblems() []*problem {
 		if len(t.s.GetShortages())+len(t.losses) > 0 {
 			p.Effects, p.Priority = nil, 0 // those say what users notice
 		}
-		return p.Follows(lossOfNode(namedIn(p.Cause)...)...)
+		return p.Follows(lossOfNode(l.replaced(p.Cause)...)...)
 	})
 }
 
@@ -50,7 +50,25 @@ func (t *sources) standIn(l standIn) *v1.Reason {
 	if len(missing) > 0 {
 		return r
 	}
-	return reasons.With(r, l.reason)
+	return reasons.With(r, t.f.whyNeeded(l))
+}
+
+// whyNeeded returns why the placement wants a stand-in now. For one that it does not have, that is why it started.
+func (f *facts) whyNeeded(l standIn) *v1.Reason {
+	for _, placed := range f.placedStandIns {
+		if placed.GetNode() == l.node.GetId() && slices.Contains(l.services, placed.GetService()) {
+			return placed.GetReason()
+		}
+	}
+	return l.began
+}
+
+// replaced returns the nodes in whose place a stand-in serves. r is its sentence.
+func (l standIn) replaced(r *v1.Reason) []string {
+	if r.GetCode() == reasons.StandInServes && r.GetArgs()["missing"] == "" {
+		return append(namedIn(r), namedIn(l.began)...) // they have lost their slots
+	}
+	return namedIn(r)
 }
 
 // keptFor explains why an unneeded stand-in still runs: a node has returned, but has not
@@ -84,7 +102,7 @@ func (t *sources) standIns() (standIns []standIn) {
 			i := first + slices.IndexFunc(standIns[first:], func(l standIn) bool { return l.pool == a.GetPool() })
 			if i < first {
 				i = len(standIns)
-				standIns = append(standIns, standIn{node: n, pool: a.GetPool(), ready: true, since: a.GetChangeTime(), reason: a.GetReason()})
+				standIns = append(standIns, standIn{node: n, pool: a.GetPool(), ready: true, since: a.GetChangeTime(), began: a.GetReason()})
 			}
 			l := &standIns[i]
 			l.services = append(l.services, a.GetService())

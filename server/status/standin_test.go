@@ -3,15 +3,20 @@ package status
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/rollout"
+	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/planner"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/problems"
 )
@@ -199,4 +204,29 @@ func TestANodeIsNotRecommendedForHandingOverWhereThatWouldStopWhatItServes(t *te
 			t.Errorf("got\n%s\nnot\n%s", got, c.want)
 		}
 	}
+}
+
+func TestAStandInSaysWhyItIsNeededNow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: x, pools: [{name: a, services: [imap], count: 3}, {name: b, services: [jmap], count: 2}], services: [{name: imap, floor: 2}]}")
+		drain(s.Log, "mail-1", 0)
+		drain(s.Log, "mail-2", 0)
+		advance(t, s.Log) // the floor needs a stand-in
+		s.Must(fsm.Command(&storev1.DrainNode{Id: "mail-1"}))
+		advance(t, s.Log)
+		if why := slice.Find(s.status().GetSentences(), (*v1.Reason).GetCode, reasons.StandInServes).GetDetails()[0]; why.GetCode() != reasons.StandInStays {
+			t.Errorf("when the floor no longer needs it: %v", why)
+		}
+		time.Sleep(time.Hour)
+		s.Must(fsm.Command(&storev1.DrainNode{Id: "mail-2"}))
+		s.Move("mail-2", v1.Action_ACTION_START, "a", "test", "imap")
+		state := s.Machine.State()
+		target, err := placement.Place(planner.Cluster(state, state.Effective(), time.Now()).Placement(state.Effective()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if waits := target.StandIns[0].GetReason().GetDetails()[0]; reasons.Key(waits) != "SERVICE_NOT_READY node=mail-2 service=imap starting=true" {
+			t.Errorf("while the last node starts: %v", waits)
+		}
+	})
 }

@@ -220,27 +220,13 @@ func nodeServices(node *v1.NodeStatus) string {
 	return services.line()
 }
 
+// statusEndpoints names no state for the others, since their count mixes starts with faults. The table of nodes has it.
 func statusEndpoints(out *strings.Builder, s *v1.Status) {
 	e := s.GetEndpoints()
 	total := e.GetReady() + e.GetNotReady() + e.GetDraining() + e.GetUnknown()
-	if total == 0 {
-		return
+	if total > 0 {
+		fmt.Fprintf(out, "\nReady endpoints: %d of %d\n", e.GetReady(), total)
 	}
-	var parts []string
-	for _, count := range []struct {
-		n     uint32
-		state v1.EndpointState
-	}{
-		{e.GetReady(), v1.EndpointState_ENDPOINT_STATE_READY},
-		{e.GetNotReady(), v1.EndpointState_ENDPOINT_STATE_NOT_READY},
-		{e.GetDraining(), v1.EndpointState_ENDPOINT_STATE_DRAINING},
-		{e.GetUnknown(), v1.EndpointState_ENDPOINT_STATE_UNKNOWN},
-	} {
-		if count.n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", count.n, endpointStates[count.state]))
-		}
-	}
-	fmt.Fprintf(out, "\n%s: %s\n", english.Count(total, "endpoint"), strings.Join(parts, ", "))
 }
 
 func statusMembers(look Look, s *v1.Status) *table.Table {
