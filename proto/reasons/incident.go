@@ -18,7 +18,7 @@ var incidentTexts = map[string]string{
 	IncidentMaintenance:  `maintenance of {{plural .count "node"}} by {{or .actor "an operator"}}`,
 	IncidentDrain:        `drain of {{list .nodes}}`,
 	IncidentNoLeader:     `the members had no leader`,
-	IncidentNoticed:      `noticed`,
+	IncidentNoticed:      `Roster noticed`,
 	IncidentClientsMoved: `clients moved`,
 	IncidentEffect:       `users`,
 	IncidentStandIn:      `{{nodes . "starts" "start"}} {{list .services}}{{if .stand_in}}, to stand in{{end}}`,

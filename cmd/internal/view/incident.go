@@ -43,14 +43,16 @@ func Incident(look Look, r *v1.GetIncidentResponse) string {
 	}
 	head := []string{look.Paint.Bold(title), incidentState(look, i).String(), "began " + word.Time(i.GetStartTime())}
 	head = append(head, "lasted "+roughly(between(i.GetStartTime(), i.GetEndTime(), now)))
-	if i.GetOccurrences() > 1 {
+	if returns(i) {
 		head = append(head, fmt.Sprintf("happened %d times", i.GetOccurrences()))
 	}
 	var out strings.Builder
 	look.flow(&out, "", head, " · ")
 	out.WriteString("\n")
 	look.text(&out, look.Paint.Bold("Users:  "), longEffect(i, now))
-	look.text(&out, look.Paint.Bold("Cause:  "), strings.Join(reasons.Texts(i.GetCauses()), "; "))
+	for _, cause := range i.GetCauses() {
+		look.text(&out, look.Paint.Bold("Cause:  "), reasons.Text(cause))
+	}
 	if i.GetEndTime() == nil {
 		look.text(&out, look.Paint.Note("Next:   "), "run `roster status`")
 	}
@@ -61,10 +63,15 @@ func Incident(look Look, r *v1.GetIncidentResponse) string {
 	return out.String()
 }
 
+// returns reports whether an incident is a fault that has happened again. Planned work is only resumed.
+func returns(i *v1.Incident) bool {
+	return i.GetOccurrences() > 1 && i.GetKind() != v1.IncidentKind_INCIDENT_KIND_PLANNED
+}
+
 func timeline(look Look, r *v1.GetIncidentResponse) *table.Table {
 	t := look.table("TIME", ">AFTER", "BY", "WHAT")
 	for _, s := range r.GetSteps() {
-		after := s.GetTime().AsTime().Sub(r.GetIncident().GetStartTime().AsTime()).Round(time.Second)
+		after := onTheClock(r.GetIncident().GetStartTime(), s.GetTime())
 		by, what := word.Who(s.GetActor()), reasons.Text(s.GetMessage())
 		if s.GetAutomatic() {
 			by = "Roster"
@@ -84,7 +91,7 @@ func incidentState(look Look, i *v1.Incident) table.Styled {
 	switch {
 	case i.GetEndTime() != nil:
 		return table.Paint(look.Paint.Dim, "over")
-	case i.GetOccurrences() > 2:
+	case returns(i) && i.GetOccurrences() > 2:
 		return table.Paint(look.Paint.Warn, "flaps")
 	case !isActive:
 		return table.Paint(look.Paint.Warn, "ending")
@@ -216,7 +223,7 @@ func shortCause(look Look, i *v1.Incident) string {
 	if more := len(i.GetCauses()) - 1; more > 0 {
 		text += ", and " + english.Count(more, "more cause")
 	}
-	if i.GetOccurrences() > 1 {
+	if returns(i) {
 		text = fmt.Sprintf("%d times: %s", i.GetOccurrences(), text)
 	} else if len(i.GetNodes()) == 1 && slices.ContainsFunc(i.GetObstacles(), explain.Flaps) {
 		text = "again and again: " + text
@@ -229,7 +236,12 @@ func shortCause(look Look, i *v1.Incident) string {
 
 // between returns the time from start to end, or to now if end is nil. It is at least a second.
 func between(start, end, now *timestamppb.Timestamp) time.Duration {
-	return max(cmp.Or(end, now).AsTime().Sub(start.AsTime()), time.Second)
+	return max(onTheClock(start, cmp.Or(end, now)), time.Second)
+}
+
+// onTheClock returns the difference of two times as screens show them, in whole seconds.
+func onTheClock(from, to *timestamppb.Timestamp) time.Duration {
+	return time.Duration(to.GetSeconds()-from.GetSeconds()) * time.Second
 }
 
 // roughly returns a duration with at most two units.

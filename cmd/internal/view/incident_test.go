@@ -24,3 +24,14 @@ func TestAShortOutageDoesNotHideLongErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestEachCauseOfAnIncidentHasALineAndEachSecondOneOffset(t *testing.T) {
+	at := func(ms int64) *timestamppb.Timestamp { return timestamppb.New(time.UnixMilli(ms)) }
+	got := Incident(Look{}, &v1.GetIncidentResponse{
+		Incident: &v1.Incident{StartTime: at(0), EndTime: at(9000), Causes: []*v1.Reason{reasons.Quote("first"), reasons.Quote("second")}},
+		Steps:    []*v1.IncidentStep{{Time: at(2100)}, {Time: at(2900)}},
+	})
+	if len(rowsWith(got, 0, "Cause:")) != 2 || len(rowsWith(got, 1, "2s")) != 2 {
+		t.Error(got)
+	}
+}

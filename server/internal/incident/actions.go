@@ -11,6 +11,7 @@ import (
 	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // This file chooses the ordinary events that a timeline shows.
@@ -80,7 +81,9 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 		}
 		all = appendStep(all, s)
 	}
-	return all
+	// First the services of each node, and then the nodes with the same services. So no step names a service
+	// on a node that does not have it.
+	return merged(merged(all, "nodes", "services"), "services", "nodes")
 }
 
 // tellsAnAction reports whether a notice is about something that an agent has done, such as the replacement of a process.
@@ -137,8 +140,7 @@ func startsFor(i *v1.Incident, e *v1.Event) bool {
 	return slices.Contains(explain.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
 }
 
-// appendStep adds a step. Services that start or become ready together are one step, at the time of the last.
-// The same action of several agents is one step, at the time of the first.
+// appendStep adds a step. The same action of several agents is one step, at the time of the first.
 func appendStep(all []step, s step) []step {
 	for _, earlier := range all {
 		a, b := earlier.GetMessage(), s.GetMessage()
@@ -147,18 +149,25 @@ func appendStep(all []step, s step) []step {
 			return all
 		}
 	}
-	if !explain.Is(s.GetMessage(), reasons.IncidentStandIn, reasons.IncidentReady) {
-		return append(all, s)
-	}
-	for _, earlier := range slices.Backward(all) {
-		if s.began.Sub(earlier.began) > sameStep {
-			break
-		}
-		a, b := earlier.GetMessage(), s.GetMessage()
-		if a.GetCode() == b.GetCode() && a.GetArgs()["again"] == b.GetArgs()["again"] {
-			earlier.Time, earlier.Message = s.GetTime(), withNames(a, b, "nodes", "services")
-			return all
-		}
-	}
 	return append(all, s)
+}
+
+// merged makes one step of the services that start or become ready together, at the time of the last. It joins
+// only steps that are equal in the argument same, and lists all their values of the argument other.
+func merged(all []step, same, other string) (kept []step) {
+	for _, s := range all {
+		b := s.GetMessage()
+		at := slices.IndexFunc(kept, func(earlier step) bool {
+			a := earlier.GetMessage()
+			isAlike := a.GetCode() == b.GetCode() && a.GetArgs()["again"] == b.GetArgs()["again"] && a.GetArgs()[same] == b.GetArgs()[same]
+			return isAlike && s.began.Sub(earlier.began) <= sameStep
+		})
+		if at < 0 || !explain.Is(b, reasons.IncidentStandIn, reasons.IncidentReady) {
+			kept = append(kept, s)
+			continue
+		}
+		kept[at].Message = withNames(kept[at].GetMessage(), b, other)
+		kept[at].Time = timestamppb.New(moment.Later(kept[at].GetTime().AsTime(), s.GetTime().AsTime()))
+	}
+	return kept
 }

@@ -66,7 +66,9 @@ func Timeline(i *v1.Incident, events []*v1.Event) (steps []*v1.IncidentStep, omi
 	slices.Reverse(events)
 	all := slices.Concat(findings(i, events), actions(i, events), effects(i), recoveries(i))
 	slices.SortStableFunc(all, func(a, b step) int { return a.GetTime().AsTime().Compare(b.GetTime().AsTime()) })
-	all = counted(all)
+	if i.GetKind() != Planned { // work that is resumed repeats its steps, and their order matters
+		all = counted(all)
+	}
 	omitted = max(len(all)-mostSteps, 0)
 	return slice.Map(shortened(all), func(s step) *v1.IncidentStep { return s.IncidentStep }), omitted
 }
@@ -101,7 +103,7 @@ func findings(i *v1.Incident, events []*v1.Event) (all []step) {
 			if isAfter := i.GetEndTime() != nil && at.AsTime().After(i.GetEndTime().AsTime()); isAfter && hasMoved(i, r) {
 				continue
 			}
-			s := newStep(at, noticed(r))
+			s := newStep(at, noticed(i, r))
 			if len(named) == 0 || indexOfCause(i.GetCauses(), r) >= 0 {
 				s.importance = essential
 			}
@@ -116,11 +118,11 @@ func hasMoved(i *v1.Incident, cause *v1.Reason) bool {
 	return weight(cause) == 2 && indexOfCause(slices.Concat(i.GetCauses(), i.GetObstacles()), cause) < 0
 }
 
-func noticed(r *v1.Reason) *v1.Reason {
+func noticed(i *v1.Incident, r *v1.Reason) *v1.Reason {
 	if isObstacle(r) {
 		return withoutFix(r)
 	}
-	if r.GetCode() == reasons.DaemonFails {
+	if r.GetCode() == reasons.DaemonFails || indexOfCause(i.GetCauses(), r) >= 0 {
 		r = &v1.Reason{Code: r.GetCode(), Args: r.GetArgs()} // the incident has the message
 	}
 	return reasons.With(reasons.New(reasons.IncidentNoticed), withoutFix(r))
@@ -161,6 +163,9 @@ func effects(i *v1.Incident) (all []step) {
 
 // recoveries returns when a fault went away that has returned. The last one has their number.
 func recoveries(i *v1.Incident) (all []step) {
+	if i.GetKind() == Planned {
+		return nil
+	}
 	periods := i.GetPeriods()
 	for at, p := range periods {
 		count := p.GetEffect().GetArgs()[recovery]
