@@ -78,7 +78,7 @@ func (sh *shell) printRest(m *v1.Maintenance) {
 		sh.printProse("Still drained: %s. Check the host, then run `roster node undrain %s`.", english.And(drained), drained[0])
 	}
 	if open := maintenance.OpenGrants(m); len(open) > 0 {
-		sh.printProse("The command of %s has no result for %s. An abort does not stop it.", word.Who(m.GetActor()), english.And(open))
+		sh.printProse("The command of %s has no result for %s. An abort does not stop it.", word.Person(m.GetActor()), english.And(open))
 	}
 	if rest := maintenance.In(m, maintenance.Pending); len(rest) > 0 {
 		sh.printLine("To work on the nodes that have not begun, run it again with --nodes %s", strings.Join(rest, ","))

@@ -156,9 +156,9 @@ var placementTexts = map[string]string{
 	NodeInNoPool:     `{{.node}} is not in any pool with {{.service}}`,
 	NoPoolHasService: `no pool has {{.service}}`,
 	FloorIsMet:       `{{.service}} needs no stand-in for its floor`,
-	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{.wanted}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +
+	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{if eq .wanted "serving"}}ready{{else}}{{.wanted}}{{end}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +
 		`{{if .stand_in}} as a stand-in{{end}}{{else}}should not run{{end}}; ` +
-		`{{if .sick}}it is sick{{else if .stopped}}it does not listen{{else if .state}}its agent reports {{.state}}{{else}}its state is not known{{end}}`,
+		`{{if .sick}}it is sick{{else if .stopped}}it does not listen{{else if .state}}its agent reports {{reported .state}}{{else}}its state is not known{{end}}`,
 }
 
 // chosen says why this node stands in, and not another one.

@@ -92,7 +92,10 @@ func stateOn(services, nodes, grade, signal string) string {
 
 // reported describes a state in an agent's report. The agent has one state for a failed probe and a failed start.
 func reported(state string) string {
-	if state == "failing" {
+	switch state {
+	case "serving":
+		return "that it is " + WordReady
+	case "failing":
 		return "that it is sick or cannot start"
 	}
 	return state

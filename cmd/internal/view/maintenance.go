@@ -26,7 +26,10 @@ var drainTexts = map[v1.MaintenanceQueue]string{
 	maintenance.MoveQueue: "drain and move its queue",
 }
 
-const noReboot = "needs no reboot"
+const (
+	noReboot        = "needs no reboot"
+	waitsForItsTurn = "waits for its turn"
+)
 
 func maintenanceSteps(s *v1.MaintenanceSettings) string {
 	work := workTexts[s.GetWork()]
@@ -63,7 +66,7 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	var out strings.Builder
 	look = look.forText()
 	fmt.Fprintf(&out, "Maintenance %s: %d of %s done. Started %s, run by %s.\n", word.Of(m.GetState()), len(maintenance.In(m, maintenance.Done)),
-		english.Count(len(m.GetNodes()), "node"), word.Time(m.GetCreateTime()), word.Who(m.GetActor()))
+		english.Count(len(m.GetNodes()), "node"), word.Time(m.GetCreateTime()), word.Person(m.GetActor()))
 	notes := []string{maintenanceSteps(m.GetSettings())}
 	if m.GetReason() != nil {
 		notes = append(notes, "Reason: "+reasons.Text(m.GetReason()))
@@ -77,7 +80,7 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	t := look.table("NODE", "PHASE", "SINCE", "DETAIL")
 	firstWith := map[string]string{}
 	for _, e := range m.GetNodes() {
-		phase := table.Paint(nil, word.Of(e.GetPhase()))
+		phase := table.Paint(nil, phaseWords(look, e.GetPhase()))
 		if e.GetFailure() != nil {
 			phase = table.Paint(look.Paint.Warn, "failed")
 		}
@@ -98,6 +101,18 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	}
 	section(&out, t)
 	return out.String()
+}
+
+// phaseWords returns a phase in the words of [MaintenanceStep]. A pipe gets its name, which scripts search for.
+func phaseWords(look Look, phase v1.MaintenancePhase) string {
+	switch {
+	case look.inPipe():
+	case phase == maintenance.Pending:
+		return waitsForItsTurn
+	case phase == maintenance.Baking:
+		return "must stay ready"
+	}
+	return word.Of(phase)
 }
 
 // CauseOfWait returns a key that is equal for nodes that wait for the same cause.
@@ -132,7 +147,7 @@ func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held strin
 		return "failed", ""
 	case phase == maintenance.Pending && held == "":
 	case phase == maintenance.Pending:
-		step = "waits for its turn"
+		step = waitsForItsTurn
 	case phase == maintenance.Draining:
 		return drainStep(e, held)
 	case phase == maintenance.Working && settings.GetWork() == maintenance.Restart:

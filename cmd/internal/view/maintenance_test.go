@@ -21,3 +21,22 @@ func TestAWaitThatNodesShareIsSaidOnce(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAPersonReadsOneNameForEachState(t *testing.T) {
+	m := &v1.Maintenance{Actor: "local", Nodes: []*v1.MaintenanceNode{{Node: "mail-1", Phase: maintenance.Baking}, {Node: "mail-2", Phase: maintenance.Pending}}}
+	n := &v1.Node{
+		Id: "mail-1", Settings: &v1.NodeSettings{Drain: &v1.NodeDrain{Actor: "local"}},
+		Assignments: []*v1.Assignment{{Service: "imap", Wanted: v1.Wanted_WANTED_SERVING}},
+		Reports:     []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
+	}
+	screens := func(look Look) string {
+		return Maintenance(look, m, nil) + Node(look, &v1.GetNodeResponse{Node: n}, nil) +
+			reasons.Text(reasons.New(reasons.ServiceOnNode, "service", "imap", "node", "mail-1", "wanted", "serving", "state", "serving"))
+	}
+	terminal, pipe := screens(Look{Width: 100}), screens(Look{})
+	for name, scriptsSearchIt := range map[string]bool{"baking": true, "pending": true, "serving": true, "local": false} {
+		if strings.Contains(terminal, name) || strings.Contains(pipe, name) != scriptsSearchIt {
+			t.Errorf("%q: a terminal has\n%s\nand a pipe\n%s", name, terminal, pipe)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,7 +41,7 @@ func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 			continue
 		}
 		claim := node.Claim(n, name)
-		t.Row(name, wantedState(a), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), reported(r)),
+		t.Row(name, look.ready(wantedState(a)), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), look.ready(reported(r))),
 			optional(r.Sessions), optional(r.QueuedMessages), driverText(claim), word.List(slice.Map(claim.GetEndpoints(), Address)), detail(r))
 	}
 	if !look.inPipe() {
@@ -51,6 +52,15 @@ func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 		look.text(out, look.Paint.Dim("Not in use: "), word.List(unused))
 	}
 	details.writeItems(out, look, "")
+}
+
+// ready gives the state "serving" at the start of a cell the name that people read. A pipe keeps the name that
+// scripts search for.
+func (l Look) ready(cell string) string {
+	if rest, isServing := strings.CutPrefix(cell, "serving"); isServing && !l.inPipe() {
+		return reasons.WordReady + rest
+	}
+	return cell
 }
 
 func isStoppedAndEmpty(r *v1.ServiceReport) bool {

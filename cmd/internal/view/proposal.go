@@ -35,7 +35,7 @@ func ProposedPlans(look Look, plans []*v1.ProposedPlan) string {
 		summary := p.GetPlan().GetSummary()
 		decided := word.None
 		if p.GetActor() != "" {
-			decided = word.By(p.GetActor(), reasons.Text(p.GetReason()))
+			decided = strings.TrimSuffix(word.Who(p.GetActor())+": "+reasons.Text(p.GetReason()), ": ")
 		}
 		t.Row(p.GetId(), purpose(p), table.Paint(look.StateStyle(p.GetState()), planState(p.GetState())),
 			fmt.Sprint(summary.GetStarts()), summary.GetStops(), len(rollout.PlanMoves(p.GetPlan())), decided)

@@ -65,7 +65,7 @@ func rolloutHead(look Look, r *v1.Rollout) string {
 	case v1.RolloutState_ROLLOUT_STATE_PAUSED:
 		style = look.Paint.Warn
 		p := r.GetPause()
-		by := word.Who(p.GetActor())
+		by := word.Person(p.GetActor())
 		if p.GetActor() == "" {
 			by = "Roster"
 		}

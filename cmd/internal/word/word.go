@@ -46,12 +46,20 @@ func Who(identity string) string {
 	return Or(identity)
 }
 
+// Person is like Who, for a sentence. A cluster without certificates knows no names, and calls each user "local".
+func Person(identity string) string {
+	if name := Who(identity); name != "local" {
+		return name
+	}
+	return "an operator"
+}
+
 // By returns a user's name and their reason, such as `ann: new disk`.
 func By(identity, reason string) string {
 	if reason == "" {
-		return Who(identity)
+		return Person(identity)
 	}
-	return Who(identity) + ": " + reason
+	return Person(identity) + ": " + reason
 }
 
 // NoAnswer says for how long a member has not answered, such as `no answer for 12s`.

@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { clock, count, nodeLink, who } from "./words.js";
 
-const phases = { draining: "drains", working: "is worked on", returning: "comes back", baking: "bakes" };
+const phases = { draining: "drains", working: "is worked on", returning: "comes back", baking: "must stay ready" };
 const works = { restart: "restart of the daemons", command: "command", reboot: "reboot" };
 
 // mostWaves is how many of the next waves are shown, and mostNamed how many nodes of one.
