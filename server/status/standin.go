@@ -21,8 +21,8 @@ type standIn struct {
 	ready    bool
 	since    *timestamppb.Timestamp
 	began    *v1.Reason // why it started, which may no longer be true
-	needed   bool // by standInNeeded
-	wanted   bool // it is needed, or a floor still depends on it
+	needed   bool       // by standInNeeded
+	wanted   bool       // it is needed, or a floor still depends on it
 }
 
 // standInProblems returns the stand-ins. One that is still needed degrades the cluster.

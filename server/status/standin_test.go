@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/rollout"
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
+	"roster/fsm/rollout"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
