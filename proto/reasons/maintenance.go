@@ -103,8 +103,8 @@ var maintenanceTexts = map[string]string{
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
 		"fix: repair the daemon and let a pool place {{.service}} there, or go on without the node: `roster node cordon {{.node}}`",
-	DoneNodeNotReady: `the work on {{.node}} is done, but the maintenance waits until {{.service}} is ready there` +
-		"{{if .failed}}; fix: repair {{.service}} and run `roster node retry {{.node}}`, or go on without the node: `roster node cordon {{.node}}`{{end}}",
+	DoneNodeNotReady: `the work on {{.node}} is done, but the maintenance waits until {{.service}} works there{{if .unused}}, because a pool may need it{{end}}` + afterColon +
+		"{{if .failed}}; fix: repair {{.service}}{{if .backoff}} and run `roster node retry {{.node}}`{{end}}, or go on without the node: `roster node cordon {{.node}}`{{end}}",
 
 	ForMaintenance:      `a maintenance works on this node`,
 	PlannedWork:         `this is planned work; nothing has failed`,
@@ -114,7 +114,8 @@ var maintenanceTexts = map[string]string{
 		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
 		"{{with .waiting}}; it cannot go on with {{list .}} now; `roster maintenance abort` ends it{{end}}",
 	MaintenanceStopped: `the maintenance by {{.actor}} has stopped with ` + maintenanceFar + afterColon +
-		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
+		`{{if .granted}}; ` + mayStillRun + `{{end}}; fix: {{if not .repaired}}repair that, then {{end}}` +
+		`{{if .granted}}ask {{.actor}} to resume{{else}}use ` + resumeOrAbort + `{{end}}`,
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
 		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,
 	CommandMayRun:      mayStillRun,

@@ -57,7 +57,7 @@ var nodeTexts = map[string]string{
 	NodeAhead:         `{{nodes . "has" "have"}} newer orders than the members have, perhaps because the cluster was restored`,
 	NodeFrozenByHost:  `Roster cannot start or stop services on {{nodes .}}, because of a freeze file there or missing rights of the agent`,
 	NodeFrozen:        `{{nodes . "is" "are"}} frozen, so Roster changes nothing there`,
-	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} sick or stopped on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
+	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} {{if .starting}}starting{{else if .sick}}sick{{else}}sick or stopped{{end}} on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
 	ServiceInBackoff: `{{list (or .service "a service")}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and {{if several .service}}are{{else}}is{{end}} in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}` +
 		`{{with .details}}; its last failure: {{join . "; "}}{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,

@@ -96,7 +96,7 @@ func reported(state string) string {
 	case "failing":
 		return "that the service is sick or cannot start"
 	case "serving":
-		return "that the service runs"
+		return "that the service is " + WordReady
 	case "stopped", "starting", "draining", "drained":
 		return "that the service is " + state
 	}

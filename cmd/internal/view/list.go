@@ -30,7 +30,7 @@ func Assignments(look Look, nodes []*v1.NodeAssignments) string {
 			if slices.Contains(node.GetReady(), a.GetService()) {
 				ready = table.Paint(look.Paint.Good, "yes")
 			}
-			t.Row(node.GetNode(), word.List(slice.Map(same, (*v1.Assignment).GetService)), wantedState(a), ready, word.Or(a.GetPool()),
+			t.Row(node.GetNode(), word.List(slice.Map(same, (*v1.Assignment).GetService)), look.ready(wantedState(a)), ready, word.Or(a.GetPool()),
 				word.Time(a.GetChangeTime()), a.GetRevision(), reasons.Text(a.GetReason()))
 		}
 	}
