@@ -43,8 +43,8 @@ func newAgentEnable(sh *shell) *cobra.Command {
 
 Without --act, the agent can only observe: it reports what runs, and changes nothing.
 
-With --act, the agent runs as root, so that it can start and stop daemons. An agent that
-observes still changes nothing until you run "roster node activate".
+With --act, the agent runs as root, so that it can start and stop daemons. But if its
+config says "mode: observe", it changes nothing until you run "roster node activate".
 
 --act also enables the systemd unit roster-gate. At each boot, that unit closes the ports of
 the services that this node should not serve.`,

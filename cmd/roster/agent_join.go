@@ -29,7 +29,8 @@ func newAgentJoin(sh *shell) *cobra.Command {
 		Use:   "join TOKEN",
 		Short: "Join this mail host to a cluster",
 		Long: `Join this mail host to a cluster. First create TOKEN with "roster token create agent". To hide
-the token from other users of the host, give "-" as TOKEN, and the token on standard input.
+the token from other users of the host, give "-" as TOKEN. The command then reads the token from
+standard input.
 
 The command does these steps:
 
@@ -42,9 +43,9 @@ The command does these steps:
    agent reports to a member, for at most 2 minutes or --timeout.
 
 In a script, give the values for step 1 as flags, such as --storage. Without such flags and
-without --start, the command waits 15 s for an answer. It then writes each incomplete daemon
-into the config as a comment. If you append your own list "daemons" to the config, your list
-replaces the one that the command wrote.
+without --start, the command asks its question and waits 15 s. If nobody answers, it comments
+out each daemon for which a value is missing. If you append your own list "daemons" to the
+config, your list replaces the one that the command wrote.
 
 --take-over and --trust are only for a Stalwart that already runs. They need its
 administrator's password, which you can type, or give with --password-file or

@@ -28,9 +28,9 @@ steps, and "roster ca status" shows the current one:
 3. When the last old certificate has expired, members and agents stop trusting the old
    authority.
 
-Before steps 2 and 3, Roster waits for all members and nodes. To start the next step at once,
-run the command again with --skip-waiting. Do that if a node will never come back, or if
-somebody has stolen the key of the old authority.
+Roster begins step 2 or 3 only when all members and nodes have finished the step before it. To
+start the next step at once, run the command again with --skip-waiting. Do that if a node will
+never come back, or if somebody has stolen the key of the old authority.
 
 Before --skip-waiting starts step 3, the command renews your own certificate. It also lists the
 members, agents and users that have no new certificate. These members and agents must join

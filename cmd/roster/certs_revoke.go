@@ -33,9 +33,9 @@ The command waits until all members have confirmed the revocation, for at most 3
 --timeout. If some members have not confirmed by then, it prints their names and exits with 3.
 
 If the cluster has never issued a certificate for NAME, you have probably mistyped the name.
-The command still stores the revocation, but fails unless you give --force. It only warns if
-the cluster cannot know all names: after a restore or a recovery, or with an external
-authority.`,
+The command still stores the revocation, but fails unless you give --force. After a restore or
+a recovery, or with an external authority, the cluster cannot know all names. An unknown name
+then causes only a warning.`,
 		Example:           "  roster certs revoke user/anna\n  roster certs revoke agent/mail-1",
 		Args:              arguments(1, 1),
 		ValidArgsFunction: cobra.FixedCompletions([]string{"user/", "agent/", "member/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace),

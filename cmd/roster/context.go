@@ -52,7 +52,7 @@ works after you have replaced the members. In two cases, the addresses go into
 ~/.config/roster/members.json instead:
 
 - You have edited the context's file.
-- The context has no member's address, but only that of a balancer, for example.`,
+- None of the context's addresses belongs to a member. For example, it names only a balancer.`,
 		newContextList(sh), newContextUse(sh))
 	cmd.Annotations = map[string]string{clidoc.Topic: "Contexts"}
 	return cmd

@@ -51,8 +51,8 @@ Each node has small built-in mail servers on the loopback address. They share on
 memory, and send no mail to other hosts. To log in, use the name ` + mailbox.User + ` and the
 password "` + mailbox.Password + `".
 
-The test cluster reacts faster than a real one, and ignores the times that the topology sets
-for this:
+The test cluster reacts faster than a real one, because it uses these times instead of those in
+the topology:
 
 - A node is down after ` + dev.Timings.DownAfter.String() + ` without a report.
 - A node that is down loses its slots after ` + dev.Timings.ReplaceAfter.String() + `.
@@ -80,7 +80,7 @@ With -o json, the command prints one JSON object each time the state changes.`,
 	flags.DurationVar(&f.Timeout, "settle", 2*time.Minute, "longest `duration` to wait until the topology is applied")
 	flags.StringVar(&f.Options.Daemon, "daemon", dev.Separate, "`kind` of daemons: separate (one for each service) or shared (one for all services of a node)")
 	flags.StringVar(&f.Options.ChangeMode, "change-mode", "restart", "with --daemon shared: the `mode` in which a daemon adds or removes a service: live (while it runs), overlap (a second process replaces the first) or restart")
-	flags.DurationVar(&f.Options.StartDelay, "start-delay", time.Second, "let each built-in mail server need this `duration` to start")
+	flags.DurationVar(&f.Options.StartDelay, "start-delay", time.Second, "`duration` that each built-in mail server takes to start")
 	flags.StringVar(&f.Options.Dir, "dir", "", "`folder` for data (default: a temporary folder)")
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
 	addDNSFlags(cmd, &f.Options.DNS)

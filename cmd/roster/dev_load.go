@@ -31,9 +31,9 @@ example after "roster dev --model elastic". Only pools with the key "scale" chan
 TOTAL is the load of the whole service, such as its number of sessions. It is divided evenly
 among the ready nodes, and stays until you set another total.
 
-There is one exception: a service that had "rebalance_sessions" in the topology when the
-cluster started. Its sessions stay on their nodes, as real sessions do. Roster then needs some
-minutes to spread them evenly.`,
+The load is not divided at once if the service had "rebalance_sessions" in the topology when
+the cluster started. Its sessions then stay on their nodes, as real sessions do, and Roster
+needs some minutes to spread them evenly.`,
 		Example: "  roster dev load imap 9000\n  roster dev load smtp 80\n  roster dev load imap 0",
 		Args:    arguments(2, 2),
 		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {

@@ -33,9 +33,9 @@ The new member first copies the cluster's data. Then it gets a vote, which means
 for the quorum. With --start, the command waits for the vote, for at most 2 minutes or
 --timeout. If the command is interrupted, run it again with the same data folder.
 
-To hide the token from other users of the host, give "-" as TOKEN, and the token on standard
-input. If the cluster uses an external certificate authority, give --member, --ca, --cert and
---key instead of a token.
+To hide the token from other users of the host, give "-" as TOKEN. The command then reads the
+token from standard input. If the cluster uses an external certificate authority, give
+--member, --ca, --cert and --key instead of a token.
 
 With --replace, the new member replaces an old one, which may be down. Give the new member
 another name and other addresses. Roster removes the old member when the new one has a vote,

@@ -55,11 +55,11 @@ program or config.
 
 --queue says what happens to the mail in a node's queue:
 
-    wait  wait until the queue is empty; deferred mail then stops the maintenance
+    wait  wait until the queue is empty; if deferred mail remains, the maintenance stops
     keep  leave the mail on the disk; the node delivers it after the work
     move  hand the mail to other nodes; use this if the work erases the disk
 
-You need --allow-stop if a node is the only one that serves some mailboxes, such as those on
+You need --allow-stop if a node has mailboxes that no other node serves, for example on
 its own disk. Their users cannot read mail during the work on that node. You also need the flag
 if clients would go to sick nodes, or find no node in DNS. The plan lists these outages, and
 Roster causes only one at a time. Even with the flag, no service falls below its floor.
@@ -214,7 +214,7 @@ has ended, and then add --take-over.`,
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'`,
 		Args: commandAfterDash,
 	}
-	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")
+	cmd.Flags().BoolVar(&reboot, "reboot", false, "changes no setting; the command fails if the maintenance was started without --reboot")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
 	write.acceptYes(cmd)
 	checkFirst(cmd, func() error { return maintain.Check(cmd.Flags().Args()) })

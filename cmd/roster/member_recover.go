@@ -28,7 +28,7 @@ func newMemberRecover(sh *shell) *cobra.Command {
 than half of the members, start them instead.
 
 The cluster forgets all other members. It also loses the changes that had not reached the
-remaining member. So these steps find the member with the newest data:
+remaining member. To lose as little as possible, keep the member with the newest data:
 
 1. Stop all members that still run.
 2. On the host of each member that you still have, run this command, and answer "no". Note the

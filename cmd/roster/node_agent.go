@@ -84,7 +84,8 @@ list of services is then newer than the list in the restored cluster. So the age
 cluster, and keeps its services running.
 
 After this command, the agent runs the services that the restored cluster gives it. If a
-service must move to another node, Roster stops it here only when it is ready there.`,
+service must move to another node, Roster first waits until the service is ready on that node.
+Only then does it stop the service on this node.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).AdoptNode, &v1.AdoptNodeRequest{

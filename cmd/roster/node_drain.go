@@ -44,7 +44,7 @@ unfinished drain.
 
 In three cases, the drain needs --allow-stop:
 
-- No other node serves some mailboxes, such as those on this node's own disk. With the flag,
+- The node has mailboxes that no other node serves, for example on its own disk. With the flag,
   their users cannot read mail until you undrain the node. Without it, the command fails.
 - Clients would go to sick nodes, or find no node in DNS. With the flag, these clients may get
   errors. Without it, the drain waits.
@@ -137,7 +137,7 @@ func newNodeUndrain(sh *shell) *cobra.Command {
 		Long: `Allow services on a drained node again, or cancel a drain.
 
 If the drain is not finished, the node keeps the services that it still has. If other nodes
-have already started these services in its place, Roster stops them there later.`,
+have already started these services in its place, Roster later stops them on those nodes.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		done := sh.effectOfUndrain(ctx, link, args[0])

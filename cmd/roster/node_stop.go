@@ -31,7 +31,7 @@ The answer is no in these cases:
   To ask about other members too, add --with-member.
 - The nodes have queued mail on their disks. If they will return with these disks, add --queue
   keep.
-- No other node serves some mailboxes, so their users could not read mail.
+- The nodes have mailboxes that no other node serves. Their users could not read mail.
 - Clients would go to sick nodes, or find no node in DNS.
 
 --allow-stop accepts the last two cases. It never accepts a broken floor or a lost quorum.

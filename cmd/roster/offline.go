@@ -56,7 +56,7 @@ func (o *offlineFlags) addTo(cmd *cobra.Command, file string) {
 }
 
 func (o *offlineFlags) addFromFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: assume that the nodes now run the topology in this `file` (default: they run nothing, or what the saved output of \"roster node list\" shows)")
+	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: assume that the nodes now run the topology in this `file` (default: they run what the file of --nodes shows, if it is the output of \"roster node list\"; otherwise nothing)")
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }
 

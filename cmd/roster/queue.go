@@ -19,7 +19,7 @@ import (
 
 func newQueue(sh *shell) *cobra.Command {
 	return group("queue", "Show and move the mail queues of nodes",
-		"A queue on a node's own disk must be empty before the host is removed.\nA queue in a shared store needs no move.",
+		"A queue on a node's own disk must be empty before the host is removed.\nYou do not need to move a queue that is in a shared store.",
 		newQueueList(sh), newQueueMove(sh))
 }
 

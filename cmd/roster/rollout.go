@@ -44,8 +44,10 @@ func newRolloutPause(sh *shell) *cobra.Command {
 		Use:   "pause",
 		Short: "Pause the rollout",
 		Long: `Pause the rollout. Roster begins no new move until you run "roster rollout resume" or apply a
-changed topology. A start or a drain that has begun continues, but the drained service does not
-stop. Roster still replaces nodes that are down or sick.`,
+changed topology. Roster still replaces nodes that are down or sick.
+
+If a service is already starting or draining, it finishes that step. After its drain, a service
+keeps running, but gets no clients. Roster stops it only when the pause ends.`,
 		Example: `  roster rollout pause --reason "look at imap first"`,
 	}
 	write.addReasonTo(cmd)

@@ -78,7 +78,7 @@ func refuseArguments(cmd *cobra.Command) {
 func addWideToLists(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		if sub.Name() == "list" {
-			sub.Flags().Bool("wide", false, "show all columns and rows; without this flag, a terminal may get fewer")
+			sub.Flags().Bool("wide", false, "show all columns and rows; without this flag, the output on a terminal may leave some out")
 		}
 		addWideToLists(sub)
 	}

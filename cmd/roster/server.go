@@ -34,7 +34,7 @@ stores them, and tells the other members.
 
 The schema is the format of the data that the members store. When all members run a new version
 of Roster, the cluster moves to that version's schema. After that, you cannot go back to the
-old version. To keep the way back open, give --max-schema with the cluster's current schema.
+old version. If you may need to go back, give --max-schema with the cluster's current schema.
 See docs/operate/upgrades.md.`,
 		Example: `  roster server --data /var/lib/roster/member
   roster server --data /var/lib/roster/member \
@@ -97,7 +97,7 @@ func withPermanentExitCode(err error) error {
 func addDNSFlags(cmd *cobra.Command, config *server.DNSConfig) {
 	flags := cmd.Flags()
 	flags.StringVar(&config.Listen, "dns-listen", "", "`address` to listen on for DNS, over UDP and TCP (default: none)")
-	flags.StringSliceVar(&config.AllowTransfer, "dns-allow-transfer", nil, "IP addresses or `networks` that may transfer the DNS zone (default: all that have the key of --dns-tsig-key; without that flag, none)")
+	flags.StringSliceVar(&config.AllowTransfer, "dns-allow-transfer", nil, "IP addresses or `networks` that may transfer the DNS zone (default: any host with the key of --dns-tsig-key; no host if you do not give that flag)")
 	flags.StringVar(&config.KeyFile, "dns-tsig-key", "", "`file` with the TSIG key that a zone transfer needs, as tsig-keygen writes it")
 	flags.StringSliceVar(&config.Notify, "dns-notify", nil, "IP `addresses` of the name servers to tell when the zone changes")
 }

@@ -29,8 +29,8 @@ func newTop(sh *shell) *cobra.Command {
 		Long: `Show the load of services, pools and nodes, with charts of up to one hour. On a terminal, the
 command updates the tables until you press q. Otherwise it prints them once.
 
-Only ready services count, and "-" means unknown. These columns are for pools with the key
-"scale", whose size follows their load:
+The figures include only services that are ready. "-" means that a figure is unknown. Pools
+with the key "scale" grow and shrink with their load, and have these columns:
 
     TARGET        the load that one node with capacity 100 should have
     PER NODE      the load that such a node has on average

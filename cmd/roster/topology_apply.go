@@ -30,7 +30,7 @@ You need --allow-stop for these changes:
 - The change removes a service from all nodes. Clients then cannot use that service at all.
 - The change stops more than 20 % of the services that run on the nodes. Their clients must
   connect again, to other nodes.
-- The change stops the last node that serves some mailboxes. Their users then cannot read mail.
+- The change leaves mailboxes without a node that serves them. Their users cannot read mail.
 
 --allow-stop does not let the remaining services fall below their floors. That needs
 --allow-below-floor.

@@ -16,7 +16,7 @@ import (
 
 // addConsentFlags adds the flags that accept the consequences of a topology.
 func addConsentFlags(cmd *cobra.Command, given *consent.Given) {
-	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that removes a service from all nodes, stops over 20 % of the running services (their clients must reconnect), or stops the last node of some mailboxes (their users cannot read mail)")
+	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that removes a service from all nodes, stops over 20 % of the running services (their clients must reconnect), or leaves mailboxes without a node (their users cannot read mail)")
 	cmd.Flags().BoolVar(&given.Shortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&given.BelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
 }

@@ -35,8 +35,8 @@ starts when the one before it is finished. These signs stand for the moves:
     -  stop a service
     =  move a node to another pool; its services do not change
 
-With --check, the exit code is 1 if "roster topology apply" would refuse the topology. That is
-also true with --detailed-exitcode. Add the same --allow flags that you would give to apply.
+With --check, the exit code is 1 if "roster topology apply" would refuse the topology, even if
+you also give --detailed-exitcode. Add the same --allow flags that you would give to apply.
 
 To approve moves that Roster proposes by itself, use "roster plan" instead.` + offlineHelp,
 		Example: `  roster topology plan -f mail.yaml

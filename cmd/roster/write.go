@@ -32,7 +32,7 @@ type writeFlags struct {
 
 // command completes a command that writes, and adds --request-id.
 func (f *writeFlags) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
-	cmd.Flags().StringVar(&f.requestID, "request-id", "", "if an error leaves it unclear whether the command worked, repeat the command with the `id` from that error; Roster then makes the change only once")
+	cmd.Flags().StringVar(&f.requestID, "request-id", "", "use this to repeat a command if you do not know whether it worked: give the `id` from its error message, and Roster makes the change only once")
 	return sh.linkCommand(cmd, do)
 }
 

@@ -36,11 +36,11 @@ var dnsTexts = map[string]string{
 	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
 	DNSOneStore:    `the DNS name {{.name}} will lead only to the store of {{list .nodes}}; if users of this name have their mail in another store, put the pool of that store first in the topology, or give them that pool's DNS name`,
-	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the current topology`,
+	DNSZoneEnds:    `the members will stop publishing the zone {{.zone}}, and secondaries will keep its old addresses; fix: if clients use the zone, copy the key "dns" from the current topology into the new one`,
 	DNSSPFFixed:    `the zone does not list the senders for SPF, because dns.records has {{.name}}; fix: remove or rename that record`,
 	DNSSPFTooLong:  `the SPF records of {{.name}} are too small for all nodes that send mail, so receivers may not see all of them; fix: let fewer nodes run smtp-outbound, or list their networks in your own SPF record`,
 
-	DNSSecondaryBehind: `the name server {{.address}} is behind: it has serial {{.serial}}, and the cluster has {{.ours}}; fix: read in its log why it does not transfer the zone`,
+	DNSSecondaryBehind: `the name server {{.address}} is behind: it has serial {{.serial}}, and the cluster has {{.ours}}; fix: read its log to see why the zone transfer does not happen`,
 	DNSSecondaryAhead: `the name server {{.address}} does not take the cluster's zone, because its own serial {{.serial}} counts as newer than the cluster's {{.ours}}; ` +
 		"fix: run `knotc zone-retransfer`, `nsd-control force_transfer` or `rndc retransfer` there, with the zone's name",
 	DNSSecondaryUnknown: `the serial of {{with .address}}the name server {{.}}{{else}}a name server{{end}} is unknown: {{or .error "all members that query it are down"}}; ` +

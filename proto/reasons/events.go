@@ -36,7 +36,7 @@ var kindTexts = map[string]string{
 	"cluster.schema":              `the cluster now uses data format (schema) {{.schema}}, because all members support it`,
 	"topology.applied":            `topology {{.name}} was applied as revision {{.revision}}`,
 	"topology.rolled_back":        `topology {{.name}} of revision {{.from}} was applied again, as revision {{.revision}}`,
-	"node.registered":             `{{.node}} registered{{if .instance}} with another agent{{end}}`,
+	"node.registered":             `{{.node}} registered{{if .instance}} again, from a new agent{{end}}`,
 	"node.up":                     `{{.node}} is up`,
 	"node.suspect":                `{{.node}} is suspect`,
 	"node.down":                   `{{.node}} is down`,

@@ -31,9 +31,9 @@ const (
 var findingTexts = map[string]string{
 	EffectNone:       `not affected by this so far`,
 	EffectServed:     `other nodes serve {{list .services}}`,
-	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}{{if .down}} (unless only the agent is down){{end}}`,
+	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}{{if .down}} (unless the host still works, and only its agent is down){{end}}`,
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
-	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail{{if .down}} (unless only the agent is down){{end}}`,
+	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail{{if .down}} (unless the host still works, and only its agent is down){{end}}`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,
 	EffectUnknown:    `unknown; Roster cannot see {{if .routes}}where clients are sent{{else}}{{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}{{end}}`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
@@ -49,7 +49,7 @@ var findingTexts = map[string]string{
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
 
-	CheckNeverPassed: `the check has never passed on {{nodes .}}, so a drain waits if it needs {{if several .nodes}}these nodes{{else}}this node{{end}}`,
+	CheckNeverPassed: `the check has never passed on {{nodes .}}, so a drain of another node waits if it depends on {{if several .nodes}}these nodes{{else}}this node{{end}}`,
 	NoReplacement:    `no node is free to replace {{nodes .}}`,
 	DrainedNodeSick:  `{{nodes . "is" "are"}} drained, and sick` + checkSays,
 	CheckPassesAgain: `{{subject .service "was" "were"}} sick on {{list .node}}, and the check passes again`,

@@ -34,7 +34,7 @@ var identityTexts = map[string]string{
 	MailCertificateFile:    ofDaemon + ` has an unusable {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
 	MailCertificateOld:     ofDaemon + " serves an older certificate than {{.file}}{{with .details}}: {{join . \"; \"}}{{else}}; fix: reload it, or let the agent do that with `reload_certificate: true`{{end}}",
 	MailCertificateReload:  "`reload_certificate` does not work for " + ofDaemon,
-	MailCertificateName:    `the certificate of ` + ofDaemon + ` lacks {{list .names}}, which clients dial; fix: renew it with all names`,
+	MailCertificateName:    `the certificate of ` + ofDaemon + ` is not valid for {{list .names}}, which clients connect to; fix: renew it with all names`,
 	MailCertificateUnknown: `the certificate of ` + ofDaemon + " is unknown until the daemon runs{{with .details}}: {{join . \"; \"}}{{end}}; fix: give the agent a `certificate_file` that it can read",
 	LastValidCertificate:   `{{.node}} must keep {{.service}}, because no other node that serves it has a valid certificate; renew their certificates first`,
 	SenderFault: `{{if eq .check "helo"}}receivers may distrust{{else}}receivers refuse{{end}} mail from {{.node}}, because ` +

@@ -23,6 +23,6 @@ var incidentTexts = map[string]string{
 	IncidentEffect:       `users`,
 	IncidentStandIn:      `{{nodes . "starts" "start"}} {{list .services}}{{if .stand_in}} as a stand-in{{end}}`,
 	IncidentReady:        `{{list .services}} {{if several .services}}are{{else}}is{{end}} ready on {{list .nodes}}{{if .again}} again{{end}}`,
-	IncidentRecovery:     `the fault ended (recovery {{.count}}), but returned after {{.duration}}`,
+	IncidentRecovery:     `the fault ended (recovery number {{.count}}), but returned after {{.duration}}`,
 	IncidentOver:         `over`,
 }

@@ -84,12 +84,12 @@ var maintenanceTexts = map[string]string{
 	NodeHasOutage: `while {{.node}} is away, its users have an outage` + afterColon,
 	OutageWaits:   `work on this node causes an outage, so the node waits until no other node is in maintenance`,
 	DrainWaits:    `the drain waits until other nodes can take over` + afterColon,
-	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; nodes that the maintenance has drained stay drained, " +
-		"unless their services run; fix: check these hosts, then use `roster node undrain`",
-	UsersWithoutNode:    `the users of {{list .services}} {{with .store}}in store {{.}}{{else}}on {{.node}}{{end}} have no node until {{.node}} serves them`,
+	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; each node that the maintenance has drained stays drained, " +
+		"unless its agent reports running services; fix: check these hosts, then use `roster node undrain`",
+	UsersWithoutNode:    `the users of {{list .services}} {{with .store}}in store {{.}}{{else}}on {{.node}}{{end}} are offline until {{.node}} serves them`,
 	NoBootID:            `the node's agent reports no boot id, so Roster cannot see a reboot; fix: upgrade Roster there, and restart the agent`,
 	DaemonIsExternal:    `the node's agent does not start or stop the daemon of {{.service}}; fix: give the maintenance a command that restarts the daemon`,
-	CordonLosesServices: "{{.node}} is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",
+	CordonLosesServices: "{{.node}} is cordoned, so it would not get its services back after the maintenance; fix: `roster node uncordon {{.node}}`",
 	LeadershipMoves:     `the node's host runs the leader, so another member must become the leader first`,
 	DaemonsStillRun:     `the daemon of {{list .services}} has not stopped`,
 	NotRebooted:         `the node's host has not rebooted`,
@@ -101,7 +101,7 @@ var maintenanceTexts = map[string]string{
 	BakeTestsNothing:    `{{.node}} has no service, so Roster cannot test whether the node is healthy after the work`,
 	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without the node: `roster node cordon {{.node}}`",
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
-	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and cannot run again while its daemon is stopped; ` +
+	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and the agent cannot repeat the check while the daemon is stopped; ` +
 		"fix: repair the daemon and let a pool place {{.service}} there, or go on without the node: `roster node cordon {{.node}}`",
 	DoneNodeNotReady: `the work on {{.node}} is done, but the maintenance waits until {{.service}} works there{{if .unused}}, because a pool may need it{{end}}` + afterColon +
 		"{{if .failed}}; fix: repair {{.service}}{{if .backoff}} and run `roster node retry {{.node}}`{{end}}, or go on without the node: `roster node cordon {{.node}}`{{end}}",

@@ -88,7 +88,7 @@ var placementTexts = map[string]string{
 	SlotFromStandIn:      `the node already stands in for the pool`,
 	SlotServesAlready:    `the node already serves {{list .services}}`,
 	SlotLeftOver:         `the node fits the pool, and no other pool needs it`,
-	SlotSpreads:          `the node keeps the pool spread over {{list .labels}}`,
+	SlotSpreads:          `the node helps to spread the pool evenly by {{list .labels}}`,
 	SlotRank:             `the node was the next free one, by capacity and then by name`,
 	PoolHasLowerPriority: `pool {{.pool}} has a lower priority`,
 	NodeAway:             `{{nodes . "has" "have"}} been unavailable for longer than replace_after`,
@@ -114,13 +114,13 @@ var placementTexts = map[string]string{
 	SpreadPlaceEmpty: `pool {{.pool}} has no node in {{part .place}}, although its "spread" rule asks for one` +
 		`{{with .node}}; the start on {{.}} must wait{{end}}{{with .details}}: {{join . "; "}}{{end}}`,
 	NoNodeHasLabel:     `the "where" rule of pool {{.pool}} asks for the label {{either .labels}}, but no node has that label`,
-	SimilarNames:       `"{{.key}}" of pool {{.pool}} may have a typing error; it does not name the similar {{list .similar}}`,
+	SimilarNames:       `"{{.key}}" of pool {{.pool}} may have a typing error; it does not list {{list .similar}}, but lists a similar name`,
 	SlotsStayOpen:      `slots stay open until {{nodes . "is" "are"}} back`,
 	NodesNotRegistered: `"{{.key}}" of pool {{.pool}} names {{nodes .}}, but no such node is registered{{if .similar}} (similar: {{list .similar}}){{end}}; register it, or remove the name`,
 
 	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "node"}}`,
 	PoolLacksShare:   `pool {{.pool}} needs more nodes, but the pools' weights give those nodes to {{list .pools}}`,
-	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many nodes` +
+	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have that many nodes` +
 		`{{if .pools}} while {{pools .pools "keeps its size" "keep their sizes"}}{{end}}`,
 	RuleFloor:            `{{.service}} has a floor of {{.floor}}`,
 	RuleServiceRequires:  `{{.service}} requires {{.label}} {{either .values}}`,
@@ -148,9 +148,9 @@ var placementTexts = map[string]string{
 	MoreRestarts:         `choosing this node would restart {{plural .more "more service"}}`,
 	MoreUndrains:         `choosing this node would cancel {{plural .more "more drain"}}`,
 	MoreSlotsMove:        `choosing this node would move {{plural .more "more slot"}}`,
-	SharedAvoidsOnlyNode: `this node is the only node of another service, and a shared pool avoids such nodes`,
+	SharedAvoidsOnlyNode: `another service runs only on this node, and a shared pool avoids such nodes`,
 	OtherNodeFirst: `{{or .node "another node"}} ` +
-		`{{if not .by}}has more capacity or an earlier name{{else if eq .by "capacity"}}has more capacity{{else}}is just as good, and its name comes first{{end}}`,
+		`{{if not .by}}has more capacity, or its name comes first in the alphabet{{else if eq .by "capacity"}}has more capacity{{else}}is just as good, and its name comes first in the alphabet{{end}}`,
 	NodeIsMember:     `{{.node}} is in pool {{.pool}}`,
 	NodeIsNoMember:   `{{.node}} is not in pool {{.pool}}`,
 	NodeInNoPool:     `{{.node}} is not in any pool with {{.service}}`,

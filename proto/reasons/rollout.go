@@ -136,7 +136,7 @@ var rolloutTexts = map[string]string{
 		`repair that or {{if .grade}}add a node{{else}}drain {{list .others}}{{end}} first, or drain {{.node}} with --allow-stop`,
 	SickNodesNeedIt: `{{list .service}} need{{if not (several .service)}}s{{end}} {{.node}}: {{if several .service}}each{{else}}it{{end}} is ready on {{plural .ready "node"}} and sick on {{.sick}}, and ` +
 		`{{if eq .ready "0"}}{{.node}} may be the only node that still works; a drain needs a ready node, or --allow-stop` +
-		`{{else}}sick nodes get clients while fewer than half are ready; repair or drain the sick nodes first{{end}}`,
+		`{{else}}without {{.node}} fewer than half would be ready, so the sick nodes would get clients; repair or drain the sick nodes first{{end}}`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because that would also restart {{.restarts}}{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,
@@ -160,7 +160,7 @@ var rolloutTexts = map[string]string{
 	StartsPending:      `{{.node}} has not started {{list .services}} yet`,
 	DrainsPending:      `{{.node}} has not drained {{list .services}} yet`,
 	BalancersPending:   `the next drain waits until {{.service}} has been ready on {{.node}} for {{.delay}} (drain_delay), so that balancers use it`,
-	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves{{else}}services without a pool move on{{end}} at most {{plural .limit "node"}} at once; others wait`,
+	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves at most {{else}}Roster moves services without a pool on at most {{end}}{{plural .limit "node"}} at once; the other nodes wait`,
 	MoreReasons:        `{{plural .more "more reason"}}`,
 
 	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went down at once; the cause may be a network fault`,

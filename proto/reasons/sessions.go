@@ -36,8 +36,8 @@ var sessionTexts = map[string]string{
 	SessionsWait: `Roster {{if .plan}}ends no sessions{{else}}will even out the sessions later{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		"{{with .plan}}; fix: read `roster plan show {{.}}`, and set the policy to `approve` or `auto`{{end}}",
 	SessionsNeedPlan:     "a plan to end quiet sessions needs your approval; fix: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
-	SessionsRejected:     "Roster ends no sessions, because plan {{.plan}} was rejected; fix: to allow that, run `roster plan approve {{.plan}}`",
-	SessionsPlan:         `the plan ends quiet sessions of {{.service}} on the full nodes, at most a tenth at a time, so that about {{amount .surplus}} of their clients can move`,
+	SessionsRejected:     "Roster ends no sessions, because plan {{.plan}} was rejected; fix: to let Roster end sessions, run `roster plan approve {{.plan}}`",
+	SessionsPlan:         `the plan ends quiet sessions of {{.service}} on the busiest nodes, at most a tenth of the sessions at a time, so that about {{amount .surplus}} of their clients can move`,
 	SessionsBeganToEnd:   `at {{.since}}, Roster began to end quiet sessions of {{.service}} on {{list .nodes}}{{with .details}}, because {{join . "; "}}{{end}}`,
 	SessionsEnded:        `Roster ended {{amount .ended}} {{.service}} session{{if ne .ended "1"}}s{{end}} to even out the load, and {{if .details}}stopped early{{else}}finished{{end}} at {{.until}}{{with .details}}: {{join . "; "}}{{end}}`,
 	SessionOrdersUnknown: `Roster cannot even out the sessions of {{.service}} on {{list .nodes}}, because the agents there are too old for rebalance_sessions; fix: upgrade Roster there, and restart the agent`,
@@ -49,7 +49,7 @@ var sessionTexts = map[string]string{
 	WorkIsUnderWay: `a {{.during}} is under way`,
 	PeerNotReady:   `{{.service}} on {{.node}} is sick, stopped or still starting`,
 	BalancerLags:   `the balancer {{.name}} does not use its newest config yet`,
-	AgentEndsNoSessions: `the agent of {{.node}} ends no quiet sessions: {{if eq .why "old"}}the agent is too old` +
+	AgentEndsNoSessions: `the agent of {{.node}} does not end quiet sessions: {{if eq .why "old"}}the agent is too old` +
 		`{{else if eq .why "protocol"}}such a session may be waiting for the confirmation of a message` +
 		`{{else if eq .why "shared_port"}}another service has the same port{{else}}the agent's log says why{{end}}`,
 	ClientsDoNotMove: `Roster ended {{plural .ended "session"}}, but too few of those clients moved to the emptier nodes and stayed there`,

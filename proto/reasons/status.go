@@ -111,12 +111,12 @@ var statusTexts = map[string]string{
 	MemberBehind:         `member {{.member}} is back, and has not caught up with the leader yet; wait for it before you stop another member`,
 	MemberTwice:          "member {{.member}} runs in two processes: at {{.address}}, and on {{.other}}; the second one is refused; fix: stop the second one, move its data folder away, and run `roster join` there",
 	MemberLostEntries:    `member {{.member}} lost {{.entries}} log entries that it had stored, and got them again; fix: check its disk, and never restore the disk of a member from a backup`,
-	MemberRestoredBeside: "member {{.member}} at {{.address}} was recovered or restored while the others worked, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
+	MemberRestoredBeside: "member {{.member}} at {{.address}} was recovered or restored while the other members still worked, so they refuse it; fix: stop it, move its data folder away, and run `roster join` there",
 	MemberOfOldEpoch:     "member {{.member}} on {{.address}} runs with data from before this cluster was recovered or restored, and is refused; fix: stop it, move its data folder away, and run `roster join` there",
 	MembersNeeded:        `more than half of {{if .voters}}{{plural .voters "voting member"}}{{else}}the members{{end}} must run to elect a leader`,
 	LeaderMissing:        `{{.member}} reaches all members, but there is no leader; if this lasts, read their logs, and check that they reach each other's raft address`,
 	QuorumAtRisk:         `{{.answering}} of {{plural .voters "voting member"}} answer; if one more fails, nothing can be changed or repaired`,
-	LeaderChanges:        `leadership changed {{.changes}} times in {{.duration}}{{with .slowest}}, and another member took up to {{.}} to answer{{end}}; members on busy hosts answer late`,
+	LeaderChanges:        `leadership changed {{.changes}} times in {{.duration}}{{with .slowest}}, and another member took up to {{.}} to answer{{end}}; the likely cause is that members on busy hosts answer late`,
 	FloorBroken:          `{{.service}} is ready on {{plural .ready "node"}}, below its floor of {{.floor}}`,
 	FloorNotReached:      `{{.service}} is ready on {{plural .ready "node"}}, and has not reached its floor of {{.floor}} yet`,
 	GetsNoClients: `{{.node}} gets no {{.service}} clients, because ` +
@@ -135,7 +135,7 @@ var statusTexts = map[string]string{
 		`{{if .until}}at {{.until}}` + inLeft + `, if nothing fails{{else}}when nothing has failed{{with .duration}} for {{.}}{{end}}{{end}}`,
 	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take the places{{else}}another node {{if .details}}may take{{else}}takes{{end}} the place{{end}} ` +
 		`of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
-	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because no other node has them{{if .down}} (unless only the agent is down){{end}}`,
+	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because no other node has them{{if .down}} (unless the host still works, and only its agent is down){{end}}`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .waiting}}; {{subject . "does" "do"}} not run, and must still move{{end}}` +
 		`{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
@@ -150,9 +150,9 @@ var statusTexts = map[string]string{
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
 	FixCheckNetwork:   "run `nc -vz {{.address}}` on a node that is down; if it cannot reach that member, repair the network",
 	FixAskAgain:       "this answer may be old, so do not act on it; run `roster status` again when the members have a leader",
-	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
+	FixRemoveNode:     "if you are sure that {{.node}} will never come back, run `roster node remove --force {{.node}}`",
 	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give the copy its own `node` name and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
-	FixSameEndpoint:   "correct `endpoints` in the agent's config on the node that does not have this address",
+	FixSameEndpoint:   "find the node for which this address is wrong, and correct `endpoints` in its agent's config",
 	FixForgetName:     "to forget the old name, run `roster node remove {{.node}}`",
 	FixDecidePlan:     "a plan of {{plural .moves \"move\"}} for {{.policy}} needs your approval: run `roster plan show {{.plan}}`, then `roster plan approve {{.plan}}` or `roster plan reject {{.plan}}`",
 	FixShowPlan:       "policy.{{.policy}} is off; `roster plan show {{.plan}}` shows {{plural .moves \"move\"}} that Roster would make",
@@ -163,7 +163,7 @@ var statusTexts = map[string]string{
 	FixFreezeFile:     `to let Roster act on {{list .nodes}} again, remove the freeze file there, or give the agent the rights to start and stop services`,
 	FixAddToPool:      "once a pool has a slot for {{.node}}, run `roster node activate {{.node}}`; without a slot, Roster would stop the node's services",
 	FixActivateNode:   "to let Roster manage {{.node}}, run `roster node activate {{.node}}`; nothing restarts there",
-	FixLeaderChanges:  "to keep one leader, give members priority over other programs, as their systemd unit does, or restart them one by one with `roster server {{.flags}}`",
+	FixLeaderChanges:  "to stop the leader changes, give the members priority over other programs (their systemd unit does that), or restart the members one by one with `roster server {{.flags}}`",
 	FixUndrainNode:    "when the work on {{.node}} is done, run `roster node undrain {{.node}}`",
 	FixUncordonNode:   "{{if .urgent}}run `roster event list --node {{.node}}` to see whom to ask; {{end}}when the work on {{.node}} is done{{with .details}} ({{join . \"; \"}}){{end}}, run `roster node uncordon {{.node}}`",
 	FixRetryService:   "when the cause is repaired, run `roster node retry {{.node}}` to try again at once",

@@ -35,7 +35,7 @@ const (
 	userShare   = `{{.percent}} % of the users of store {{.store}}`
 	fenceByHand = "power the host off" + thenConfirm
 	thenConfirm = ", and only then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`; " +
-		"that command corrupts mailboxes unless the host is off"
+		"if the host is still on, that command corrupts mailboxes"
 )
 
 var userTexts = map[string]string{
@@ -44,23 +44,23 @@ var userTexts = map[string]string{
 	UsersOffline: userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
 	UsersMove:    userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
 	UsersArrive:  `other nodes are taking these users over`,
-	UsersRegroup: `all sessions on store {{.store}} end once; afterwards ` +
+	UsersRegroup: `all clients of store {{.store}} are disconnected one time; afterwards ` +
 		`{{if .on}}only one node opens each user's mailbox{{else}}every node may open every mailbox, and that corrupts mailboxes unless a proxy keeps each user on one node{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, although the topology does not say so; fix: apply a topology with that key, or with `users: off`",
 	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed the mailboxes of these users{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
-	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
+	UsersNotBegun:  `{{.service}} starts on {{.node}} as soon as Dovecot there has begun to refuse the users of other nodes`,
 	UserHostLost: `{{.node}} {{if .details}}is lost and was not powered off (fenced), because {{join .details "; "}}{{else}}does not answer{{end}}` +
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: bring {{.node}} back; if you cannot, ` + fenceByHand + `{{end}}`,
 	UserHostSilent: `the users of {{nodes .}} cannot move to other nodes, because no agent reports from there; fix: repair the agent; if you cannot, ` + fenceByHand,
 	UserHostFails:  `Dovecot is sick or stopped on {{.node}}`,
 	OldUserHost:    `the old machine of {{.node}} may still have mailboxes open; fix: power off the old machine, not the new one with the same name` + thenConfirm,
-	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
+	OwnersUnknown: `Roster moves no user of store {{.store}} until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
 		`{{if .nodes}}; fix: start the agent; if you cannot, ` + fenceByHand + `{{end}}`,
 	NoNodeForUsers: `no ready node can take these users`,
 	NoUserGuard: `{{nodes .}} {{if .runs}}can open the mailboxes of other nodes' users{{else}}cannot get users{{end}}{{with .details}}: {{join . "; "}}{{else}}; ` +
-		"fix: run `roster agent check` there; it needs the guard, a current agent, `preset: dovecot` and a shared `storage`{{end}}",
+		"fix: run `roster agent check` there; the node needs Roster's guard in Dovecot's config, a current agent, `preset: dovecot` and a shared `storage`{{end}}",
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "a `fence` command" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}the node's name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
@@ -68,7 +68,7 @@ var userTexts = map[string]string{
 		`fix: reboot its host, and revoke its certificate if that does not help`,
 	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}, which is overloaded or behind a firewall; ` +
 		`fix: let the other nodes reach its peer ports, which begin at {{.address}}`,
-	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add that node to login_trusted_networks, and reload`,
+	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, so it does not see the real addresses of clients from there; fix: add {{.peer}} to login_trusted_networks, and reload Dovecot`,
 	FenceAssumed:  "this answer assumes that the agents have a `fence` command; without one, the users of a lost node stay offline until an operator acts",
 	FenceFailed:   "the `fence` command has failed{{with .details}} ({{join . \"; \"}}){{end}}",
 	FenceUntested: "the command that powers off {{list .nodes}} (`fence`) is untested; fix: add `fence_test` to the config of each agent",

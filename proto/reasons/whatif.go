@@ -73,7 +73,7 @@ var whatIfTexts = map[string]string{
 
 	OutBeforeLoss: `{{.service}} has no ready node now, before any failure is simulated`,
 	WorseNodesLeftOut: `{{.service}} is ready on {{plural .ready "node"}}, and this answer counts only the {{.count}} healthiest` +
-		`{{with .floor}}; that is already below its floor of {{.}}, so a loss counts as lasting only if even fewer nodes stay ready{{end}}`,
+		`{{with .floor}}; that number is already below the floor of {{.}}, so the service "stays broken" only if a failure leaves even fewer ready nodes{{end}}`,
 
 	MembersLeftOut:        `"survives.members" is not checked, because this check runs without a cluster, and knows no members`,
 	PairsLeftOut:          `Roster checks the loss of two nodes at once only in clusters of up to {{.most}} nodes, and this cluster has {{.count}}`,
@@ -86,7 +86,7 @@ var whatIfTexts = map[string]string{
 	StoresLeftOut: `Roster does not know whether the loss of a {{if .only_zones}}zone{{else}}zone or region{{end}} also takes down {{with .stores}}store {{list .}}{{else}}the store{{end}}; ` +
 		`fix: write {{if several .stores}}their{{else}}its{{end}} {{if .only_zones}}zones{{else}}place{{end}} under "stores" in the topology`,
 	StoreUnknown:      `"stores" names {{.store}}, but no node has that store; fix: write {{with .stores}}{{either .}}{{else}}default{{end}}`,
-	StorePlaceUnknown: `"stores" puts {{.store}} into {{.label}} "{{.value}}", but no node is there; check that name{{with .values}}: the nodes have {{list .}}{{end}}`,
+	StorePlaceUnknown: `the key "stores" says that {{.store}} is in {{.label}} "{{.value}}", but no node is there; check that name{{with .values}}: the nodes have {{list .}}{{end}}`,
 
 	PromiseBroken: `"survives.{{.promise}}: {{.count}}" is not kept{{with .details}}: {{index . 0}}{{end}}` +
 		`{{if .more}}; the same is true for {{plural .more "other loss"}}{{end}}{{with .details}}{{with slice . 1}}; fix: {{join . ", or "}}{{end}}{{end}}`,
@@ -105,7 +105,7 @@ var whatIfTexts = map[string]string{
 
 	FixStorage: `{{if .store}}let one more node serve{{else}}keep{{end}} the mailboxes of {{list .services}} ` +
 		`in {{with .store}}store {{.}}{{else}}a store that other nodes serve too{{end}}`,
-	FixRepairService: "{{if .stand_in}}to gain a stand-in for{{else}}repair{{end}} {{.service}}{{if .stand_in}}, repair{{else}} or its check on{{end}} {{list .nodes}}" +
+	FixRepairService: "{{if .stand_in}}to get a stand-in for{{else}}repair{{end}} {{.service}}{{if .stand_in}}, repair{{else}} or its check on{{end}} {{list .nodes}}" +
 		"; `roster node get {{.node}}` shows the result of its {{test .signal}}",
 	FixCopyStore:     `let {{with .store}}store {{.}}{{else}}the store{{end}} fail over to another {{.label}}, and add that {{.label}} under "stores"`,
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
@@ -113,13 +113,13 @@ var whatIfTexts = map[string]string{
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
 	SpreadLabelMissing:   `pool {{.pool}} is spread over {{.label}}, and no node has that label; fix: set it on the nodes, or spread the pool over another label`,
 	ServiceEnds:          `{{.service}} stops on all nodes, because no pool has it any more`,
-	DrainIdleUnknown:     `a drain of {{.service}} on {{list .nodes}} waits the whole drain_timeout for quiet sessions, because the agents there are too old for drain_idle; fix: upgrade Roster there, and restart the agent`,
+	DrainIdleUnknown:     `a drain of {{.service}} on {{list .nodes}} keeps quiet sessions open until drain_timeout, because the agents there are too old for drain_idle; fix: upgrade Roster there, and restart the agent`,
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
-		`{{if .own}}there still sends the mail that the node accepts itself, and some retries{{else}}always runs while the daemon runs{{end}}; ` +
+		`{{if .own}}there still sends the mail that this node receives, and retries some deliveries{{else}}always runs while the daemon runs{{end}}; ` +
 		`docs/reference/placement.md says how to make other nodes send it`,
 	PublishesSettings: `when a Stalwart task moves, all saved Stalwart settings take effect on all nodes at once, ` +
-		`and a start of Stalwart may have the same effect`,
+		`and this may also happen when Stalwart starts`,
 	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot switch this task off in Stalwart; ` +
 		`fix: upgrade that agent, and list {{.service}} in its config{{if eq .service "push"}}, with the driver stalwart{{end}}`,
 	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when the node is drained, so a stop may send some mail twice; ` +
@@ -129,7 +129,7 @@ var whatIfTexts = map[string]string{
 
 	StopKeepsFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, and its floor is {{.floor}}`,
 	StopBreaksFloor: `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, below its floor of {{.floor}}`,
-	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} is below its floor of {{.floor}} even without this stop: it would have {{plural .ready "ready node"}} with the stop, and {{.before}} without`,
+	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} is below its floor of {{.floor}} even without this stop: the stop would lower its ready nodes from {{.before}} to {{.ready}}`,
 	StopKeepsQuorum: `the members keep their quorum without {{list .members}}: {{.answering}} of {{plural .voters "voting member"}} would still answer` + missingMembers,
 	StopBreaksQuorum: `without {{list .members}}, only {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
 		`, and a quorum needs {{.needed}}: Roster could not change or repair anything, but nodes would keep serving`,
