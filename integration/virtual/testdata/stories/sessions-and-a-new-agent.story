@@ -3,9 +3,9 @@ cluster imap seed=1 round-trip=200 sessions=600
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 host mail-3 region=a zone=z3 empty=yes
-98s restart-agent mail-1 mail-2
+94s restart-agent mail-1 mail-2
 1s wait for=5m
-expect given-up from=85s until=98s
+expect given-up from=85s until=94s
 expect never given-up 301
 expect always sessions even from=4m50s
 -- t1 --

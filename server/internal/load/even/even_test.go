@@ -181,14 +181,19 @@ func TestEarlySuccessDoesNotPayForManyUselessEnds(t *testing.T) {
 }
 
 func TestARisingLoadIsNoSuccess(t *testing.T) {
-	w := newWorld(sticky, 400, 400, 100)
-	for range 100 {
-		for i, more := range []int{4, 4, 1} {
-			w.hosts[i].open += more
+	for _, isNew := range []bool{true, false} {
+		w := newWorld(sticky, 400, 400, 100)
+		if !isNew { // an older agent does not count the sessions that stay
+			w.hosts[2].Asked, w.hosts[2].Keeps = false, reasons.New(reasons.AgentEndsNoSessions)
 		}
-		w.step()
+		for range 100 {
+			for i, more := range []int{4, 4, 1} {
+				w.hosts[i].open += more
+			}
+			w.step()
+		}
+		w.wantEnded(t, 1, 25)
 	}
-	w.wantEnded(t, 1, 25)
 }
 
 func TestOneWrongFigureEndsFewSessions(t *testing.T) {
