@@ -34,8 +34,8 @@ const (
 var kindTexts = map[string]string{
 	"cluster.initialised":         `cluster {{.name}} was initialised`,
 	"cluster.schema":              `the cluster now uses data format (schema) {{.schema}}, because all members support it`,
-	"topology.applied":            `topology {{.name}} was applied as revision {{.revision}}`,
-	"topology.rolled_back":        `topology {{.name}} of revision {{.from}} was applied again, as revision {{.revision}}`,
+	"topology.applied":            `topology "{{.name}}" was applied as revision {{.revision}}`,
+	"topology.rolled_back":        `topology "{{.name}}" of revision {{.from}} was applied again, as revision {{.revision}}`,
 	"node.registered":             `{{.node}} registered{{if .instance}} again, from a new agent{{end}}`,
 	"node.up":                     `{{.node}} is up`,
 	"node.suspect":                `{{.node}} is suspect`,

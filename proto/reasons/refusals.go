@@ -113,7 +113,7 @@ var refusalTexts = map[string]string{
 		`{{else if eq .why "passive"}}its agent only observes, or its host has a freeze file; fix: activate the node, or remove its freeze file` +
 		`{{else if eq .why "several"}}several daemons have messages{{with .names}}: {{list .}}{{end}}; fix: choose one with --daemon` +
 		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
-		"{{else}}its agent knows no way to move {{with .daemon}}the queue of daemon {{.}}{{else}}this queue{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
+		"{{else}}its agent knows no way to move {{with .daemon}}the queue of daemon {{.}}{{else}}this queue{{end}}; fix: upgrade the agent; in its config, the mail server needs `preset: postfix` or the command `move_queue`{{end}}",
 	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}the queue is already on that node{{else if eq .why "drains"}}it is drained, or its own queue moves` +
 		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no suitable SMTP endpoint (ready, reachable from other hosts, no implicit TLS, no PROXY header){{end}}; fix: choose another node`,
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",

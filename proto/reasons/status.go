@@ -142,7 +142,7 @@ var statusTexts = map[string]string{
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing` +
 		`{{if not .busy}}{{if not .stale}} and can be stopped{{end}}{{end}}`,
-	TwoAgents:    `two agents use the name {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
+	TwoAgents:    `two agents use the name {{.node}}: Roster accepts one{{with .address}} at {{.}}{{end}}, and refuses the other{{with .second}} at {{.}}{{end}}`,
 	InvalidValue: "the {{.key}} {{.value}} of {{.node}} is no longer a valid value, although Roster still uses it{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
 	SameEndpoint: `{{list .nodes}} report the same address {{.address}} for {{.service}}; Roster counts them as one server, because a stop of one node may stop the service for all of them`,
 	NodeRenamed:  `{{.node}} is called {{.name}} now`,
