@@ -29,6 +29,9 @@ func Models(look Look, r *v1.CompareModelsResponse, choice Choice) string {
 	if len(planned) > 0 {
 		out.WriteString("\n" + look.Paint.Bold("Single losses that interrupt a service") + "\n")
 		out.WriteString(modelLosses(look, planned).String())
+		if slices.ContainsFunc(planned, dependsOnAPlace) {
+			look.sentences(&out, "", []string{"no preset has `spread`, which puts a pool's nodes into different zones or regions"})
+		}
 		out.WriteString("\n" + look.Paint.Bold("Moves to get there") + "\n")
 		out.WriteString(modelMoves(look, planned).String())
 		look.sentences(&out, "", endedByPresets(planned))
@@ -90,6 +93,12 @@ func modelNotes(r *v1.CompareModelsResponse) (notes []string) {
 		notes = append(notes, "the current topology is mixed: it follows none of these models")
 	}
 	return notes
+}
+
+// dependsOnAPlace reports whether the loss of a zone or region interrupts a service of a model.
+func dependsOnAPlace(m *v1.ModelComparison) bool {
+	zones, regions := lossesOfKind(m, v1.LossKind_LOSS_KIND_ZONE), lossesOfKind(m, v1.LossKind_LOSS_KIND_REGION)
+	return zones.GetInterrupting()+regions.GetInterrupting() > 0
 }
 
 // modelLosses returns a table that counts and names the losses that interrupt a service.
