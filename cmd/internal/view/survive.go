@@ -218,5 +218,9 @@ func survival(look Look, status *v1.Status) string {
 			parts = append(parts, look.Paint.Good(loss.name))
 		}
 	}
+	if s.GetAnyZone() || s.GetAnyRegion() {
+		// Roster knows the place of a store only if the topology has it.
+		return strings.Join(parts, ", ") + " (if the store survives)"
+	}
 	return strings.Join(parts, ", ")
 }

@@ -43,6 +43,7 @@ function survival(survives) {
     h("h2", null, "Survives the loss of"),
     h("dl", { class: "facts" }, losses.map(([loss, yes]) => [h("dt", null, loss), h("dd", null, yes ? "yes" : "no")]),
       h("dt", null, "members, at the same time"), h("dd", null, String(survives.members))),
+    (survives.any_zone || survives.any_region) && h("p", null, "This assumes that the store survives."),
     survives.unkept.map((reason) => h("p", { class: "warn" }, reason.text)));
 }
 
