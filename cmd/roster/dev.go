@@ -44,7 +44,7 @@ func newDev(sh *shell) *cobra.Command {
 and the nodes all run in this one process.
 
 1. Run "roster dev". It shows the state of the cluster until you press Ctrl-C.
-2. Paste the "export" line that it prints into a second shell.
+2. Paste the "export" line that it prints into a second shell with the same TMPDIR.
 3. In that shell, try other commands, such as "roster status" or "roster dev kill node-3".
 
 Each node has small built-in mail servers on the loopback address. They share one inbox in

@@ -105,7 +105,7 @@ func (l Look) finding(f *v1.Finding) string {
 	}
 	out.WriteString("\n")
 	if f.GetSeverity() == v1.Severity_SEVERITY_WARNING {
-		out.WriteString(l.Paint.Warn("This is a warning. It does not change the state.") + "\n")
+		out.WriteString(l.Paint.Warn("This is a warning. It does not change the cluster's state.") + "\n")
 	}
 	add(l.Paint.Bold("Users:  "), f.GetEffects()...)
 	add(l.Paint.Bold("Cause:  "), f.GetCause())

@@ -243,7 +243,7 @@ func NeedWhy(plan *v1.Plan, need string) string {
 		if ended := endedServices(plan); len(ended) > 0 {
 			return "it ends " + english.And(ended)
 		}
-		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones that serve certain mailboxes", english.Count(plan.GetSummary().GetStops(), "assignment"), whatif.MostStops)
+		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones that serve certain mailboxes", english.Count(plan.GetSummary().GetStops(), "running service"), whatif.MostStops)
 	case whatif.NeedAllowShortage:
 		return explain.ShortageCause(plan)
 	case whatif.NeedAllowBelowFloor:
