@@ -102,7 +102,7 @@ const leftThere = `{{if .sessions}}{{plural .sessions "session"}}{{end}}{{if and
 
 var rolloutTexts = map[string]string{
 	ServiceNeededAgain:  `pool {{.pool}} needs the service on this node again`,
-	SlotGivenAway:       `{{if several .nodes}}other nodes have the slots{{else}}another node has the slot{{end}} of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}`,
+	SlotGivenAway:       `{{pools .pools "keeps" "keep"}} no slot for {{list .nodes}}`,
 	PoolChanged:         `{{.node}} is now in pool {{.pool}}; the service keeps running`,
 	BecomesStandIn:      `the service keeps running as a stand-in, without a slot`,
 	OtherNodesServe:     `other nodes serve {{.service}} now`,
