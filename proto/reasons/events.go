@@ -148,7 +148,7 @@ var causeTexts = map[string]string{
 	ServedAlready:     `the service was already running`,
 	ServedWhenAdopted: `the service was running when an operator adopted its node`,
 	ServedAtRestore:   `the service was running when the cluster was restored`,
-	DrainCancelled:    `the drain of {{.node}} was cancelled`,
+	DrainCancelled:    `{{.node}} is no longer drained`,
 	CanaryNotWell:     `the change failed on its first nodes (the canary)`,
 }
 
