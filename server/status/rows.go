@@ -13,6 +13,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
 	"roster/fsm/whatif"
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -36,7 +37,7 @@ func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeS
 				continue
 			}
 			row.Services = append(row.Services, a.GetService())
-			if standsIn(n, a) {
+			if explain.StandsIn(n, a) {
 				row.StandIns = append(row.StandIns, a.GetService())
 			} else if a.GetPool() != "" && !a.GetStandIn() {
 				pools[a.GetPool()] = true
@@ -87,7 +88,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 			row := of(a.GetService())
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 				row.Wanted++
-				if standsIn(n, a) {
+				if explain.StandsIn(n, a) {
 					row.StandIns = append(row.StandIns, n.GetId())
 				}
 			}
@@ -146,10 +147,6 @@ func countSharedOnce(s *v1.Status, nodes []*v1.Node) {
 		}
 	}
 }
-
-// standsIn reports whether an assignment serves in place of another node. On a node that is
-// down, the stand-in flag only says that the node has no slot any more.
-func standsIn(n *v1.Node, a *v1.Assignment) bool { return a.GetStandIn() && !isDown(n) }
 
 // added returns the sum of two optional counts. The result is nil only if both are nil.
 func added(sum, count *uint32) *uint32 {

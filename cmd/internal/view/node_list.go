@@ -7,6 +7,7 @@ import (
 
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -63,7 +64,7 @@ func serviceNotes(look Look, n *v1.Node, a *v1.Assignment) (notes []string) {
 		return []string{"draining"}
 	}
 	if a.GetStandIn() {
-		notes = append(notes, "stand-in")
+		notes = append(notes, standInWord(look, n, a))
 	}
 	is := health.Of(n, a.GetService())
 	if !node.Live(n) || is.Outlook == health.Good {
@@ -73,4 +74,12 @@ func serviceNotes(look Look, n *v1.Node, a *v1.Assignment) (notes []string) {
 		return append(notes, faultInPipe(is))
 	}
 	return append(notes, is.Word())
+}
+
+// standInWord returns the note of an assignment that has the stand-in flag. A pipe keeps the released word.
+func standInWord(look Look, n *v1.Node, a *v1.Assignment) string {
+	if explain.StandsIn(n, a) || look.inPipe() {
+		return "stand-in"
+	}
+	return "no slot"
 }

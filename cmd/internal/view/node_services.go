@@ -41,7 +41,11 @@ func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 			continue
 		}
 		claim := node.Claim(n, name)
-		t.Row(name, look.ready(wantedState(a)), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), look.ready(reported(r))),
+		wanted := word.Of(a.GetWanted())
+		if a.GetStandIn() {
+			wanted += ", " + standInWord(look, n, a)
+		}
+		t.Row(name, look.ready(wanted), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), look.ready(reported(r))),
 			optional(r.Sessions), optional(r.QueuedMessages), driverText(claim), word.List(slice.Map(claim.GetEndpoints(), Address)), detail(r))
 	}
 	if !look.inPipe() {

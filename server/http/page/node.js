@@ -63,12 +63,18 @@ function services(n, grades, faults) {
 
 const line = (text, colour) => text && h("div", null, h("span", { class: colour }, text));
 
+// On a node that is down, the stand-in flag only says that the node has no slot.
+function placeIn(n, assignment) {
+  if (!assignment.stand_in) return "pool";
+  return n.state === "down" ? "no slot in pool" : "stands in for pool";
+}
+
 function service(n, claim, grades, faults) {
   const assignment = n.assignments.find((one) => one.service === claim.name);
   const report = n.reports.find((one) => one.service === claim.name);
   const [word, colour] = stateOf(n, assignment, report, faults.find((one) => one.service === claim.name));
   const address = ({ host, port, path, tls }) => `${host.includes(":") ? `[${host}]` : host}:${port}${path}${["starttls", "implicit"].includes(tls) ? `, TLS ${tls}` : ""}`;
-  return [claim.name, h("span", { class: colour }, word), assignment?.pool && h("span", { class: "dim" }, assignment.stand_in ? `, stands in for pool ${assignment.pool}` : `, pool ${assignment.pool}`),
+  return [claim.name, h("span", { class: colour }, word), assignment?.pool && h("span", { class: "dim" }, `, ${placeIn(n, assignment)} ${assignment.pool}`),
     health(grades.find((one) => one.service === claim.name)),
     claim.endpoints.map((endpoint) => line(address(endpoint), "dim"))];
 }
