@@ -10,6 +10,7 @@ import (
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/duration"
+	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,6 +23,8 @@ type Progress struct {
 	steps   map[string]shownStep
 	failure string
 	spoke   time.Time
+	// hasBegun is true after the first state of the maintenance.
+	hasBegun bool
 }
 
 type shownStep struct {
@@ -41,6 +44,10 @@ func (p *Progress) Lines(m *v1.Maintenance, failure string, now time.Time) (line
 		lines = append(lines, failure)
 	}
 	p.failure = failure
+	if m != nil && !p.hasBegun {
+		p.hasBegun = true
+		lines = append(lines, p.doneEarlier(m)...)
+	}
 	for _, e := range current(m) {
 		if line := p.news(m, e, now); line != "" {
 			lines = append(lines, e.GetNode()+": "+line)
@@ -53,6 +60,18 @@ func (p *Progress) Lines(m *v1.Maintenance, failure string, now time.Time) (line
 		p.spoke = now
 	}
 	return lines
+}
+
+// doneEarlier returns one line for the nodes that earlier runs have finished, and marks them as shown.
+func (p *Progress) doneEarlier(m *v1.Maintenance) []string {
+	done := maintenance.In(m, maintenance.Done)
+	if len(done) == 0 {
+		return nil
+	}
+	for _, node := range done {
+		p.steps[node] = shownStep{step: word.Of(maintenance.Done), phase: maintenance.Done}
+	}
+	return []string{fmt.Sprintf("done earlier: %d of %s", len(done), english.Count(len(m.GetNodes()), "node"))}
 }
 
 // current returns the nodes, but only the first of those that wait for their turn for one cause.

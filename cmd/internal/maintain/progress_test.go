@@ -83,3 +83,16 @@ func TestAWaitThatHasEndedIsNotPrintedForTheNextNode(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestAResumedRunCountsTheFinishedNodesOnce(t *testing.T) {
+	last := &v1.MaintenanceNode{Node: "c", Phase: maintenance.Draining}
+	m := &v1.Maintenance{Nodes: []*v1.MaintenanceNode{{Node: "a", Phase: maintenance.Done}, {Node: "b", Phase: maintenance.Done}, last}}
+	var p Progress
+	lines := p.Lines(nil, "no leader", time.Unix(0, 0))
+	lines = append(lines, p.Lines(m, "", time.Unix(1, 0))...)
+	last.Phase = maintenance.Done
+	lines = append(lines, p.Lines(m, "", time.Unix(2, 0))...)
+	if diff := cmp.Diff([]string{"no leader", "done earlier: 2 of 3 nodes", "c: draining", "c: done (3 of 3)"}, lines); diff != "" {
+		t.Error(diff)
+	}
+}
