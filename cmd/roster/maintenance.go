@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -32,9 +33,22 @@ func newMaintenanceStatus(sh *shell) *cobra.Command {
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewMaintenanceServiceClient(link).GetMaintenance, request)
-		text := func(look view.Look, m *v1.Maintenance) string { return view.Maintenance(look, m, leftOn(ctx, link)) }
+		text := func(look view.Look, m *v1.Maintenance) string {
+			return view.Maintenance(look, withDownNodes(ctx, link, m), leftOn(ctx, link))
+		}
 		return show(sh, response, explainUnsupported(err), text, response.GetMaintenance())
 	})
+}
+
+// withDownNodes adds which pending nodes are down. If status does not answer, the table only lacks that detail.
+func withDownNodes(ctx context.Context, link *connect.Link, m *v1.Maintenance) *v1.Maintenance {
+	if len(maintenance.In(m, maintenance.Pending)) == 0 {
+		return m
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	response, _ := v1.NewClusterServiceClient(link).GetStatus(ctx, &v1.GetStatusRequest{Stale: true})
+	return view.WithDownNodes(m, response.GetStatus())
 }
 
 func newMaintenanceAbort(sh *shell) *cobra.Command {

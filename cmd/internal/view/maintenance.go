@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -101,6 +104,22 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	}
 	section(&out, t)
 	return out.String()
+}
+
+// WithDownNodes returns a copy of a maintenance in which each pending node that is down waits for that reason.
+// The leader stores why it postpones a node only while it could take one. s may be nil.
+func WithDownNodes(m *v1.Maintenance, s *v1.Status) *v1.Maintenance {
+	if !maintenance.Active(m) {
+		return m
+	}
+	m = proto.CloneOf(m)
+	for _, e := range m.GetNodes() {
+		isDown := slice.Find(s.GetNodes(), (*v1.NodeStatus).GetId, e.GetNode()).GetState() == v1.NodeState_NODE_STATE_DOWN
+		if isDown && e.GetPhase() == maintenance.Pending && e.GetWaiting() == nil {
+			e.Waiting = reasons.With(reasons.New(reasons.NodeNotTaken, "node", e.GetNode()), reasons.New(reasons.NodeDown, "node", e.GetNode()))
+		}
+	}
+	return m
 }
 
 // phaseWords returns a phase in the words of [MaintenanceStep]. A pipe gets its name, which scripts search for.

@@ -40,3 +40,18 @@ func TestAPersonReadsOneNameForEachState(t *testing.T) {
 		}
 	}
 }
+
+func TestAPendingNodeThatIsDownSaysSoWhileAnotherOneIsTaken(t *testing.T) {
+	m := &v1.Maintenance{State: maintenance.Running, Nodes: []*v1.MaintenanceNode{
+		{Node: "reboots", Phase: maintenance.Returning}, {Node: "dead", Phase: maintenance.Pending}, {Node: "next", Phase: maintenance.Pending},
+	}}
+	s := &v1.Status{Nodes: []*v1.NodeStatus{
+		{Id: "reboots", State: v1.NodeState_NODE_STATE_DOWN}, {Id: "dead", State: v1.NodeState_NODE_STATE_DOWN}, {Id: "next", State: v1.NodeState_NODE_STATE_UP},
+	}}
+	want := map[string]*v1.Reason{"dead": reasons.With(reasons.New(reasons.NodeNotTaken, "node", "dead"), reasons.New(reasons.NodeDown, "node", "dead"))}
+	for _, e := range WithDownNodes(m, s).GetNodes() {
+		if reasons.Key(e.GetWaiting()) != reasons.Key(want[e.GetNode()]) {
+			t.Errorf("%s waits for %v", e.GetNode(), e.GetWaiting())
+		}
+	}
+}
