@@ -41,7 +41,12 @@ var queueResults = []string{fsm.EventQueueMoved, fsm.EventQueueMoveFailed}
 // actions returns what operators and Roster did, and when nodes came back. events has the oldest first.
 func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 	standIns := map[string]bool{}
+	undrained := map[string]time.Time{} // when a maintenance gave each node back
 	for _, e := range events {
+		if e.GetKind() == fsm.EventNodeUndrain && byMember(e) {
+			undrained[e.GetNode()] = e.GetTime().AsTime()
+		}
+		returns := e.GetKind() == fsm.EventAssignmentStart && e.GetTime().AsTime().Sub(undrained[e.GetNode()]) <= sameStep
 		s := newStep(e.GetTime(), reasons.Event(e))
 		isOwn := slices.Contains(i.GetNodes(), e.GetNode())
 		// Roster may react before the next status shows the fault.
@@ -60,7 +65,10 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 		case isOwn && kind == fsm.EventNodeDrained:
 			s.Automatic = true
 		case isOwn && kind == fsm.EventNodeUp:
-			s.importance = minorIf(!wasSilent(i, e.GetNode())) // the others have only changed their member
+			s.importance = minor // it may only have changed its member
+			if wasSilent(i, e.GetNode()) {
+				s.importance = repair
+			}
 		case isOwn && kind == fsm.EventNodeNotice && tellsAnAction(e.GetReason()):
 			s.Message = reasons.With(reasons.New(reasons.AgentWarns, "warning", e.GetReason().GetArgs()["warning"], "nodes", e.GetNode()), e.GetReason().GetDetails()...)
 			s.Automatic = true
@@ -68,14 +76,15 @@ func actions(i *v1.Incident, events []*v1.Event) (all []step) {
 			continue
 		case reactsTo(i, e):
 			s.Automatic = true
-		case startsFor(i, e):
+		case replaces(i, e), startsNear(i, e) && !returns:
 			standIns[e.GetNode()+" "+e.GetService()] = true
 			s.Message = reasons.New(reasons.IncidentStandIn, "nodes", e.GetNode(), "services", e.GetService(),
 				"stand_in", reasons.Flag(kind == fsm.EventAssignmentStandIn))
-			s.Automatic = true
+			s.Automatic, s.importance = true, repairIf(replaces(i, e) || kind == fsm.EventAssignmentStandIn)
 		case kind == fsm.EventServiceReady && (isOwn || standIns[e.GetNode()+" "+e.GetService()]):
 			delete(standIns, e.GetNode()+" "+e.GetService())
 			s.Message = reasons.New(reasons.IncidentReady, "nodes", e.GetNode(), "services", e.GetService(), "again", reasons.Flag(isOwn))
+			s.importance = repairIf(isOwn)
 		default:
 			continue
 		}
@@ -94,6 +103,13 @@ func tellsAnAction(notice *v1.Reason) bool {
 func minorIf(is bool) importance {
 	if is {
 		return minor
+	}
+	return usual
+}
+
+func repairIf(is bool) importance {
+	if is {
+		return repair
 	}
 	return usual
 }
@@ -126,9 +142,13 @@ func nearAChange(i *v1.Incident, e *v1.Event) bool {
 	return slices.ContainsFunc(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return isNear(p.GetStartTime()) || isNear(p.GetEndTime()) })
 }
 
-// startsFor reports whether an event starts a service in the place of a node of an incident.
-func startsFor(i *v1.Incident, e *v1.Event) bool {
-	if e.GetKind() != fsm.EventAssignmentStandIn && e.GetKind() != fsm.EventAssignmentStart {
+func isStart(e *v1.Event) bool {
+	return e.GetKind() == fsm.EventAssignmentStandIn || e.GetKind() == fsm.EventAssignmentStart
+}
+
+// replaces reports whether an event starts a service in the place of a node of an incident.
+func replaces(i *v1.Incident, e *v1.Event) bool {
+	if !isStart(e) {
 		return false
 	}
 	for _, why := range explain.WithDetails(e.GetReason()) {
@@ -137,7 +157,13 @@ func startsFor(i *v1.Incident, e *v1.Event) bool {
 			return true
 		}
 	}
-	return slices.Contains(explain.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
+	return false
+}
+
+// startsNear reports whether an event starts an affected service at about the time at which the effect changed.
+// Such a start probably belongs to the incident, although its reason does not say so.
+func startsNear(i *v1.Incident, e *v1.Event) bool {
+	return isStart(e) && slices.Contains(explain.Services(i.GetEffect()), e.GetService()) && nearAChange(i, e)
 }
 
 // appendStep adds a step. The same action of several agents is one step, at the time of the first.

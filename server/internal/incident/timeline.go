@@ -36,6 +36,8 @@ type importance int
 const (
 	minor importance = iota - 1
 	usual
+	// repair are the steps that replace a node of the incident, or bring it back.
+	repair
 	// essential are the causes, the beginning and the end of the worst effect, and the end.
 	essential
 )

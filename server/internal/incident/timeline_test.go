@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/client/identity"
 	"roster/fsm"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -54,4 +55,32 @@ func TestAResumedMaintenanceHasItsStepsInOrderAndNoFaultThatReturns(t *testing.T
 		events = append(events, &v1.Event{Time: second(int64(at + 1)), Kind: kind, Node: "a"})
 	}
 	expectSteps(t, i, events, (*v1.Reason).GetCode, slice.Map(kinds, reasons.EventCode)...)
+}
+
+func TestAReturnFromAMaintenanceIsNotAFailover(t *testing.T) {
+	effect := reasons.New(reasons.EffectServed, "services", "imap")
+	i := &v1.Incident{Id: 1, Kind: Fault, StartTime: second(0), Nodes: []string{"a"}, Effect: effect,
+		Periods: []*v1.IncidentPeriod{{StartTime: second(0), Effect: effect}}}
+	member := identity.Identity{Cluster: "dev", Role: identity.Member, Name: "m1"}.String()
+	events := []*v1.Event{
+		{Time: second(1), Kind: fsm.EventNodeUndrain, Node: "b", Actor: member},
+		{Time: second(1), Kind: fsm.EventAssignmentStart, Node: "b", Service: "imap"},
+		{Time: second(2), Kind: fsm.EventAssignmentStart, Node: "c", Service: "imap"},
+		{Time: second(3), Kind: fsm.EventServiceReady, Node: "b", Service: "imap"},
+	}
+	expectSteps(t, i, events, func(r *v1.Reason) string { return r.GetCode() + r.GetArgs()["nodes"] },
+		reasons.IncidentClientsMoved, reasons.IncidentStandIn+"c")
+}
+
+func TestALongTimelineKeepsItsStandInsAndRepairs(t *testing.T) {
+	i := &v1.Incident{Id: 1, Kind: Fault, StartTime: second(0), EndTime: second(300), Nodes: []string{"a"}}
+	var events []*v1.Event
+	for n := range mostSteps {
+		events = append(events, &v1.Event{Time: second(int64(n)), Kind: fsm.EventNodeRetried, Node: "a", Actor: reasons.Number(n)})
+	}
+	events = append(events,
+		&v1.Event{Time: second(100), Kind: fsm.EventAssignmentStandIn, Node: "b", Service: "imap", Reason: reasons.New(reasons.NodeDown, "node", "a")},
+		&v1.Event{Time: second(200), Kind: fsm.EventServiceReady, Node: "a", Service: "imap"})
+	want := slices.Repeat([]string{reasons.EventCode(fsm.EventNodeRetried)}, mostSteps-3)
+	expectSteps(t, i, events, (*v1.Reason).GetCode, append(want, reasons.IncidentStandIn, reasons.IncidentReady, reasons.IncidentOver)...)
 }
