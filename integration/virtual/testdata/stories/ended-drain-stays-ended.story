@@ -12,7 +12,8 @@ host mail-7 region=c store=a zone=c1
 36s apply t2
 1m0s lose-store mail-3 mail-5 mail-7 for=55s
 expect event assignment.undrain mail-4 webdav from=59s until=72s
-expect reason BECOMES_STAND_IN from=59s
+expect event assignment.pool mail-4 webdav from=59s until=72s
+expect reason STAND_IN_SERVES mail-4 from=59s until=72s
 expect always clients mail-4 webdav list from=72s until=110s
 -- t1 --
 name: t1
