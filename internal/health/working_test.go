@@ -31,7 +31,7 @@ func TestAStartWhoseAttemptsFailIsInDoubtAfterDownAfter(t *testing.T) {
 			Reports: []*v1.ServiceReport{{Service: "imap", State: c.state, ChangeTime: timestamppb.New(now)}},
 		}
 		if got := health.StartIsInDoubt(n, "imap", policy, now); got != c.want {
-			t.Errorf("%v after %v: in doubt is %t", c.state, c.after, got)
+			t.Errorf("%v after %v: StartIsInDoubt returned %t", c.state, c.after, got)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 // This file keeps status true about the check of a node that has lost its services: whether it still fails, or
 // passes again.
 
-// sickDrainedNodes returns the drained nodes whose check fails. They serve nobody, so that is only a warning.
+// sickDrainedNodes returns the drained nodes whose check fails. They get no clients, so status only warns.
 func (t *sources) sickDrainedNodes() []*problem {
 	isShown := func(n *v1.Node) bool {
 		hasLoss := slices.ContainsFunc(t.losses, func(l *loss) bool { return l.has(n.GetId()) })
@@ -54,8 +54,9 @@ func isCheck(signal string) bool { return signal == health.Works || signal == he
 func (t *sources) afterRepair(failure *v1.Reason) *v1.Reason {
 	for _, r := range explain.WithDetails(failure) {
 		args := r.GetArgs()
-		wasSick := explain.Is(r, reasons.ServiceCheckFails) || explain.Is(r, reasons.ServiceNotReady) && args["sick"] != "" ||
-			isCheck(args["signal"]) && args["result"] == "false"
+		unreadyBySickness := explain.Is(r, reasons.ServiceNotReady) && args["sick"] != ""
+		namesFailedCheck := isCheck(args["signal"]) && args["result"] == "false"
+		wasSick := explain.Is(r, reasons.ServiceCheckFails) || unreadyBySickness || namesFailedCheck
 		if !wasSick {
 			continue
 		}
