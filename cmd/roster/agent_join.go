@@ -43,7 +43,7 @@ The command does these steps:
    agent reports to a member, for at most 2 minutes or --timeout.
 
 In a script, give the values for step 1 as flags, such as --storage. Without such flags and
-without --start, the command asks its question and waits 15 s. If nobody answers, it comments
+without --start, the command asks for the values. If no answer arrives within 15 s, it comments
 out each daemon for which a value is missing. If you append your own list "daemons" to the
 config, your list replaces the one that the command wrote.
 
