@@ -37,7 +37,8 @@ func (c *checker) staysOpen(a Attempt) {
 		h := c.look.Hosts[node]
 		i := h.Services[a.Service]
 		runs := i.State == Works || i.State == Refused && i.Fit
-		justRecovered := !c.before.Hosts[node].Services[a.Service].Fit
+		was := c.before.Hosts[node].Services[a.Service]
+		justRecovered := !was.Fit || was.State == Dead
 		return !runs || justRecovered || i.Wants != Serving || i.Expired || h.Claim == "proxy" || !h.AgentRuns && a.Path == Agent
 	}
 	if slices.ContainsFunc(slices.Concat(before.Targets, c.look.peers(a.Client)), hasCause) {

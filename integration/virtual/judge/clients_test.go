@@ -345,3 +345,15 @@ func TestAnAcceptedOutageMayReachAPathAfterItsAbort(t *testing.T) {
 	aborted(30.1, false).breaks(t, "clients/left-out/dns")
 	aborted(25, true).breaks(t, "clients/left-out/dns")
 }
+
+// A balancer asks once a second, so it can learn of a crash when the daemon already runs again.
+func TestAPathMayLoseItsLastNodeOnlyIfThatHasFailed(t *testing.T) {
+	fit := imap("n1", func(i *Instance) { i.Fit = true })
+	after := func(state State) *builder {
+		return newBuilder().looks(1, 30, 0, both(nodes([]State{Works}, "n1"), fit)).at(30.5, Fact{Kind: Disturbed}).
+			look(31, 0, both(nodes([]State{state}, "n1"), fit)).look(32, 0, both(nodes([]State{Works}), fit))
+	}
+	after(Dead).breaks(t)
+	after(Works).breaks(t, "clients/whole-service-closed/dns")
+	after(Closed).breaks(t, "clients/whole-service-closed/dns")
+}
