@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/eligible"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -141,10 +142,12 @@ func (c *bruteForce) squares(at []int, k, level int) int {
 // price computes the cost of a choice in the way that the documentation describes it.
 // The parts are: new slots if some stay open; new slots on nodes that are cordoned or
 // not up; slots that differ from those before an aborted rollout; floors over parts;
-// each spread key; starts; restarts; undrains; slots that move to another node.
+// health, as far as it counts more than the spread; each spread key; starts; restarts;
+// undrains; slots that move to another node; nodes with a worse grade; services that
+// earlier choices have given to the node alone.
 func (c *bruteForce) price(at []int) []int {
-	const spreads, starts = 4, 12
-	p := make([]int, starts+4)
+	const unhealthy, spreads, starts = 4, 5, 13
+	p := make([]int, starts+6)
 	for _, k := range c.group {
 		for level := range c.pools[k].GetSpread() {
 			p[spreads+level] += c.squares(at, k, level)
@@ -177,6 +180,10 @@ func (c *bruteForce) price(at []int) []int {
 		for _, service := range pool.GetServices() {
 			all = all && given[service]
 		}
+		beforeSpread, afterMoves := c.priceOfHealth(i, k)
+		p[unhealthy] += beforeSpread
+		p[starts+4] += afterMoves
+		p[starts+5] += c.givenAlone(i)
 		holds := c.openings[k].hasSlot[i] && !all
 		if !holds {
 			p[starts+3]++
@@ -235,6 +242,42 @@ func (c *bruteForce) price(at []int) []int {
 		}
 	}
 	return p
+}
+
+// priceOfHealth returns the two costs of node i's health in pool k. The nodes of this test report
+// nothing, so only the state `down` gives them a worse grade.
+func (c *bruteForce) priceOfHealth(i, k int) (beforeSpread, afterMoves int) {
+	if c.kept[k] != nil && !c.kept[k][i] {
+		beforeSpread++
+	}
+	if c.nodes[i].GetState() != v1.NodeState_NODE_STATE_DOWN {
+		return beforeSpread, 0
+	}
+	if !c.openings[k].hasSlot[i] && c.wouldBegin(i, k) {
+		beforeSpread += int(health.Gone - health.Good)
+	}
+	return beforeSpread, 1
+}
+
+// givenAlone counts the services that earlier choices have given to node i, and to no other node.
+func (c *bruteForce) givenAlone(i int) (count int) {
+	for s := range c.services {
+		if c.gives(i, s) && c.alone[s] {
+			count++
+		}
+	}
+	return count
+}
+
+// wouldBegin reports whether pool k would give node i a service that it does not serve yet, or
+// serves for another pool.
+func (c *bruteForce) wouldBegin(i, k int) bool {
+	return slices.ContainsFunc(c.pools[k].GetServices(), func(service string) bool {
+		a := node.Assignment(c.nodes[i].Node, service)
+		other, there := c.byName[a.GetPool()]
+		elsewhere := there && other != k && slices.Contains(c.pools[other].GetServices(), service)
+		return !c.gives(i, c.numbers[service]) && (a.GetWanted() != v1.Wanted_WANTED_SERVING || elsewhere)
+	})
 }
 
 // A preference for a field that no other rule reads needs only its entry in preferences.
