@@ -85,11 +85,14 @@ func (r row) compare(t *testing.T, p *fixture, first *platform.Host) {
 	for _, repair := range repairs {
 		repair()
 	}
-	for _, h := range tr.broken {
-		h.Sh("postqueue -f") // Postfix would wait five minutes
-	}
 	repaired := time.Now()
-	await.Within(t, platform.Bound, time.Second, r.name+": all works after the repair", p.allWorks)
+	await.Within(t, platform.Bound, time.Second, r.name+": all works after the repair", func() error {
+		// Postfix avoids a destination for five minutes, also if an attempt from before the repair fails only now.
+		for _, h := range tr.broken {
+			h.Sh("postqueue -f")
+		}
+		return p.allWorks()
+	})
 	t.Logf("%s: all works %.0f s after the repair", r.name, time.Since(repaired).Seconds())
 }
 
