@@ -71,7 +71,7 @@ var tools = map[string]string{
 start|stop) $1;; esac`,
 	"journalctl": `true`,
 	"doveadm":    `exit 67`,
-	"doveconf":   `echo base_dir = @dir`,
+	"doveconf":   `! fails health && echo base_dir = @dir`,
 	"postconf": `case $* in
 *-xh\ queue_directory) ! fails queue && echo @dir/spool;;
 *) ! fails health && echo queue_directory = @dir/spool;; esac`,
