@@ -49,9 +49,14 @@ func (b *browser) shows(selector, text string) {
 // untilValue waits until the value of a script in the page contains a text.
 func (b *browser) untilValue(script, text string) {
 	b.t.Helper()
+	b.untilValueWithin(time.Minute, script, text)
+}
+
+func (b *browser) untilValueWithin(bound time.Duration, script, text string) {
+	b.t.Helper()
 	value := chromedp.Evaluate[string](script)
 	var last string
-	await.Within(b.t, time.Minute, 50*time.Millisecond, script+" gives "+text, func() error {
+	await.Within(b.t, bound, 50*time.Millisecond, script+" gives "+text, func() error {
 		have, err := chromedp.Run(b.ctx, value)
 		if err == nil && !strings.Contains(have, text) {
 			err = errOther(have)

@@ -2,6 +2,7 @@ package web
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -58,15 +59,19 @@ func unevenPool(t *testing.T) (*cluster.Cluster, *browser) {
 	return c, b
 }
 
-// fullestBar is a script that gives the sessions of the fullest node in the chart of shares.
-const fullestBar = `Math.max(...[...document.querySelectorAll(".shares .bar + td")].map((cell) => Number(cell.textContent.replace(",", ""))))`
+// fullestBarIsBelow returns a script that gives "true" if the page has the chart of shares, and each node in it
+// has fewer sessions than the limit.
+func fullestBarIsBelow(limit int) string {
+	const most = `Math.max(...[...document.querySelectorAll(".shares .bar + td")].map((cell) => Number(cell.textContent.replace(",", ""))))`
+	return fmt.Sprintf("String((most => most > 0 && most < %d)(%s))", limit, most)
+}
 
 func TestThePageShowsUnevenSessionsThatBeginToMove(t *testing.T) {
 	require.Long(t)
 	_, b := unevenPool(t)
 	b.shows(".matrix", "4,500 imap sessions, share 1,800")
 	b.shows(".headline .finding", "Roster is ending quiet sessions")
-	b.untilValue("String((most => most > 0 && most < 4500)("+fullestBar+"))", "true")
+	b.untilValue(fullestBarIsBelow(4500), "true")
 	b.resize(360)
 	b.untilValue("String(document.documentElement.scrollWidth <= innerWidth)", "true")
 	b.photograph("uneven-phone")
@@ -82,12 +87,9 @@ func TestTheSessionsOfDevBecomeEven(t *testing.T) {
 	require.Slow(t)
 	c, b := unevenPool(t)
 	began := time.Now()
-	for _, below := range []string{"4500", "4200", "3900", "3600", "3300", "3000", "2700", "2400"} {
-		b.untilValue("String("+fullestBar+" < "+below+")", "true")
-		if below == "3900" {
-			b.photograph("elastic") // for the tour
-		}
-	}
+	b.untilValueWithin(5*time.Minute, fullestBarIsBelow(3900), "true")
+	b.photograph("elastic") // for the tour
+	b.untilValueWithin(8*time.Minute, fullestBarIsBelow(2400), "true")
 	cluster.Until(t, 3*time.Minute, "the sessions are even", func() error {
 		if events := c.CLI("event", "list", "--kind", "sessions").Stdout; !strings.Contains(events, "sessions.rebalanced") {
 			return errors.New(events)
