@@ -33,9 +33,10 @@ part_long() { { scripts/list-tests.sh long && scripts/list-tests.sh real; } | RO
 part_faults() { ROSTER_FAULTS=${ROSTER_FAULTS:-0.1} ROSTER_SEED=${ROSTER_SEED:-$fixed_seed} scripts/test.sh -timeout 120m -run "${SCENARIOS:-.}" ./integration/faults; }
 part_mutants() { scripts/mutants.sh --changed; }
 
+# Each of these tests boots several hosts, so only one package runs for every processor.
 part_slow() {
   local longest='/(users|presets|guides|packages) ' # these packages start first
-  { scripts/list-tests.sh slow | grep -E "$longest" && scripts/list-tests.sh slow; } | ROSTER_TEST_SLOW=1 run_listed -timeout 180m
+  { scripts/list-tests.sh slow | grep -E "$longest" && scripts/list-tests.sh slow; } | ROSTER_TEST_SLOW=1 run_listed -p "$cpus" -timeout 300m
 }
 
 part_race() {
