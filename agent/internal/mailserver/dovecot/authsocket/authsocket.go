@@ -22,9 +22,6 @@ const (
 	answersWithin = 3 * time.Minute
 	// maxWaiting limits the requests that wait for a silent database.
 	maxWaiting = 3
-	// maxNames is how many users of a listing are kept. With maxOfDomain, they belong to several customers.
-	maxNames    = 200
-	maxOfDomain = 20
 )
 
 // The kinds of lookups.
@@ -58,23 +55,21 @@ func New() *Client { return &Client{make(chan struct{}, maxWaiting)} }
 
 // Lookup asks one kind of database for a user.
 func (c *Client) Lookup(ctx context.Context, socket, kind, user string) (Answer, error) {
-	return c.ask(ctx, socket, kind+"\t1\t"+user+as("doveadm"))
+	return c.ask(ctx, socket, kind+"\t1\t"+user+as("doveadm"), readAnswer)
 }
 
 // User asks the user databases of one protocol for a user.
 func (c *Client) User(ctx context.Context, socket, protocol, user string) (Answer, error) {
-	return c.ask(ctx, socket, UserDB+"\t1\t"+user+as(protocol))
+	return c.ask(ctx, socket, UserDB+"\t1\t"+user+as(protocol), readAnswer)
 }
 
 // as returns the end of a request. Dovecot 2.3 reads the field service, and 2.4 the field protocol.
 func as(protocol string) string { return "\tservice=" + protocol + "\tprotocol=" + protocol }
 
-// List asks for the names of all users.
-func (c *Client) List(ctx context.Context, socket string) (Answer, error) {
-	return c.ask(ctx, socket, "LIST\t1\tuser=*"+as("doveadm"))
-}
+// reader waits for the answer to a request.
+type reader func(*net.UnixConn) (Answer, error)
 
-func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error) {
+func (c *Client) ask(ctx context.Context, socket, request string, read reader) (Answer, error) {
 	select {
 	case c.waiting <- struct{}{}:
 	case <-ctx.Done():
@@ -89,7 +84,7 @@ func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error
 	var failure error
 	ended, end := context.WithCancel(context.Background())
 	go func() {
-		failure = exchange(conn, request, &answer)
+		answer, failure = exchange(conn.(*net.UnixConn), request, read)
 		_ = conn.Close()
 		<-c.waiting
 		end()
@@ -103,19 +98,23 @@ func (c *Client) ask(ctx context.Context, socket, request string) (Answer, error
 	}
 }
 
-func exchange(conn net.Conn, request string, answer *Answer) error {
+func exchange(conn *net.UnixConn, request string, read reader) (Answer, error) {
 	_ = conn.SetDeadline(time.Now().Add(greetsWithin))
 	if _, err := fmt.Fprintf(conn, "VERSION\t1\t0\n%s\n", request); err != nil {
-		return err
+		return Answer{}, err
 	}
+	return read(conn)
+}
+
+func readAnswer(conn *net.UnixConn) (answer Answer, _ error) {
 	lines := bufio.NewScanner(conn)
 	for lines.Scan() {
 		_ = conn.SetDeadline(time.Now().Add(answersWithin))
 		if answer.add(strings.Split(lines.Text(), "\t")) {
-			return nil
+			return answer, nil
 		}
 	}
-	return cmp.Or(lines.Err(), io.ErrUnexpectedEOF)
+	return answer, cmp.Or(lines.Err(), io.ErrUnexpectedEOF)
 }
 
 // add reads the fields of one line, and reports whether that was the last.
@@ -140,17 +139,4 @@ func (a *Answer) add(fields []string) (last bool) {
 		return true
 	}
 	return false
-}
-
-func (a *Answer) addName(name string) {
-	_, domain, _ := strings.Cut(name, "@")
-	domainHasEnough := domain != "" && a.ofDomain[domain] == maxOfDomain
-	if len(a.Names) == maxNames || domainHasEnough {
-		return
-	}
-	if a.ofDomain == nil {
-		a.ofDomain = map[string]int{}
-	}
-	a.ofDomain[domain]++
-	a.Names = append(a.Names, name)
 }
