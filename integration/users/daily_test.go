@@ -17,7 +17,7 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 	require.Debian(t)
 	for _, release := range []string{"bookworm", "trixie"} {
 		t.Run(release, func(t *testing.T) {
-			root := systemd.Install(t, release, "unattended-upgrades,"+dovecotPackages)
+			root := systemd.Install(t, release, "unattended-upgrades,sqlite3,"+dovecotPackages)
 			s := newFixture(t, demand{users: 8})
 			if s == nil {
 				return
@@ -41,7 +41,8 @@ func TestTheRecipesForDailyWork(t *testing.T) {
 // followDaily follows a section of the page on daily work.
 func (s *fixture) followDaily(section string) {
 	s.t.Helper()
-	local := strings.NewReplacer("chgrp vmail", "chgrp nogroup", "vmail", "nobody", "ann@example.org", accounts.User(0))
+	local := strings.NewReplacer("chgrp vmail", "chgrp nogroup", "vmail", "nobody", "ann@example.org", accounts.User(0),
+		"mysql -BN mail -e", "sqlite3 /shared/users.db")
 	for _, b := range manual.Guide(s.t, "mail-servers/dovecot/users.md") {
 		if b.Text = local.Replace(b.Text); b.Section == section {
 			(&reader{fixture: s, rest: []manual.GuideBlock{b}}).followTo("")
