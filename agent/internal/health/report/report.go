@@ -5,6 +5,7 @@ package report
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 	"time"
 
@@ -125,8 +126,11 @@ func addCheck(r *v1.ServiceReport, is check.State, awaits bool) {
 // textOf returns the text of a check's error, without the words that every failure has.
 func textOf(err error) diagnosis.Text {
 	text := diagnosis.Of(err)
-	text.Cause = strings.Replace(text.Cause, checkpart.ErrNotTried.Error()+": ", "", 1)
-	text.Cause = strings.Replace(text.Cause, check.ErrUnhealthy.Error()+": ", "", 1)
+	for _, kind := range []error{checkpart.ErrNotTried, check.ErrUnhealthy} {
+		if errors.Is(err, kind) {
+			text.Cause = strings.Replace(text.Cause, kind.Error()+": ", "", 1)
+		}
+	}
 	return text
 }
 

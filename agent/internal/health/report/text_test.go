@@ -1,9 +1,12 @@
 package report
 
 import (
+	"fmt"
 	"testing"
 
+	"roster/agent/check"
 	"roster/internal/diagnosis"
+	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -14,6 +17,18 @@ func TestTheFixOfAnAdviceIsNotThatOfAFailure(t *testing.T) {
 		finishTexts(r)
 		if got := diagnosis.Detail(r).Fix; got != want || len(r.GetNotices()) != 1 {
 			t.Errorf("%v: the report is %v", state, r)
+		}
+	}
+}
+
+func TestAnErrorLosesOnlyTheWordsOfItsOwnKind(t *testing.T) {
+	for want, err := range map[string]error{
+		"a login is needed":                      checkpart.NotTried("a login is needed"),
+		"envelope: the port refuses":             fmt.Errorf("envelope: %w: the port refuses", check.ErrUnhealthy),
+		"in part: a recipient is not tried: why": checkpart.Partly("a recipient is not tried: why"),
+	} {
+		if got := textOf(err).Cause; got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
