@@ -17,7 +17,7 @@ type Inspector interface {
 }
 
 const unconfirmedHost = "its users are offline, because no member has confirmed this host since its boot; " +
-	"fix: start the agent and a majority of the members, and reboot no node until `roster status` shows a leader"
+	"fix: start the agent and a majority of the members, and do not reboot a node until `roster status` shows a leader"
 
 // inspect adds the guard to the findings. Its lack is a fault only with `users` in force.
 func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
