@@ -129,7 +129,7 @@ var whatIfTexts = map[string]string{
 
 	StopKeepsFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, and its floor is {{.floor}}`,
 	StopBreaksFloor: `{{.service}}{{with .part}} in {{part .}}{{end}} would have {{plural .ready "ready node"}}, below its floor of {{.floor}}`,
-	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} is below its floor of {{.floor}} even without this stop: the stop would lower its ready nodes from {{.before}} to {{.ready}}`,
+	StopUnderFloor:  `{{.service}}{{with .part}} in {{part .}}{{end}} is below its floor of {{.floor}} even without this stop: it has {{plural .before "ready node"}}, and would have {{.ready}} after the stop`,
 	StopKeepsQuorum: `the members keep their quorum without {{list .members}}: {{.answering}} of {{plural .voters "voting member"}} would still answer` + missingMembers,
 	StopBreaksQuorum: `without {{list .members}}, only {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
 		`, and a quorum needs {{.needed}}: Roster could not change or repair anything, but nodes would keep serving`,
