@@ -21,7 +21,7 @@ groups:
         labels: {severity: page, state: no_quorum}
         annotations:
           summary: NO QUORUM, nodes keep serving
-          description: No member that can be scraped knows a leader. Nothing can be changed and nothing is repaired. Start the missing members. If a pool has `users`, reboot no node.
+          description: No member that can be scraped knows a leader. Nothing can be changed and nothing is repaired. Start the missing members. If a pool has `users`, do not reboot a node.
       - alert: RosterFloorBroken
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
         for: 15s

@@ -105,12 +105,12 @@ func Advice(err error, guessed bool) string {
 	}
 	if guessed {
 		return "\n  this user has no context, so only the default address was tried" +
-			"\n  if the members are down and a pool has `users`, reboot no node: its users would stay offline" +
+			"\n  if the members are down and a pool has `users`, do not reboot a node: its users would stay offline" +
 			"\n  fix: work on an admin's host, or copy a folder of `roster user create` to ~/.config/roster." +
 			" If a member should run at that address, start it"
 	}
 	return "\n  nodes keep serving without the members" +
-		"\n  if a pool has `users`, reboot no node: its users would stay offline until the members are back" +
+		"\n  if a pool has `users`, do not reboot a node: its users would stay offline until the members are back" +
 		"\n  fix: try each member with --member; if one does not run, `systemctl start roster-server` there"
 }
 
