@@ -25,6 +25,7 @@ vulncheck: ## look for known vulnerabilities; GOVULNDB names another database
 
 setup: ## download what tests need; as root, also install Debian's packages of real daemons
 	@scripts/install-test-daemons.sh
+	@scripts/install-test-python.sh
 	@scripts/download-release-modules.sh
 
 test: ## run the quick tests, which need only Go

@@ -8,20 +8,20 @@
 # message and exits with 0. Tests that need a missing daemon are skipped with a reason.
 #
 # In the tests of DNS, BIND, Knot and NSD are the secondaries, and Unbound is the resolver.
-# Ansible runs the role in scripts/packages. shellcheck and pyflakes3 are for `make lint`, and gcc
-# is for the race detector.
+# Ansible runs the role in scripts/packages. shellcheck is for `make lint`, and gcc is for the race
+# detector.
 #
 # The services of the packages are not started. Tests start their own instances in their
 # own folders.
 set -u -o pipefail
 
-packages=(make gcc libc6-dev shellcheck pyflakes3 openssl dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl jq iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap ansible-core python3-apt chromium python3-grpcio python3-protobuf protobuf-compiler-grpc libprotobuf-dev)
+packages=(make gcc libc6-dev shellcheck openssl dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl jq iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap ansible-core python3-apt chromium python3-grpcio python3-protobuf protobuf-compiler-grpc libprotobuf-dev)
 # What the mail hosts of integration/rig/platform depend on.
 packages+=(postgresql mariadb-server slapd dovecot-{pgsql,mysql,ldap,sqlite,sieve,auth-lua} postfix-{pgsql,mysql,ldap,sqlite} sqlite3 opendkim rspamd postgrey fail2ban)
 # The fences of the manual, a simulated IPMI board, and a simulated hypervisor.
 packages+=(fence-agents ipmitool openipmi libvirt-clients)
-# The types of the Python client, and what its tests install into a virtual environment.
-packages+=(mypy mypy-protobuf python3-setuptools python3-venv python3-wheel python3-yaml)
+# The types of the Python stubs, and the contexts of scripts that use Debian's Python.
+packages+=(mypy-protobuf python3-yaml)
 
 missing=()
 for package in "${packages[@]}"; do

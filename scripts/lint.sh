@@ -5,23 +5,19 @@
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 buf() { go tool -modfile=tools.mod buf "$@"; }
-installed() {
-  if command -v "$1" >/dev/null; then return; fi
-  echo "NOT CHECKED: $1 is not installed; fix: run make setup as root" >&2
-  return 1
-}
 
 unformatted=$(git ls-files '*.go' ':!*.pb.go' | xargs gofmt -l)
 if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted" >&2
   exit 1
 fi
-if installed shellcheck; then
+if command -v shellcheck >/dev/null; then
   # SC2148 asks for a first line "#!", which scripts that are embedded in Go do not have.
   git ls-files .ci/run '*.sh' ':!*/templates/*' | xargs shellcheck --external-sources --severity=warning --exclude=SC2148
+else
+  echo "NOT CHECKED: shellcheck is not installed; fix: run make setup as root" >&2
 fi
-if installed pyflakes3; then git ls-files '*.py' ':!*_pb2*' | xargs pyflakes3; fi
-if installed mypy; then scripts/check-python-types.sh; fi
+scripts/check-python.sh
 scripts/generate-python.sh --check
 go mod tidy -diff
 scripts/mutants.sh --check

@@ -24,7 +24,7 @@ run_listed() { # run_listed FLAG…: runs the tests that scripts/list-tests.sh p
   scripts/test.sh -parallel "$cpus" -run "^($names)\$" "$@" "${packages[@]}"
 }
 
-part_setup() { scripts/install-test-daemons.sh && scripts/download-release-modules.sh; }
+part_setup() { scripts/install-test-daemons.sh && scripts/install-test-python.sh && scripts/download-release-modules.sh; }
 part_test() { make test; }
 part_lint() { GOGC=100 make lint; } # the linters keep much of their memory
 part_simulation() { scripts/simulate.sh -json -vet=off -count=1 -timeout 60m | go run ./scripts/testsummary -; }

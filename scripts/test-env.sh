@@ -12,3 +12,7 @@ export RAPID_SEED=${RAPID_SEED:-$fixed_seed} RAPID_NOFAILFILE=true
 
 # Properties and the linker allocate much memory and keep little of it.
 export GOGC=${GOGC:-400}
+
+# The virtual environment that scripts/install-test-python.sh makes.
+# shellcheck disable=SC2034 # the scripts that read this file use it
+test_python=${XDG_CACHE_HOME:-$HOME/.cache}/roster/python

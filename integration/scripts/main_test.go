@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { cluster.Main(m) }
 // bound is the longest time for one script.
 const bound = 6 * time.Minute
 
-// systemPython is Debian's Python, for which scripts/install-test-daemons.sh installs gRPC.
+// systemPython is Debian's Python. Scripts that follow the guide of 0.4.0 load the package with it.
 const systemPython = "/usr/bin/python3"
 
 // result is the result of a script.

@@ -17,7 +17,9 @@ import (
 func TestThePythonClientKeepsItsRules(t *testing.T) {
 	require.Real(t)
 	require.ScriptTools(t)
-	runPythonTests(t, nil, "test_calls", "test_watches", "test_config", "test_trust")
+	modules := []string{"test_calls", "test_watches", "test_config", "test_trust"}
+	t.Run("the current Python", func(t *testing.T) { runPythonTests(t, currentPython(t), nil, modules...) })
+	t.Run("Debian's Python", func(t *testing.T) { runPythonTests(t, systemPython, nil, modules...) })
 }
 
 func TestThePythonClientWorksWithACluster(t *testing.T) {
@@ -35,16 +37,15 @@ func TestThePythonClientWorksWithACluster(t *testing.T) {
 		pids = append(pids, fmt.Sprint(m.PID()))
 	}
 	env := append(adminOf(c), "TEST_PIDS="+strings.Join(pids, ","), "TEST_RAFT_ADDRESS="+c.Members[0].RaftAddress)
-	runPythonTests(t, env, "test_cluster")
+	t.Run("members that fail", func(t *testing.T) { runPythonTests(t, currentPython(t), env, "test_cluster") })
 }
 
-// runPythonTests runs modules of client/python/tests. ROSTER_TEST_PYTHON names another Python than Debian's.
-func runPythonTests(t *testing.T, env []string, modules ...string) {
+// currentPython returns the Python that the package requires, with its libraries.
+func currentPython(t *testing.T) string { return filepath.Join(require.Python(t), "bin", "python3") }
+
+// runPythonTests runs modules of client/python/tests.
+func runPythonTests(t *testing.T, python string, env []string, modules ...string) {
 	t.Helper()
-	python := systemPython
-	if other := os.Getenv("ROSTER_TEST_PYTHON"); other != "" {
-		python = other
-	}
 	env = append(env, "PYTHONPATH="+pythonPackage(t))
 	command := python + " -m unittest -v " + strings.Join(modules, " ")
 	t.Log(shell(t, filepath.Join(pythonPackage(t), "tests"), env, command).ok(t).stderr)
@@ -62,7 +63,7 @@ func runReference(t *testing.T, c *cluster.Cluster) {
 	}
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "example.py"), []byte(script), 0o600))
-	got := shell(t, dir, append(adminOf(c), "PYTHONPATH="+pythonPackage(t)), "python3 example.py").ok(t)
+	got := shell(t, dir, append(adminOf(c), "PYTHONPATH="+pythonPackage(t)), currentPython(t)+" example.py").ok(t)
 	if got.stdout != want || want == "" {
 		t.Errorf("got %q, want %q", got.stdout, want)
 	}
@@ -119,12 +120,14 @@ func runOldCopies(t *testing.T, c *cluster.Cluster) {
 	}
 }
 
-// offlinePip returns variables with which pip takes all packages from Debian.
+// offlinePip returns variables with which python3 is the current Python, and pip needs no network.
 func offlinePip(t *testing.T) []string {
 	t.Helper()
-	wheels := t.TempDir()
-	shell(t, ".", nil, "python3 testdata/debian_wheels.py "+wheels).ok(t)
-	return []string{"PIP_CONFIG_FILE=/dev/null", "PIP_NO_INDEX=1", "PIP_NO_CACHE_DIR=1", "PIP_FIND_LINKS=" + wheels}
+	wheels := filepath.Join(require.Python(t), "wheels")
+	return []string{
+		pathWith(t, currentPython(t)),
+		"PIP_CONFIG_FILE=/dev/null", "PIP_NO_INDEX=1", "PIP_NO_CACHE_DIR=1", "PIP_FIND_LINKS=" + wheels,
+	}
 }
 
 // shell runs commands in a folder, with `roster` and Debian's Python in the path.

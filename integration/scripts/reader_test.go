@@ -48,7 +48,7 @@ func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
 	r.dir = filepath.Join(r.dir, "deploy")
 	r.env = []string{path} // from here on, only the new certificate is known
 	if language == "Python" {
-		r.env = append(r.env, offlinePip(t)...)
+		r.env = offlinePip(t)
 	}
 	r.start(language).wait().ok(t)
 	r.activation = activation.FindString(r.block(language, "sh"))
@@ -66,10 +66,13 @@ func clone(t *testing.T) string {
 }
 
 // pathWithTools returns the variable PATH with `roster` and Debian's Python.
-func pathWithTools(t *testing.T) string {
+func pathWithTools(t *testing.T) string { return pathWith(t, systemPython) }
+
+func pathWith(t *testing.T, python string) string {
 	bin := t.TempDir()
 	must(t, os.Symlink(cluster.Binary(t), filepath.Join(bin, "roster")))
-	must(t, os.Symlink(systemPython, filepath.Join(bin, "python3")))
+	// Python finds its virtual environment by the path that it was called with, so a link would not do.
+	must(t, os.WriteFile(filepath.Join(bin, "python3"), fmt.Appendf(nil, "#!/bin/sh\nexec %q \"$@\"\n", python), 0o700))
 	return "PATH=" + bin + ":" + os.Getenv("PATH")
 }
 

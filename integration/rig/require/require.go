@@ -7,6 +7,7 @@ package require
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ const (
 	WordSystemd = "systemd"
 	// WordBrowser requires Chromium.
 	WordBrowser = "browser"
+	// WordPython requires the Python of .python-version.
+	WordPython = "python"
 	// WordSlow requires the tests that ROSTER_TEST_SLOW enables.
 	WordSlow = "slow"
 )
@@ -206,11 +209,26 @@ func UnderRace() bool {
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
-// ScriptTools skips the test without jq and the packages for Python, which the examples and the Python client need.
+// ScriptTools skips the test without jq, protoc and Debian's packages for Python, which the examples need.
 func ScriptTools(t testing.TB) {
 	t.Helper()
-	installed(t, "/usr/bin/jq", "/usr/bin/protoc", "/usr/bin/grpc_python_plugin", "/usr/bin/openssl", "/usr/share/python-wheels")
-	for _, module := range []string{"grpc", "google/protobuf", "yaml", "wheel"} {
+	installed(t, "/usr/bin/jq", "/usr/bin/protoc", "/usr/bin/grpc_python_plugin", "/usr/bin/openssl")
+	for _, module := range []string{"grpc", "google/protobuf", "yaml"} {
 		installed(t, "/usr/lib/python3/dist-packages/"+module)
 	}
+}
+
+// Python returns the virtual environment of scripts/install-test-python.sh, or skips the test.
+func Python(t testing.TB) (folder string) {
+	t.Helper()
+	mustHaveLevel(t)
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		skipOrFail(t, WordPython, err.Error())
+	}
+	folder = filepath.Join(cache, "roster", "python")
+	if _, err := os.Stat(filepath.Join(folder, "requirements.txt")); err != nil {
+		skipOrFail(t, WordPython, folder+" is not installed (scripts/install-test-python.sh installs it)")
+	}
+	return folder
 }

@@ -2,13 +2,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import cast
 
 import grpc
 from google.protobuf.message import DecodeError, Message
 
 from ._wire_pb2 import ErrorInfo, Status
 
-Metadata = Sequence[tuple[str, "str | bytes"]]
+# gRPC returns pairs, although types-grpcio declares another class.
+Metadata = Sequence[tuple[str, str | bytes]]
 
 
 class ConfigError(ValueError):
@@ -39,7 +41,7 @@ class RosterError(grpc.RpcError):
         """Returns the message for people."""
         return self._message
 
-    def trailing_metadata(self) -> Metadata:
+    def trailing_metadata(self) -> Metadata:  # type: ignore[override]
         return self._trailers
 
 
@@ -133,7 +135,7 @@ def silent() -> RosterError:
 def from_grpc(error: grpc.RpcError) -> RosterError:
     if isinstance(error, RosterError):
         return error
-    trailers = tuple((key, value) for key, value in error.trailing_metadata() or ())
+    trailers = tuple((key, value) for key, value in cast(Metadata, error.trailing_metadata() or ()))
     return new_error(error.code(), error.details() or "", _error_info(trailers).reason, trailers)
 
 

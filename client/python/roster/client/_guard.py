@@ -32,7 +32,7 @@ class Guard(threading.Thread):
 
     def run(self) -> None:
         leaderless = 0
-        while not self._stopped.wait(_CHECK_SECONDS) and not self._stream.done():
+        while not self._stopped.wait(_CHECK_SECONDS) and self._stream.is_active():
             if not self._connection.works():
                 self._stream.cancel()
                 return

@@ -1,6 +1,0 @@
-from typing import MutableMapping, MutableSequence
-
-RepeatedCompositeFieldContainer = MutableSequence
-RepeatedScalarFieldContainer = MutableSequence
-MessageMap = MutableMapping
-ScalarMap = MutableMapping
