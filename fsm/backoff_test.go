@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -103,7 +101,7 @@ func TestAnOperatorsCommandEndsBackoffs(t *testing.T) {
 			}
 			b.mustDo(&storev1.DrainNode{Id: "node-1"})
 		},
-		"update": func(b *testMachine) { b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: proto.String("z")}) },
+		"update": func(b *testMachine) { b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: new("z")}) },
 		"a new agent": func(b *testMachine) {
 			b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))
 			b.mustDo(&storev1.RegisterNode{Id: "node-1", Instance: "new", Claims: claims("imap")})

@@ -221,7 +221,7 @@ func unified(services ...string) *v1.Topology {
 }
 
 func withFloor(t *v1.Topology, service string, n uint32) *v1.Topology {
-	t.Services = append(t.Services, &v1.Service{Name: service, Floor: proto.Uint32(n)})
+	t.Services = append(t.Services, &v1.Service{Name: service, Floor: new(n)})
 	return t
 }
 

@@ -153,7 +153,7 @@ func TestANodeCountsInItsNewZone(t *testing.T) {
 	b.topology(perZone(0))
 	b.serve("node-1", "imap")
 	b.mustDo(withParts(b.wave(), inZone("a1"), inZone("b1")))
-	b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: proto.String("b1")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: new("b1")})
 	if ready := b.m.State().ready; ready[inA1] != 0 || ready[inB1] != 1 || ready["imap"] != 1 {
 		t.Fatalf("ready: %v", ready)
 	}

@@ -59,7 +59,7 @@ func (s commandGenerator) topology() *v1.Topology {
 		t.Pools = append(t.Pools, &v1.Pool{
 			Name: fmt.Sprintf("p%d", i), Services: []string{service}, Size: &v1.Pool_Count{Count: rapid.Uint32Range(1, 2).Draw(s.t, "count")},
 		})
-		t.Services = append(t.Services, &v1.Service{Name: service, Floor: proto.Uint32(rapid.Uint32Range(0, 2).Draw(s.t, "floor"))})
+		t.Services = append(t.Services, &v1.Service{Name: service, Floor: new(rapid.Uint32Range(0, 2).Draw(s.t, "floor"))})
 	}
 	if s.often() {
 		s.addOptions(t)
@@ -150,9 +150,9 @@ func (s commandGenerator) command() proto.Message {
 		}
 		return c
 	case 9:
-		c := &storev1.UpdateNode{Id: id, SetLabels: map[string]string{"a": s.service(), "b": "c"}, Capacity: proto.Uint32(rapid.Uint32Range(0, 2).Draw(s.t, "capacity"))}
+		c := &storev1.UpdateNode{Id: id, SetLabels: map[string]string{"a": s.service(), "b": "c"}, Capacity: new(rapid.Uint32Range(0, 2).Draw(s.t, "capacity"))}
 		if rapid.Bool().Draw(s.t, "moves house") {
-			c.Zone = proto.String(rapid.SampledFrom([]string{"", "a1", "a4"}).Draw(s.t, "zone"))
+			c.Zone = new(rapid.SampledFrom([]string{"", "a1", "a4"}).Draw(s.t, "zone"))
 		}
 		return c
 	case 10:

@@ -72,7 +72,7 @@ func (b *testMachine) goldenNodes() {
 	b.do(&storev1.RegisterNode{Id: "Node 1", Instance: "other"})
 	b.mustDo(&storev1.NoteAgent{Id: "node-1", Instance: "other", Reason: reasons.Quote("another agent is live")})
 	b.do(&storev1.NoteAgent{Id: "node-1", Instance: "other"})
-	b.mustDo(&storev1.UpdateNode{Id: "node-2", Region: proto.String("b"), SetLabels: map[string]string{"disk": "hdd", "egress": "yes"}, Capacity: proto.Uint32(7)})
+	b.mustDo(&storev1.UpdateNode{Id: "node-2", Region: new("b"), SetLabels: map[string]string{"disk": "hdd", "egress": "yes"}, Capacity: proto.Uint32(7)})
 	b.mustDo(&storev1.UpdateNode{Id: "node-2", RemoveLabels: []string{"egress"}})
 	b.do(&storev1.UpdateNode{Id: "node-2", ExpectedGeneration: proto.Uint64(99)})
 	b.do(&storev1.UpdateNode{Id: "node-9"})
@@ -257,10 +257,10 @@ func (b *testMachine) goldenRollouts() {
 	passed := b.settleCanary()
 	passed.Passed = true
 	b.mustDo(passed)
-	b.mustDo(&storev1.UpdateNode{Id: "node-12", Zone: proto.String("c1")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-12", Zone: new("c1")})
 	b.mustDo(b.wave(start("node-13", "imap")))
 	b.mustDo(b.reports("node-13", serving, "imap"))
-	b.mustDo(&storev1.UpdateNode{Id: "node-13", Zone: proto.String("d1")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-13", Zone: new("d1")})
 	b.do(b.wave(drain("node-11", "imap")))
 	belowFloor := b.wave(drain("node-11", "imap"))
 	belowFloor.AllowBelowFloor = true

@@ -166,7 +166,7 @@ func TestWhatTheOperatorSetsWinsOverClaims(t *testing.T) {
 	c.Labels, c.Capacity = map[string]string{"disk": "hdd", "rack": "1"}, 50
 	b.register("node-1", c)
 	b.mustDo(&storev1.UpdateNode{
-		Id: "node-1", Region: proto.String("b"), Zone: proto.String("b2"), Capacity: proto.Uint32(200), SetLabels: map[string]string{"disk": "ssd", "egress": "yes"},
+		Id: "node-1", Region: new("b"), Zone: new("b2"), Capacity: proto.Uint32(200), SetLabels: map[string]string{"disk": "ssd", "egress": "yes"},
 	})
 	n := b.m.State().Node("node-1")
 	if n.GetRegion() != "b" || n.GetZone() != "b2" || n.GetCapacity() != 200 || n.GetLabels()["disk"] != "ssd" || n.GetLabels()["rack"] != "1" || n.GetLabels()["egress"] != "yes" {
@@ -183,7 +183,7 @@ func TestWhatTheOperatorSetsWinsOverClaims(t *testing.T) {
 		t.Fatalf("region %s", got)
 	}
 	// The operator removes the settings again.
-	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String(""), Capacity: proto.Uint32(0), RemoveLabels: []string{"disk", "absent"}})
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: new(""), Capacity: proto.Uint32(0), RemoveLabels: []string{"disk", "absent"}})
 	n = b.m.State().Node("node-1")
 	if n.GetRegion() != "z" || n.GetZone() != "b2" || n.GetCapacity() != 50 || n.GetLabels()["disk"] != "hdd" {
 		t.Fatalf("in force: %v", n)
@@ -205,7 +205,7 @@ func TestUpdatesThatCannotBeAreRefused(t *testing.T) {
 	b.refuse(reasons.Invalid, &storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{"a": strings.Repeat("x", maxLabelValue+1)}})
 	b.refuse(reasons.Invalid, &storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{"a": "x\n"}})
 	b.refuse(reasons.Invalid, &storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{"a": "x"}, RemoveLabels: []string{"a"}})
-	b.refuse(reasons.Invalid, &storev1.UpdateNode{Id: "node-1", Region: proto.String(strings.Repeat("r", 64))})
+	b.refuse(reasons.Invalid, &storev1.UpdateNode{Id: "node-1", Region: new(strings.Repeat("r", 64))})
 	b.mustDo(&storev1.UpdateNode{Id: "node-1", ExpectedGeneration: proto.Uint64(firstGeneration), SetLabels: map[string]string{"a": "x"}})
 }
 

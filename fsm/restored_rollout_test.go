@@ -53,7 +53,7 @@ func TestARolloutInProgressIsRestoredWhole(t *testing.T) {
 	// Computed values are still updated: a node that changes its zone counts in
 	// the new one.
 	b.m = other
-	b.mustDo(&storev1.UpdateNode{Id: "node-3", Zone: proto.String("a1")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-3", Zone: new("a1")})
 	if ready := other.State().ready; ready[inA1] != 2 || ready[inB1] != 0 {
 		t.Errorf("ready %v", ready)
 	}

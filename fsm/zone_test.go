@@ -82,7 +82,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 			case *storev1.RegisterNode:
 				ownAddress(c.GetId(), c.GetClaims())
 			case *storev1.UpdateNode:
-				c.Region = proto.String(rapid.SampledFrom([]string{"a", "b"}).Draw(r, "region"))
+				c.Region = new(rapid.SampledFrom([]string{"a", "b"}).Draw(r, "region"))
 			case *storev1.ReportNode:
 				c.Reports[0].CheckFailed, c.Reports[0].Gone = rapid.Bool().Draw(r, "sick"), rapid.Bool().Draw(r, "gone")
 			}
@@ -110,7 +110,7 @@ func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
 	for _, command := range []proto.Message{
 		report,
 		&storev1.CreateFreeze{Freeze: &v1.Freeze{Id: "f1", Scope: "zone:a1", Reason: reasons.Quote("why"), NoRestart: true}, Duration: durationpb.New(time.Hour)},
-		&storev1.UpdateNode{Id: "node-1", Zone: proto.String("a2")},
+		&storev1.UpdateNode{Id: "node-1", Zone: new("a2")},
 	} {
 		before := b.m.State()
 		b.mustDo(command)
@@ -159,7 +159,7 @@ func TestTheSerialRisesAcrossRestores(t *testing.T) {
 	for _, clock := range []time.Duration{-12 * time.Hour, time.Minute, 200 * 24 * time.Hour} {
 		for i := range 1000 { // a burst, within one second
 			b.now = b.now.Add(-time.Second)
-			b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String(fmt.Sprint("r", i))})
+			b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: new(fmt.Sprint("r", i))})
 		}
 		lost := b.m.State().ZoneVersion()
 		b = b.restoredFrom(old)
@@ -196,8 +196,8 @@ func TestDNSNeedsSchema2(t *testing.T) {
 
 func TestARegionKeepsItsNamesAfterItsLastNodeAndASnapshot(t *testing.T) {
 	b := published(t)
-	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String("moved")})
-	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String("removed")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: new("moved")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: new("removed")})
 	b.mustDo(&storev1.RemoveNode{Id: "node-1", Force: true})
 	z := zoneOf(b.restoredFrom(b.m.Snapshot()).m.State())
 	for _, region := range []string{"moved", "removed"} {
@@ -206,7 +206,7 @@ func TestARegionKeepsItsNamesAfterItsLastNodeAndASnapshot(t *testing.T) {
 		}
 	}
 	for i := range 2 * maxFormerPlaces {
-		b.mustDo(&storev1.UpdateNode{Id: "node-2", Region: proto.String("r" + strconv.Itoa(i))})
+		b.mustDo(&storev1.UpdateNode{Id: "node-2", Region: new("r" + strconv.Itoa(i))})
 	}
 	if got := len(b.m.State().FormerPlaces()); got != maxFormerPlaces {
 		t.Errorf("%d places are remembered", got)

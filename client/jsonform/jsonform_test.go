@@ -59,7 +59,7 @@ var revision = &v1.TopologyRevision{
 		Name: "t",
 		Pools: []*v1.Pool{
 			{
-				Name: "mx", Services: []string{"smtp-inbound"}, Size: &v1.Pool_Count{Count: 4}, StandIn: proto.Bool(false), Min: proto.Uint32(0),
+				Name: "mx", Services: []string{"smtp-inbound"}, Size: &v1.Pool_Count{Count: 4}, StandIn: new(false), Min: proto.Uint32(0),
 				Where: map[string]*v1.LabelValues{"egress": {Values: []string{"yes", "no"}}, "empty": {}},
 			},
 			{Name: "rest", Services: []string{"imap"}, Size: &v1.Pool_All{All: true}},

@@ -24,7 +24,7 @@ const gateOrder = "/etc/systemd/system/roster-gate.service.d/roster-daemons.conf
 func writeGateOrder(config agent.Config) error {
 	text := "# `roster agent enable --act` writes this file.\n[Unit]\n"
 	for _, d := range config.Daemons {
-		for _, unit := range strings.Fields(d.GetSystemd().GetUnit() + " " + d.GetSystemd().GetOtherUnit() + " " + d.GetStalwart().GetUnit()) {
+		for unit := range strings.FieldsSeq(d.GetSystemd().GetUnit() + " " + d.GetSystemd().GetOtherUnit() + " " + d.GetStalwart().GetUnit()) {
 			if filepath.Ext(unit) == "" {
 				unit += ".service"
 			}

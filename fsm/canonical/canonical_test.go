@@ -26,7 +26,7 @@ func TestDifferentMessagesHaveDifferentEncodings(t *testing.T) {
 			n.StateChangeTime = &timestamppb.Timestamp{Seconds: rapid.Int64Range(-1, 1).Draw(t, "seconds")}
 		}
 		if rapid.Bool().Draw(t, "settings") {
-			n.Settings = &v1.NodeSettings{Region: proto.String(small.Draw(t, "set"))}
+			n.Settings = &v1.NodeSettings{Region: new(small.Draw(t, "set"))}
 		}
 		for range rapid.IntRange(0, 2).Draw(t, "assignments") {
 			n.Assignments = append(n.Assignments, &v1.Assignment{Service: small.Draw(t, "service"), Pool: small.Draw(t, "pool")})

@@ -164,7 +164,7 @@ func anyConflict(t *rapid.T) View {
 			if slices.ContainsFunc(top.Pools, func(p *v1.Pool) bool { return p.Shared && slices.Contains(p.Services, s) }) {
 				continue
 			}
-			service.Floor = proto.Uint32(uint32(rapid.IntRange(1, 7).Draw(t, "floor")))
+			service.Floor = new(uint32(rapid.IntRange(1, 7).Draw(t, "floor")))
 			top.Services = append(top.Services, service)
 		case 1:
 			service.Requires = map[string]*v1.LabelValues{"egress": {Values: []string{"yes"}}}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
@@ -38,7 +37,7 @@ func anyWorldWith(t *rapid.T, change func(top *v1.Topology)) *world {
 			p.Size = &v1.Pool_Count{Count: 1}
 		}
 		if rapid.IntRange(0, 4).Draw(t, "stand in") == 0 {
-			p.StandIn = proto.Bool(false)
+			p.StandIn = new(false)
 		}
 	}
 	if rapid.IntRange(0, 2).Draw(t, "requires") == 0 {

@@ -79,7 +79,7 @@ func anyTopology(t *rapid.T, most int) *v1.Topology {
 			spread(p, "id")
 		}
 		p.Priority = int32(rapid.IntRange(0, 2).Draw(t, "priority"))
-		p.Min = proto.Uint32(uint32(rapid.IntRange(0, 2).Draw(t, "min")))
+		p.Min = new(uint32(rapid.IntRange(0, 2).Draw(t, "min")))
 		top.Pools = append(top.Pools, p)
 	}
 	return top

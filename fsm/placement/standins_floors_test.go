@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm/eligible"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -97,7 +95,7 @@ func TestWhichNodesMayNotStandIn(t *testing.T) {
 		"stand_in: false": {func(w *world, n *v1.Node) {
 			for _, p := range w.top.Pools {
 				if n.Assignments[0].Pool == p.Name {
-					p.StandIn = proto.Bool(false)
+					p.StandIn = new(false)
 				}
 			}
 		}, eligible.KeptByPool},

@@ -15,7 +15,7 @@ func split(t *testing.T, nodes []*v1.Node, percent uint32) *cluster {
 	c := running(t, nodes, topologyOf(all("all", "imap", "jmap", "webdav")))
 	for _, n := range c.nodes {
 		for i, r := range n.Reports {
-			r.Sessions = proto.Uint32(uint32(i + 1)) // imap 1, jmap 2, webdav 3
+			r.Sessions = new(uint32(i + 1)) // imap 1, jmap 2, webdav 3
 		}
 	}
 	c.adopt(moving(topologyOf(

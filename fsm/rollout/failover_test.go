@@ -25,7 +25,7 @@ func targetOf(lines ...string) *placement.Target {
 			continue
 		}
 		size := placement.PoolSize{Pool: what}
-		for _, n := range strings.Fields(nodes) {
+		for n := range strings.FieldsSeq(nodes) {
 			size.Wanted++
 			if n != "-" {
 				t.Slots = append(t.Slots, &v1.Slot{Pool: what, Node: n, Reason: reasons.Quote("it is free")})

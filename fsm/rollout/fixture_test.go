@@ -115,7 +115,7 @@ func topologyOf(pools ...*v1.Pool) *v1.Topology {
 func withFloor(top *v1.Topology, service string, n uint32) *v1.Topology {
 	for _, s := range top.Services {
 		if s.Name == service {
-			s.Floor = proto.Uint32(n)
+			s.Floor = new(n)
 		}
 	}
 	return top

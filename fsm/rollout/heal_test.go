@@ -58,7 +58,7 @@ func TestTheTargetIsReachedAfterAllFailuresEnd(t *testing.T) {
 				c.noFailures = false
 				top := spareFloors(t, c, anyTopology(t))
 				for _, p := range top.Pools {
-					p.StandIn = proto.Bool(rapid.IntRange(0, 3).Draw(t, "stand_in") > 0)
+					p.StandIn = new(rapid.IntRange(0, 3).Draw(t, "stand_in") > 0)
 					p.Priority = int32(rapid.IntRange(0, 2).Draw(t, "priority"))
 				}
 				c.adopt(top)

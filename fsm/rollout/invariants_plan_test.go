@@ -53,9 +53,7 @@ func (c *cluster) mustBeDone(step Step) {
 		if want == nil {
 			want = map[string]string{}
 		}
-		for service, pool := range standInPools[n.Id] {
-			want[service] = pool
-		}
+		maps.Copy(want, standInPools[n.Id])
 		if !reflect.DeepEqual(set, want) {
 			c.t.Fatalf("%s has %v, the target wants %v\n%s", n.Id, set, want, c.story())
 		}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm/effect"
 	"roster/fsm/placement"
 	"roster/internal/node"
@@ -36,7 +34,7 @@ func (s *simulation) daemonRestarts(moves []*v1.Move) []*v1.DaemonRestart {
 		n := s.node(key.node)
 		_, r.Overlap = node.ReplacedDaemon(node.Claim(n, r.GetServices()[0]))
 		if sessions, counted := sessionsOf(n, r.GetServices()); counted {
-			r.Sessions = proto.Uint32(sessions)
+			r.Sessions = new(sessions)
 		}
 		all = append(all, r)
 	}

@@ -81,7 +81,7 @@ func anyTopology(t *rapid.T) *v1.Topology {
 func anyFloors(t *rapid.T, c *cluster, top *v1.Topology) *v1.Topology {
 	slots := c.slotsOf(top)
 	for _, s := range top.Services {
-		s.Floor = proto.Uint32(uint32(rapid.IntRange(0, slots[s.Name]).Draw(t, "floor")))
+		s.Floor = new(uint32(rapid.IntRange(0, slots[s.Name]).Draw(t, "floor")))
 		if rapid.IntRange(0, 3).Draw(t, "parts") == 0 {
 			anyPart(t, c, top, s)
 		}
@@ -124,7 +124,7 @@ func spareFloors(t *rapid.T, c *cluster, top *v1.Topology) *v1.Topology {
 		if n := ready[s.Name]; n > 0 {
 			most = min(most, n-1)
 		}
-		s.Floor, s.Floors = proto.Uint32(uint32(rapid.IntRange(0, max(0, most)).Draw(t, "floor"))), nil
+		s.Floor, s.Floors = new(uint32(rapid.IntRange(0, max(0, most)).Draw(t, "floor"))), nil
 	}
 	return top
 }

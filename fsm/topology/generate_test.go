@@ -66,10 +66,10 @@ func drawTopology(t *rapid.T) *v1.Topology {
 			p.Size = &v1.Pool_Count{Count: count}
 		}
 		if rapid.Bool().Draw(t, "has min") {
-			p.Min = proto.Uint32(rapid.Uint32Range(0, count).Draw(t, "min"))
+			p.Min = new(rapid.Uint32Range(0, count).Draw(t, "min"))
 		}
 		if rapid.Bool().Draw(t, "has stand_in") {
-			p.StandIn = proto.Bool(rapid.Bool().Draw(t, "stand_in"))
+			p.StandIn = new(rapid.Bool().Draw(t, "stand_in"))
 		}
 		if rapid.Bool().Draw(t, "has nodes") {
 			p.Nodes = []string{fmt.Sprintf("n%d-[1-40]", i), fmt.Sprintf("extra-%d.example", i)}
@@ -82,7 +82,7 @@ func drawTopology(t *rapid.T) *v1.Topology {
 		if !slices.Contains(KnownServices(), name) || rapid.Bool().Draw(t, "has entry") {
 			s := &v1.Service{Name: name}
 			if rapid.Bool().Draw(t, "has floor") {
-				s.Floor = proto.Uint32(rapid.Uint32Range(0, 1).Draw(t, "floor"))
+				s.Floor = new(rapid.Uint32Range(0, 1).Draw(t, "floor"))
 			}
 			if rapid.Bool().Draw(t, "has drain") {
 				s.DrainTimeout = drawDuration(t, "drain", minDrain, maxDrain)

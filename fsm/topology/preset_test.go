@@ -256,7 +256,7 @@ func TestRegionsHaveTheirMixesHoweverManyThereAre(t *testing.T) {
 		{"x_1:2 x-1:5", "regionaa-mailbox:1 regionaa-relay:1 regionaa-files:1 regionaa-jmap:1 regionaa-mail:1 regionab-imap:1 regionab-mx:1"},
 	} {
 		var nodes []*v1.Node
-		for _, part := range strings.Fields(c.sizes) {
+		for part := range strings.FieldsSeq(c.sizes) {
 			name, size, _ := strings.Cut(part, ":")
 			var n int
 			if _, err := fmt.Sscan(size, &n); err != nil {

@@ -43,7 +43,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 			Endpoints: []*v1.Endpoint{{}}, Driver: "exec", NeverStop: true,
 		}}},
 		Settings: &v1.NodeSettings{
-			Region: proto.String("a"), Zone: proto.String("a1"), Labels: labels, Capacity: proto.Uint32(100), Cordoned: true, CordonReason: why,
+			Region: new("a"), Zone: new("a1"), Labels: labels, Capacity: proto.Uint32(100), Cordoned: true, CordonReason: why,
 			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true, KeepQueue: true, OutlastsMaintenance: true, AllowStop: new(true)}, Activated: true,
 		},
 		Assignments: []*v1.Assignment{{

@@ -31,7 +31,7 @@ func TestTheTablesInTheDocsAreTrue(t *testing.T) {
 		readyCounts[nameOf(l.GetKind().String(), l.GetLost())] = cells(ready, recovered)
 	}
 	rows := 0
-	for _, row := range strings.Split(string(text), "\n") {
+	for row := range strings.SplitSeq(string(text), "\n") {
 		parts := strings.Split(row, " | ")
 		name := strings.TrimPrefix(parts[0], "| ")
 		if len(parts) == 2 && fixes[name] != "" {

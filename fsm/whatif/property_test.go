@@ -72,7 +72,7 @@ func drawTopology(t *rapid.T) *v1.Topology {
 		case 2:
 			p.Spread = []string{"zone"}
 		case 3:
-			p.StandIn = proto.Bool(false)
+			p.StandIn = new(false)
 		case 4:
 			_, counted := p.Size.(*v1.Pool_Count)
 			p.Shared = counted
@@ -83,7 +83,7 @@ func drawTopology(t *rapid.T) *v1.Topology {
 		if !slices.ContainsFunc(top.Pools, func(p *v1.Pool) bool { return slices.Contains(p.Services, service) }) {
 			continue
 		}
-		s := &v1.Service{Name: service, Floor: proto.Uint32(rapid.Uint32Range(0, 3).Draw(t, "floor"))}
+		s := &v1.Service{Name: service, Floor: new(rapid.Uint32Range(0, 3).Draw(t, "floor"))}
 		if rapid.IntRange(0, 7).Draw(t, "parts") == 0 {
 			s.Floors = []*v1.Floor{{Min: 1, Per: "zone"}}
 		}

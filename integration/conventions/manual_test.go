@@ -43,7 +43,7 @@ func TestEachPageThatAFileNamesExists(t *testing.T) {
 	if err != nil {
 		t.Skip("not a git checkout")
 	}
-	for _, found := range strings.Fields(string(out)) {
+	for found := range strings.FieldsSeq(string(out)) {
 		target, anchor, _ := strings.Cut(found[strings.LastIndex(found, ":")+1:], "#")
 		if !exists(t, target, anchor) {
 			t.Errorf("%s does not exist", found)

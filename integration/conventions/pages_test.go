@@ -44,7 +44,7 @@ func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 	const list = "integration/conventions/testdata/failures.txt"
 	text, tests := page(t, "docs/reference/placement.md"), testsOf(t)
 	proven, fact := map[string]bool{}, ""
-	for _, line := range strings.Split(page(t, list), "\n") {
+	for line := range strings.SplitSeq(page(t, list), "\n") {
 		if test, ok := strings.CutPrefix(line, "\t"); ok {
 			proven[fact] = true
 			if !tests[test] {

@@ -16,7 +16,7 @@ func TestEachDirectDependencyHasItsReason(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range strings.Split(string(mod), "\n") {
+	for line := range strings.SplitSeq(string(mod), "\n") {
 		fields := strings.Fields(line)
 		if len(fields) < 2 || strings.Contains(line, "// indirect") || !strings.Contains(fields[0], "/") {
 			continue

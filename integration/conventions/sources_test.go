@@ -136,7 +136,7 @@ func TestCodeIsOnlyInTheKnownTopLevelFolders(t *testing.T) {
 	if err != nil {
 		t.Skip("not a git checkout")
 	}
-	for _, f := range strings.Split(strings.TrimSpace(string(out)), "\n") {
+	for f := range strings.SplitSeq(strings.TrimSpace(string(out)), "\n") {
 		top, _, nested := strings.Cut(f, "/")
 		if !nested || strings.HasPrefix(top, ".") {
 			continue

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -121,9 +122,7 @@ func (c *caller) encode(call string, request object) []byte {
 	if schema.Value.Properties["request_id"] != nil {
 		whole["request_id"] = uuid.NewString()
 	}
-	for key, value := range request {
-		whole[key] = value
-	}
+	maps.Copy(whole, request)
 	body, err := json.Marshal(whole)
 	if err == nil {
 		err = c.file.CheckRequest(callPrefix+call, body)

@@ -106,7 +106,7 @@ func (s *fixture) nothingStopped() {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		for _, line := range strings.Split(string(text), "\n") {
+		for line := range strings.SplitSeq(string(text), "\n") {
 			if strings.Contains(line, "service stopped") || strings.Contains(line, "service drains") || strings.Contains(line, "exited unexpectedly") {
 				s.t.Errorf("%s: %s", a.Name, line)
 			}

@@ -142,7 +142,7 @@ func (w *pair) startClients(t *testing.T) (stop func()) {
 
 // do does an operation, and notes its result.
 func (s *side) do(work func() error) {
-	o := &operation{span: span{from: time.Now()}}
+	o := &operation{from: time.Now()}
 	s.mu.Lock()
 	s.operations = append(s.operations, o)
 	s.mu.Unlock()

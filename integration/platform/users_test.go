@@ -91,7 +91,7 @@ func (p *fixture) checkUsual(answers map[string]string) {
 		"LMTP " + ann: "250", "policy " + nobody: "action=DUNNO not a user", "doveadm " + ann: "INBOX", "doveadm HTTP " + ann: ".*INBOX",
 	}
 	for port := range authCommands {
-		for _, mechanism := range strings.Fields(strings.ToUpper(p.Hosts[0].Sh("doveconf -h auth_mechanisms"))) {
+		for mechanism := range strings.FieldsSeq(strings.ToUpper(p.Hosts[0].Sh("doveconf -h auth_mechanisms"))) {
 			usual[mechanism+" at "+port+" "+ann] = `(a OK|\+?OK|235)`
 		}
 	}

@@ -150,7 +150,7 @@ func (w *world) longPath() judge.Path {
 
 // offeredTo returns the weights for a client. HAProxy keeps the last answer of each agent.
 func (w *world) offeredTo(c *longClient) map[string]int {
-	weights := w.weights(&judge.Attempt{Client: judge.Client{Service: "imap", Store: c.store, Path: w.longPath(), Region: c.region}})
+	weights := w.weights(&judge.Attempt{Service: "imap", Store: c.store, Path: w.longPath(), Region: c.region})
 	for node := range weights {
 		if last, asked := w.paths.answers[judge.Start{Node: node, Service: "imap"}]; asked && w.longPath() == judge.HAProxy {
 			weights[node] = last.weight

@@ -36,7 +36,7 @@ type pathKey struct{ service, address string }
 func (p *path) key() pathKey { return pathKey{p.Service, p.Address()} }
 
 func (v *Verifier) newPath(t plan.Target, g *gate) *path {
-	p := &path{Client: session.Client{Target: t, Trust: v.config.Trust, Patience: v.config.Wait}}
+	p := &path{Target: t, Trust: v.config.Trust, Patience: v.config.Wait}
 	if t.Blocked() {
 		p.done, p.err = true, &session.Error{Obstacle: t.Obstacle, Answer: t.Why}
 		return p

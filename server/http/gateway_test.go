@@ -73,7 +73,7 @@ func TestRolloutsAndWhatIfHaveTheJSONOfTheCLI(t *testing.T) {
 func at(t *testing.T, body, path string) string {
 	t.Helper()
 	now := json.RawMessage(body)
-	for _, step := range strings.Split(path, ".") {
+	for step := range strings.SplitSeq(path, ".") {
 		var object map[string]json.RawMessage
 		var list []json.RawMessage
 		switch {

@@ -56,8 +56,8 @@ func TestAFollowerThatStoredMoreThanItsSnapshotIsNotSentItAgain(t *testing.T) {
 	defer func() { must(t, r.Shutdown().Error()) }()
 	var answer raft.AppendEntriesResponse
 	must(t, leader.AppendEntries("follower", "follower", &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},
-		Term:      3, PrevLogEntry: 68, PrevLogTerm: 3, LeaderCommitIndex: 69,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader"),
+		Term: 3, PrevLogEntry: 68, PrevLogTerm: 3, LeaderCommitIndex: 69,
 		Entries: []*raft.Log{{Index: 69, Term: 3, Type: raft.LogCommand}},
 	}, &answer))
 	if !answer.Success {

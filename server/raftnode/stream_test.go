@@ -124,7 +124,7 @@ func TestTheRaftPortAcceptsMembersOnly(t *testing.T) {
 			defer func() { must(t, transport.Close()) }()
 			var answer raft.RequestVoteResponse
 			err = transport.RequestVote("x", raft.ServerAddress(address), &raft.RequestVoteRequest{
-				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")}, Term: term + 100,
+				ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1"), Term: term + 100,
 			}, &answer)
 			if err == nil {
 				t.Errorf("raft answered an unknown client: %+v", answer)

@@ -58,8 +58,8 @@ func TestARepeatedRequestGetsNoSecondVoteInATerm(t *testing.T) {
 			from := newAckTrackingTransport(network.memory.attach(candidate), nil)
 			from.allowVoting()
 			request := &raft.RequestVoteRequest{
-				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)},
-				Term:      100, LastLogTerm: 99,
+				ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate),
+				Term: 100, LastLogTerm: 99,
 			}
 			var answer raft.RequestVoteResponse
 			must(t, from.RequestVote(raft.ServerID(voter.identity.ID), raft.ServerAddress(voter.identity.RaftAddress), request, &answer))

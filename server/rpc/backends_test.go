@@ -27,7 +27,7 @@ func threeServe(t *testing.T) (*Endpoints, *fixture.Log) {
 		log.Move(id, v1.Action_ACTION_START, "all", "test", "imap")
 		log.Obey(id)
 	}
-	return &Endpoints{Member: Member{Machine: log.Machine, Backends: new(backends.Source)}}, log
+	return &Endpoints{Machine: log.Machine, Backends: new(backends.Source)}, log
 }
 
 func failCheck(log *fixture.Log, id string) {

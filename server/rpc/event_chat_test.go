@@ -24,7 +24,7 @@ func TestAWatchedIncidentHasNoOutputInItsSentence(t *testing.T) {
 			Id: 1, StartTime: now, Causes: []*v1.Reason{cause}, Periods: []*v1.IncidentPeriod{{StartTime: now}},
 		}}))
 		_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchEventsResponse]) error {
-			return (&Events{Member: Member{Machine: log.Machine}}).WatchEvents(&v1.WatchEventsRequest{Kind: "incident."}, s)
+			return (&Events{Machine: log.Machine}).WatchEvents(&v1.WatchEventsRequest{Kind: "incident."}, s)
 		}, func(next func() []*v1.WatchEventsResponse) {
 			e := reasons.Filled(next()[0].GetEvents()[0])
 			if strings.Contains(e.GetReason().GetText(), "hunter2") || !strings.Contains(e.GetIncident().GetCauses()[0].GetText(), "hunter2") {

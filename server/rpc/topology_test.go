@@ -19,7 +19,7 @@ const three = "name: three\npools:\n  - {name: imap, services: [imap], count: 3}
 
 func TestAPlanOnAnEmptyClusterNeedsAFileAndShowsTheShortage(t *testing.T) {
 	log := fixture.New(t)
-	service := &Topology{Member: Member{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}}
+	service := &Topology{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}
 	_, err := service.PlanTopology(t.Context(), &v1.PlanTopologyRequest{Stale: true})
 	if client.Reason(err) != "NO_TOPOLOGY" {
 		t.Errorf("without a file: %v", err)
@@ -59,7 +59,7 @@ func TestAPlanOfTheTopologyInForceIsWhatTheLoopWouldDo(t *testing.T) {
 		log.Register(id, "imap")
 	}
 	log.Apply(three)
-	service := &Topology{Member: Member{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}}
+	service := &Topology{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}
 	answer, err := service.PlanTopology(t.Context(), &v1.PlanTopologyRequest{Stale: true})
 	if err != nil || answer.GetPlan().GetSummary().GetStarts() != 3 || len(answer.GetChanges()) != 0 {
 		t.Errorf("before anything was done: %v, %v", answer, err)
@@ -81,7 +81,7 @@ func TestAPlanSaysWhatItsApplyNeeds(t *testing.T) {
 	}
 	const both = "name: both\npools:\n  - {name: imap, services: [imap], count: 2}\n  - {name: jmap, services: [jmap], count: 1}\n"
 	log.Apply(both)
-	service := &Topology{Member: Member{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}}
+	service := &Topology{Machine: log.Machine, Leader: &LeaderClient{plans: queryQueue(1)}}
 	for _, c := range []struct {
 		file  string
 		needs []string

@@ -93,7 +93,7 @@ func TestAWatchOfNodesGoesOnFromWhatTheWatcherSaw(t *testing.T) {
 			{"of an unknown future", at + 100, 0, "a b -c reset"},
 		} {
 			_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchNodesResponse]) error {
-				return (&Nodes{Member: Member{Machine: log.Machine}}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: c.after, Epoch: c.epoch}, s)
+				return (&Nodes{Machine: log.Machine}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: c.after, Epoch: c.epoch}, s)
 			}, func(next func() []*v1.WatchNodesResponse) {
 				got := next()
 				if sent(got) != c.want || len(got) != 1 {
@@ -121,7 +121,7 @@ func TestManyNodesComeInMessagesThatEveryClientTakesAndNoneCountsTwice(t *testin
 			log.RegisterAs(fmt.Sprintf("node-%d", i), "i", claims)
 		}
 		_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchNodesResponse]) error {
-			return (&Nodes{Member: Member{Machine: log.Machine}}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: 5, Epoch: 9}, s)
+			return (&Nodes{Machine: log.Machine}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: 5, Epoch: 9}, s)
 		}, func(next func() []*v1.WatchNodesResponse) {
 			got := next()
 			ids := map[string]bool{}
@@ -152,7 +152,7 @@ func TestAMemberThatLagsOrHasJustStartedMakesAWatcherWaitNotForget(t *testing.T)
 		seenUpTo := log.Machine.State().Index()
 		label(log, "a", "1")
 		_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchNodesResponse]) error {
-			return (&Nodes{Member: Member{Machine: behind.Machine}}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: seenUpTo, Epoch: 1}, s)
+			return (&Nodes{Machine: behind.Machine}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: seenUpTo, Epoch: 1}, s)
 		}, func(next func() []*v1.WatchNodesResponse) {
 			if got := next(); len(got) != 0 {
 				t.Errorf("a member without a state reported %v", got)
@@ -164,7 +164,7 @@ func TestAMemberThatLagsOrHasJustStartedMakesAWatcherWaitNotForget(t *testing.T)
 			}
 		})
 		if err := watching(t, func(s grpc.ServerStreamingServer[v1.WatchEventsResponse]) error {
-			return (&Events{Member: Member{Machine: fsm.New()}}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: seenUpTo, Epoch: 1}, s)
+			return (&Events{Machine: fsm.New()}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: seenUpTo, Epoch: 1}, s)
 		}, func(next func() []*v1.WatchEventsResponse) {
 			if got := next(); len(got) != 0 {
 				t.Errorf("events of a member without a state: %v", got)
@@ -186,7 +186,7 @@ func TestAWatchOfAssignmentsHasEveryChangeOfASetAndNothingElse(t *testing.T) {
 		label(log, "a", "later than its set")
 		watch := func(r *v1.WatchAssignmentsRequest, f func(next func() []*v1.WatchAssignmentsResponse)) {
 			_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchAssignmentsResponse]) error {
-				return (&Assignments{Member: Member{Machine: log.Machine}}).WatchAssignments(r, s)
+				return (&Assignments{Machine: log.Machine}).WatchAssignments(r, s)
 			}, f)
 		}
 		ids := func(messages []*v1.WatchAssignmentsResponse) (out []string) {
@@ -247,7 +247,7 @@ func TestAWatchOfEventsHasEachOnceAndNeverAPartOfAnEntry(t *testing.T) {
 		// The watcher stops after each message, and continues from its index.
 		for range 10 {
 			_ = watching(t, func(s grpc.ServerStreamingServer[v1.WatchEventsResponse]) error {
-				return (&Events{Member: Member{Machine: log.Machine}}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: after, Epoch: 1}, s)
+				return (&Events{Machine: log.Machine}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: after, Epoch: 1}, s)
 			}, func(next func() []*v1.WatchEventsResponse) {
 				m := next()[0]
 				for _, e := range m.GetEvents() {
@@ -260,7 +260,7 @@ func TestAWatchOfEventsHasEachOnceAndNeverAPartOfAnEntry(t *testing.T) {
 			t.Errorf("events: %v, want %d of each", count, many)
 		}
 		if err := watching(t, func(s grpc.ServerStreamingServer[v1.WatchEventsResponse]) error {
-			return (&Events{Member: Member{Machine: log.Machine}}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: after, Epoch: 9}, s)
+			return (&Events{Machine: log.Machine}).WatchEvents(&v1.WatchEventsRequest{AfterIndex: after, Epoch: 9}, s)
 		}, func(func() []*v1.WatchEventsResponse) {}); status.Code(err) != codes.OutOfRange {
 			t.Errorf("of another epoch: %v", err)
 		}
@@ -275,7 +275,7 @@ func TestListedEventsAreTheNewestThatMatch(t *testing.T) {
 	}
 	list := func(r *v1.ListEventsRequest) *v1.ListEventsResponse {
 		r.Stale = true
-		answer, err := (&Events{Member: Member{Machine: log.Machine}}).ListEvents(t.Context(), r)
+		answer, err := (&Events{Machine: log.Machine}).ListEvents(t.Context(), r)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -196,7 +196,7 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 func TestAPastStatusIsRefusedWhileTooManyCallersWait(t *testing.T) {
 	plans := queryQueue(1)
 	plans.callers.admit(auth.Caller(t.Context()).URI())
-	c := Cluster{Member: Member{Leader: &LeaderClient{plans: plans}, Machine: fixture.New(t).Machine}}
+	c := Cluster{Leader: &LeaderClient{plans: plans}, Machine: fixture.New(t).Machine}
 	_, err := c.GetPastStatus(t.Context(), &v1.GetPastStatusRequest{Stale: true})
 	checkRefusal(t, err, want{codes.ResourceExhausted, "BUSY", "ask another one"})
 }

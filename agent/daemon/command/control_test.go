@@ -21,7 +21,7 @@ func TestAServiceWithoutAPortIsIdleOnlyWhereTheQueueIsCounted(t *testing.T) {
 		{[]string{"echo", "none"}, false, 0},
 	} {
 		o := daemon.Observation{Services: map[string]daemon.Service{"smtp-outbound": {}}}
-		Control{Runner: Runner{Spec: spec}, Commands: &filev1.ProcessConfig{Queue: c.queue}}.Count(t.Context(), &o)
+		Control{Spec: spec, Commands: &filev1.ProcessConfig{Queue: c.queue}}.Count(t.Context(), &o)
 		sessions := o.Services["smtp-outbound"].Sessions
 		if (o.Queued != nil) != c.counted || (sessions != nil) != c.counted || c.counted && (*o.Queued != c.queued || *sessions != 0) {
 			t.Errorf("%v: %+v", c.queue, o)

@@ -100,7 +100,7 @@ func output(t *testing.T, spec daemon.Spec) string {
 		t.Fatal(err)
 	}
 	var verbs []string
-	for _, verb := range strings.Fields(string(text)) {
+	for verb := range strings.FieldsSeq(string(text)) {
 		if verb != "status" {
 			verbs = append(verbs, verb)
 		}

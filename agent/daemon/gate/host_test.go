@@ -34,7 +34,7 @@ func (l *listener) listenAt(addresses ...string) error {
 // count returns what drivers observe of a daemon that serves imap.
 func (h host) count(spec daemon.Spec) daemon.Observation {
 	o := daemon.Observation{Services: map[string]daemon.Service{"imap": {Mode: daemon.Open}}}
-	command.Control{Runner: command.Runner{Spec: spec}, Commands: &filev1.ExecConfig{}}.Count(h.Context(), &o)
+	command.Control{Spec: spec, Commands: &filev1.ExecConfig{}}.Count(h.Context(), &o)
 	return o
 }
 

@@ -13,8 +13,8 @@ func TestEachMethodOfTheHomesDriversIsForwarded(t *testing.T) {
 		reflect.TypeFor[*Driver]():  reflect.TypeFor[*home.Driver](),
 		reflect.TypeFor[*Foreign](): reflect.TypeFor[*home.Foreign](),
 	} {
-		for i := range original.NumMethod() {
-			name := original.Method(i).Name
+		for method := range original.Methods() {
+			name := method.Name
 			if _, has := released.MethodByName(name); !has {
 				t.Errorf("%v lacks %s; fix: forward it, and add it to scripts/accepted-names.txt", released, name)
 			}

@@ -17,7 +17,7 @@ func TestABadPortForBalancersIsRefused(t *testing.T) {
 		{"10.0.0.11", []string{"lb.example.org", "10.0.0.0/33"}, 3},
 		{":0", []string{"10.0.0.0/8"}, 1},
 	} {
-		f := &checker{Config: Config{Balancer: &filev1.BalancerConfig{Listen: c.listen, Allow: c.allow}}}
+		f := &checker{Balancer: &filev1.BalancerConfig{Listen: c.listen, Allow: c.allow}}
 		if f.balancer(); len(f.Findings) != c.faults {
 			t.Errorf("%+v: %v", c, f.Findings)
 		}

@@ -215,4 +215,4 @@ func (r *retry) shorten() {
 func (r *retry) stable() bool { return r.Why == "" && time.Since(r.at) >= stableAfter }
 
 // reset allows the next attempt at once.
-func (r *retry) reset() { *r = retry{Attempt: decide.Attempt{Want: r.Want, Got: r.Got}} }
+func (r *retry) reset() { *r = retry{Want: r.Want, Got: r.Got} }

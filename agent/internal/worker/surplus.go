@@ -68,7 +68,7 @@ func (w *Worker) surplusOf(s *service, idle time.Duration) mailserver.Surplus {
 		return own
 	}
 	// The command end_sessions is not used. It was written for a node that loses all its sessions.
-	return &sessions.Surplus{Ender: sessions.Ender{Server: known.SessionProcesses(), Idle: idle}}
+	return &sessions.Surplus{Server: known.SessionProcesses(), Idle: idle}
 }
 
 // followOrder takes one turn, and gives the totals to the next heartbeat.

@@ -97,7 +97,7 @@ func TestNoNameBreaksADrawing(t *testing.T) {
 		}
 		by := rapid.SampledFrom([]By{Role, Region}).Draw(t, "by")
 		got := Draw(name.Draw(t, "title"), nodes, by)
-		for _, l := range strings.Split(strings.TrimSuffix(got, "\n"), "\n") {
+		for l := range strings.SplitSeq(strings.TrimSuffix(got, "\n"), "\n") {
 			if !line.MatchString(l) {
 				t.Fatalf("line %q of\n%s", l, got)
 			}

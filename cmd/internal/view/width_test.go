@@ -37,7 +37,7 @@ func TestLongTextsFitATerminalAndLoseNothing(t *testing.T) {
 				t.Errorf("%s: too wide, or a command is broken: %s", name, line)
 			}
 		}
-		for _, word := range strings.Fields(whole) {
+		for word := range strings.FieldsSeq(whole) {
 			if strings.Count(terminal, word) < strings.Count(whole, word) {
 				t.Errorf("%s loses %q", name, word)
 			}

@@ -33,7 +33,7 @@ func poolWith(by v1.Grouping) *v1.Topology {
 }
 
 func newSite(by v1.Grouping) *site {
-	s := &site{Cluster: Cluster{Epoch: 1, Revision: 1, Now: time.Unix(1e9, 0)}}
+	s := &site{Epoch: 1, Revision: 1, Now: time.Unix(1e9, 0)}
 	s.Topology = poolWith(by)
 	for i := range 4 {
 		id := fmt.Sprint("n", i)

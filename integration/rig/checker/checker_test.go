@@ -26,7 +26,7 @@ func TestTheCheckerImportsNoPackageOfRoster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range strings.Fields(string(out)) {
+	for path := range strings.FieldsSeq(string(out)) {
 		if strings.HasPrefix(path, "roster/") && !strings.HasPrefix(path, "roster/integration/rig/checker") {
 			t.Errorf("the checker imports %s", path)
 		}

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/big"
 	"net/netip"
 	"os"
@@ -58,9 +59,7 @@ func (p *Process) addDefaults() error {
 		if *s == nil {
 			*s = settings{}
 		}
-		for key, value := range defaults {
-			(*s)[key] = value
-		}
+		maps.Copy(*s, defaults)
 	})
 }
 

@@ -38,7 +38,7 @@ func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
 	}
 	p := newHost(t)
 	p.Need(t, "0.16")
-	r := running16{Settings: program.Settings{Base: "http://127.0.0.1:8080", Password: "secret"}, dial: on(netns.Hub), host: p}
+	r := running16{Base: "http://127.0.0.1:8080", Password: "secret", dial: on(netns.Hub), host: p}
 	config := filepath.Join(p.dir, "config.json")
 	must(t, os.WriteFile(config, []byte(p.stores.Config16()), 0o600))
 	must(t, p.Prepare(config, "secret", []string{"FAKE_STORE=" + filepath.Join(p.dir, "store")}, func(now program.Settings) (err error) {

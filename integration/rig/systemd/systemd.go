@@ -159,7 +159,7 @@ func firstProcess(pid int) int {
 	if err != nil {
 		return 0
 	}
-	for _, word := range strings.Fields(string(children)) {
+	for word := range strings.FieldsSeq(string(children)) {
 		child, _ := strconv.Atoi(word)
 		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", child))
 		for line := range strings.Lines(string(status)) {

@@ -15,7 +15,7 @@ func nodes(states []State, targets ...string) func(*Observation) {
 		for i, state := range states {
 			l.Hosts[fmt.Sprint("n", i+1)] = serving(state)
 		}
-		l.Attempts = []Attempt{{Client: Client{Service: "imap", Store: "a", Path: DNS}, Targets: targets}}
+		l.Attempts = []Attempt{{Service: "imap", Store: "a", Path: DNS, Targets: targets}}
 	}
 }
 
@@ -302,7 +302,7 @@ func TestARestoredPoolGrowsOnlyForNodesThatAreNotDrained(t *testing.T) {
 func TestAllPathsMustNameTheSameNodes(t *testing.T) {
 	listed := func(targets ...string) func(*Observation) {
 		return both(nodes([]State{Works, Works}, "n1", "n2"), func(l *Observation) {
-			l.Attempts = append(l.Attempts, Attempt{Client: Client{Service: "imap", Store: "a", Path: List}, Targets: targets})
+			l.Attempts = append(l.Attempts, Attempt{Service: "imap", Store: "a", Path: List, Targets: targets})
 		})
 	}
 	newBuilder().looks(1, 60, 0, listed("n1", "n2")).breaks(t)

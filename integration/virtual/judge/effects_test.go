@@ -7,7 +7,7 @@ import (
 )
 
 func period(start, end int64, harm Harm) Period {
-	p := Period{Start: time.Unix(start, 0), End: time.Unix(end, 0), Effect: Effect{Harm: harm, Services: []string{"imap"}}}
+	p := Period{Start: time.Unix(start, 0), End: time.Unix(end, 0), Harm: harm, Services: []string{"imap"}}
 	p.Length = p.End.Sub(p.Start)
 	return p
 }
@@ -17,7 +17,7 @@ func outageUntil(end int) *builder {
 	onList := func(state State, targets ...string) func(*Observation) {
 		return func(l *Observation) {
 			l.Hosts["n1"] = serving(state)
-			l.Attempts = []Attempt{{Client: Client{Service: "imap", Store: "a", Path: List}, Targets: targets}}
+			l.Attempts = []Attempt{{Service: "imap", Store: "a", Path: List, Targets: targets}}
 		}
 	}
 	return newBuilder().looks(1, end, 0, onList(Closed)).looks(end+1, 100, 0, onList(Works, "n1"))

@@ -27,7 +27,7 @@ type Reports struct {
 
 // In returns the reports in a state.
 func In(s *fsm.State) Reports {
-	r := Reports{Reports: evidence.Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}}
+	r := Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
 	if slices.ContainsFunc(r.Verifiers, func(v *v1.Verifier) bool { return len(v.GetMailboxes()) > 0 }) {
 		r.owners = planner.Cluster(s, s.Effective(), time.Time{}).Users().Owners()
 	}

@@ -25,11 +25,11 @@ func TestOnlyNewEvidenceAgainstAChangedNodeHolds(t *testing.T) {
 	} {
 		nodes := []*v1.Node{withFlow("n-1", "submission", &v1.MailFlow{Stall: &v1.MailStall{}})}
 		c := &v1.Canary{Nodes: []string{"n-1"}}
-		if (Reports{Reports: evidence.Reports{Nodes: nodes}}).Canary(c, nil).NewFault() == nil {
+		if (Reports{Nodes: nodes}).Canary(c, nil).NewFault() == nil {
 			t.Fatal("new evidence holds nothing")
 		}
 		change(nodes[0], c)
-		if why := (Reports{Reports: evidence.Reports{Nodes: nodes}}).Canary(c, nil).NewFault(); why != nil {
+		if why := (Reports{Nodes: nodes}).Canary(c, nil).NewFault(); why != nil {
 			t.Errorf("%s: %v", name, why)
 		}
 	}

@@ -2,6 +2,7 @@ package scale
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -107,9 +108,7 @@ func TestTwoPoolsNeverTakeTurnsWithANode(t *testing.T) {
 		}
 		w.drawLoads(t)
 		mean, random := map[string]float64{}, rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
-		for service, load := range w.load {
-			mean[service] = load
-		}
+		maps.Copy(mean, w.load)
 		w.run(10 * time.Minute)
 		taken := map[[2]string]int{}
 		for range 100 {

@@ -192,7 +192,7 @@ func locationOfConfig(settings *doveconf.Section) (mailstore.Location, error) {
 func userdbFields(settings *doveconf.Section) map[string]string {
 	fields := map[string]string{}
 	for _, db := range settings.Each("userdb") {
-		for _, pair := range strings.Fields(db.Get("override_fields") + " " + db.Get("args") + " " + db.Get("default_fields")) {
+		for pair := range strings.FieldsSeq(db.Get("override_fields") + " " + db.Get("args") + " " + db.Get("default_fields")) {
 			key, value, _ := strings.Cut(pair, "=")
 			fields[key] = cmp.Or(fields[key], value)
 		}

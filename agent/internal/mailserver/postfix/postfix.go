@@ -90,7 +90,7 @@ func folderOfUnit(unit string) string {
 	if unit == "" {
 		return mainInstance
 	}
-	for _, variable := range strings.Fields(hosttool.Unit(unit, "Environment")["Environment"]) {
+	for variable := range strings.FieldsSeq(hosttool.Unit(unit, "Environment")["Environment"]) {
 		if folder, ok := strings.CutPrefix(variable, "MAIL_CONFIG="); ok {
 			return filepath.Clean(folder)
 		}

@@ -83,7 +83,7 @@ func (w *Watch) shakeHands(ctx context.Context) bool {
 	if !due {
 		return false
 	}
-	x := extra{handshake: handshake{place: "served for " + v.file.place, at: time.Now()}, file: v.file}
+	x := extra{place: "served for " + v.file.place, at: time.Now(), file: v.file}
 	name, key := w.facts.wishFor(v.pair)
 	x.chain = w.cfg.Chain(ctx, v.endpoint, name, key)
 	w.update(func() {

@@ -120,7 +120,7 @@ func TestOnlySessionsThatWaitForNothingAreEnded(t *testing.T) {
 }
 
 func connection(inode string, received, sent uint64, silent time.Duration, answered bool) []sockets.Connection {
-	return []sockets.Connection{{Socket: sockets.Socket{IP: netip.IPv6Loopback(), Inode: inode}, Received: received, Sent: sent, Silent: silent, Answered: answered}}
+	return []sockets.Connection{{IP: netip.IPv6Loopback(), Inode: inode, Received: received, Sent: sent, Silent: silent, Answered: answered}}
 }
 
 func TestOnlyDovecotsKeepaliveDoesNotCountAsData(t *testing.T) {

@@ -35,7 +35,7 @@ func endsOnlyAQuietPair(t *testing.T, ports []int) {
 		idle("emil"), idle("emil"), idle("emil"), // more than the limit
 		idle("finn"), connect(t, ports[1], true, "finn", "c APPEND INBOX {1000000}"),
 	}
-	s := &Surplus{Ender: Ender{Server: dovecot.Sessions, Idle: time.Second}}
+	s := &Surplus{Server: dovecot.Sessions, Idle: time.Second}
 	awaitQuiet := func(sessions int) {
 		await.True(t, bound, "all sessions are listed and quiet", func() bool {
 			must(t, s.Look(t.Context(), endpointsAt(ports...)))
@@ -92,7 +92,7 @@ func TestNewSessionsThatWaitForTheServerAreSlowAndHaveNotStayed(t *testing.T) {
 		t.Cleanup(func() { client.Close(); server.Close() })
 		return client, server
 	}
-	s := &Surplus{Ender: Ender{Idle: time.Hour}}
+	s := &Surplus{Idle: time.Hour}
 	count := func() mailserver.Logins {
 		_, logins, err := s.Count(t.Context(), endpointsAt(l.Addr().(*net.TCPAddr).Port))
 		must(t, err)

@@ -134,7 +134,7 @@ func (d *drawing) addTopology(canary bool) string {
 		if most := certain(t, name); most > 0 {
 			s := &v1.Service{Name: name, DrainTimeout: durationpb.New(d.seconds(5, 15))}
 			if d.oneIn(2) {
-				s.Floor = proto.Uint32(uint32(1 + d.rng.IntN(min(3, most, len(d.Hosts)-1))))
+				s.Floor = new(uint32(1 + d.rng.IntN(min(3, most, len(d.Hosts)-1))))
 			}
 			if name == Outbound && d.has(FailSender) && d.Cluster.Schema == 0 && !d.oneIn(5) {
 				s.Domains = []string{Domain}

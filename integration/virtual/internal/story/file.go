@@ -151,7 +151,7 @@ func (s *Story) parseLine(line string) error {
 
 func split(line string) (words []string, o Options) {
 	o = Options{}
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		if key, value, is := strings.Cut(word, "="); is {
 			o[key] = value
 		} else {

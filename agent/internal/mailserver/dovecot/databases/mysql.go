@@ -37,7 +37,7 @@ func serversInFile(file map[string]string) (all []server) {
 	}
 	var hosts []string
 	port := ""
-	for _, word := range strings.Fields(strings.Trim(file["connect"], `"`)) {
+	for word := range strings.FieldsSeq(strings.Trim(file["connect"], `"`)) {
 		switch key, value, _ := strings.Cut(word, "="); key {
 		case "host", "hostaddr":
 			hosts = append(hosts, value)

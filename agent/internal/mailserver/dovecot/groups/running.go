@@ -63,7 +63,7 @@ func (s *Server) examine(ctx context.Context, in instance, own netip.AddrPort) (
 	if errors.Is(err, errInvalid) {
 		_, fault := s.lookUp(ctx, in, s.someUser(ctx, in, false), []string{"doveadm"})
 		if fault != nil {
-			return finding{verdict: verdict{fault: fault}}, nil
+			return finding{fault: fault}, nil
 		}
 	}
 	if err != nil {

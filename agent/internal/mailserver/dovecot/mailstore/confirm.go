@@ -178,7 +178,7 @@ func (p place) withoutUser() place {
 	if p.Mount == "" || p.Mount == "/" || within(p.Mount, p.Folder) {
 		return place{}
 	}
-	return place{Location: Location{Above: p.Mount}, Folder: p.Mount, Mount: p.Mount, WasRead: true}
+	return place{Above: p.Mount, Folder: p.Mount, Mount: p.Mount, WasRead: true}
 }
 
 func haveSeveralAccounts(users []Location) bool {

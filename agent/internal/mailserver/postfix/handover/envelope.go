@@ -52,7 +52,7 @@ var ignoredRecords = []string{"message_arrival_time", "create_time", "warning_me
 // parseEnvelope reads the output of `postcat -e`. A record that it does not know makes the message
 // stay.
 func parseEnvelope(text string) (envelope, error) {
-	p := envelopeParser{envelope: envelope{Attributes: make(map[string]string)}}
+	p := envelopeParser{Attributes: make(map[string]string)}
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		if strings.HasPrefix(line, "*** ") {

@@ -142,8 +142,8 @@ func TestAnSMTPPortGetsNothingThatItCouldDouble(t *testing.T) {
 		{"always_bcc =\n", offer{}, ""},
 		{"always_bcc = archive@lab.test\n", offer{}, Expanded},
 		{"sender_bcc_maps = hash:x\n", offer{}, Expanded},
-		{"", offer{envelope: envelope{aliased: true}}, Expanded},
-		{"", offer{envelope: envelope{Filter: "scan:x"}}, Filter},
+		{"", offer{aliased: true}, Expanded},
+		{"", offer{Filter: "scan:x"}, Filter},
 		{"", offer{Hold: true}, Held},
 	} {
 		if err := (&portWay{settings: parseSettings(c.main, "")}).fits(c.offer); cause(err) != c.want {

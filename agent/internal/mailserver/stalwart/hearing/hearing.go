@@ -81,7 +81,7 @@ func (h *Part) Try(ctx context.Context, p Process, attempt checkpart.Attempt) er
 	ctx, cancel := context.WithTimeout(ctx, tryWithin)
 	defer cancel()
 	if h.state.Process != p.ID() {
-		h.state = state{results: results{Process: p.ID()}}
+		h.state = state{Process: p.ID()}
 	}
 	err := h.look(ctx, p, attempt)
 	if err != nil {

@@ -35,7 +35,7 @@ func TestNodesThatBeginTogetherShareTheirObjects(t *testing.T) {
 		if err := json.Unmarshal(asked.Calls[0][1], &arguments); err != nil {
 			t.Error(err)
 		}
-		kind := strings.Split(method, "/")[0]
+		kind, _, _ := strings.Cut(method, "/")
 		answer := object{"list": made[kind]}
 		if strings.HasSuffix(method, "/query") && arguments.Position < len(made[kind]) {
 			answer = object{"ids": []string{"0"}}
