@@ -12,8 +12,8 @@ import (
 func (s *fixture) boot(root, name string) *host {
 	s.t.Helper()
 	files := map[string]string{
-		"/etc/hosts":                          "127.0.0.1 localhost " + name + "\n",
-		"/etc/systemd/system/console.service": "[Service]\nExecStart=/shared/bin/console\n",
+		"/etc/hosts":                                          "127.0.0.1 localhost " + name + "\n",
+		"/etc/systemd/system/console.service":                 "[Service]\nExecStart=/shared/bin/console\n",
 		"/etc/systemd/system/roster-agent.service.d/log.conf": "[Service]\nStandardOutput=append:/shared/log/" + name + ".agent\n",
 	}
 	for _, unit := range []string{"roster-agent.service", "roster-gate.service"} {
