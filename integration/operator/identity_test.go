@@ -35,7 +35,7 @@ func (s *fixture) okToStop() {
 	ask(2, []string{"No", "imap"}, imap[0])
 	ask(2, []string{"No", "imap"}, imap[0], web[0])
 	ask(0, []string{"Yes"}, "--with-member", leader.Name)
-	ask(2, []string{"No", "1 of 3", "2 must"}, "--with-member", followers[0].Name, "--with-member", followers[1].Name)
+	ask(2, []string{"No", "1 of 3", "needs 2"}, "--with-member", followers[0].Name, "--with-member", followers[1].Name)
 	ask(1, []string{"node-99"}, "node-99")
 	ask(1, []string{"nobody"}, "--with-member", "nobody")
 	followers[0].Kill()
