@@ -59,7 +59,7 @@ func TestAnAdoptedHostKeepsItsAliasesQuotaAndFilters(t *testing.T) {
 			}
 
 			spam := p.NewMessage(platform.Far, p.NextUser())
-			spam.Text = "X-Spam: yes\r\n" + spam.Text
+			spam.Text = "X-Junk: yes\r\n" + spam.Text
 			p.Must(c.HandIn(spam))
 			p.Must(p.AwaitStored(spam, spam.To, ".Junk"))
 		})

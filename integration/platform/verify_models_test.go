@@ -19,7 +19,7 @@ import (
 // withMoreServices adds POP3 and Apache's WebDAV, and sends the mail for port 25 to the spam folder.
 const withMoreServices = `
 sed -i 's/^protocols = .*/& pop3/' /etc/dovecot/local.conf
-echo '/^From: .*invalid/ PREPEND X-Spam: yes' >/etc/postfix/spam
+echo '/^From: .*invalid/ PREPEND X-Junk: yes' >/etc/postfix/spam
 echo 'header_checks = regexp:/etc/postfix/spam' >>/etc/postfix/main.cf
 
 cd /etc/apache2

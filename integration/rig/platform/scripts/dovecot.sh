@@ -38,9 +38,10 @@ service auth {
 }
 END
 
+# The header is not X-Spam, because rspamd removes that from mail that it accepts.
 cat >junk.sieve <<END
 require ["fileinto", "mailbox"];
-if header :is "X-Spam" "yes" { fileinto :create "Junk"; }
+if header :is "X-Junk" "yes" { fileinto :create "Junk"; }
 END
 touch -d '1 minute ago' junk.sieve # the compiled script must be newer
 sievec junk.sieve
