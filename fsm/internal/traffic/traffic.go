@@ -109,12 +109,12 @@ func (r *Rule) keepsClients(n *v1.Node, service string) bool {
 }
 
 // doubtsSilence reports whether safe mode blames the network for the silence of a node. It does not if
-// mainly checks fail, if the node was down before safe mode began, or after safe_mode_max.
+// checks have caused it or mainly checks fail, if the node was down before it began, or after safe_mode_max.
 func (r *Rule) doubtsSilence(n *v1.Node) bool {
 	if r.SafeMode == nil || r.SafeMode.GetSilentNodeCount() < r.SafeMode.GetFailingNodeCount() {
 		return false
 	}
-	if r.SafeMode.GetSlow() && r.Schema.Since(schema.Fifth) {
+	if (r.SafeMode.GetCausedByChecks() || r.SafeMode.GetSlow()) && r.Schema.Since(schema.Fifth) {
 		return false
 	}
 	downBefore := n.GetStateChangeTime().AsTime().Before(r.SafeMode.GetStartTime().AsTime())

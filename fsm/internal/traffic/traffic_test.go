@@ -62,6 +62,7 @@ func nodesOf(words string) (nodes []*v1.Node) {
 
 func TestWhoGetsClients(t *testing.T) {
 	silence, checks := &v1.SafeMode{SilentNodeCount: 3}, &v1.SafeMode{SilentNodeCount: 1, FailingNodeCount: 3}
+	lastCheck := &v1.SafeMode{SilentNodeCount: 1, FailingNodeCount: 1, CausedByChecks: true}
 	for _, c := range []struct {
 		words string
 		mode  *v1.SafeMode
@@ -97,6 +98,7 @@ func TestWhoGetsClients(t *testing.T) {
 		{"down ready", checks, ".+"},
 		{"down ready", nil, ".+"},
 		{"down ready", &v1.SafeMode{SilentNodeCount: 3, Slow: true}, ".+"},
+		{"down ready", lastCheck, ".+"},
 		{"down sick", nil, "++"},
 		{"replaced sick", nil, ".+"},
 		{"down dead", nil, "+-"},
