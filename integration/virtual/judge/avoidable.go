@@ -73,6 +73,8 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return "no-start/beside-a-mute-start"
 	case r.needsStart:
 		return cause
+	case h.kind == failedLogin && c.holdsNow(ground{Handover, c.twoUnheardAt}):
+		return cause + "/beside-a-second-loss"
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
 	case h.kind == failingNode && c.holdsNow(ground{Notice, c.doubtedAt[Start{r.node, h.Service}]}):

@@ -107,6 +107,16 @@ func (c *checker) incidentBeginsWithSilence() {
 	c.untold = untold
 }
 
+// endsJustBeforeItsHarm reports whether a period is shorter than a heartbeat, and would be true one heartbeat later.
+func (c *checker) endsJustBeforeItsHarm(p Period) bool {
+	if p.End.IsZero() || p.Length >= c.h.Heartbeat {
+		return false
+	}
+	p.End = p.End.Add(c.h.Heartbeat)
+	_, most := c.boundsOf(p)
+	return most > 0
+}
+
 // lengths judges each period which says that clients failed.
 func (c *checker) lengths() {
 	if c.losesEvents || !c.wrongClock.from.IsZero() { // the times of its periods are not those of the world
@@ -120,6 +130,8 @@ func (c *checker) lengths() {
 			c.tally.Cases[RuleIncidents]++
 			least, most := c.boundsOf(p)
 			switch {
+			case most == 0 && c.endsJustBeforeItsHarm(p):
+				c.breaks(RuleIncidents, "too-early/"+p.Harm.String(), "clients had this harm only after %s: %s", p.End.Format(time.TimeOnly), p.Text)
 			case most == 0:
 				c.breaks(RuleIncidents, "invented/"+p.Harm.String(), "no client had this harm at %s: %s", p.Start.Format(time.TimeOnly), p.Text)
 			case p.End.IsZero(): // the event with its end may be due

@@ -158,17 +158,21 @@ func (c *checker) mayStillBeOpen(node string) ground {
 	if h.Heard {
 		return c.given(OpenMailbox, h.Services["imap"].StoreHangs || h.Services["imap"].Hangs) // its processes cannot end
 	}
-	silent := 0
-	for _, other := range c.look.Hosts {
-		if other.Joined && !other.Heard {
-			silent++
-		}
-	}
 	hasMember := slices.ContainsFunc(c.look.Members, func(m Member) bool { return m.Host == node && m.Works })
 	memberFails := slices.ContainsFunc(c.look.Members, func(m Member) bool { return !m.Works })
 	forbidden := c.topology.Repair != Auto || h.Observes || c.holdsNow(c.mayBeFrozen(Start{node, "imap"}))
-	unsafe := c.look.SafeMode && silent > 1 || hasMember && memberFails
+	unsafe := c.look.SafeMode && c.unheardHosts() > 1 || hasMember && memberFails
 	return c.given(OpenMailbox, !h.Dovecot.HasFence || forbidden || unsafe)
+}
+
+// unheardHosts counts the hosts of the cluster whose agents do not reach the members.
+func (c *checker) unheardHosts() (count int) {
+	for _, h := range c.look.Hosts {
+		if h.Joined && !h.Heard {
+			count++
+		}
+	}
+	return count
 }
 
 // keepsFrom returns why Roster cannot use one node against a harm, or nothing.
