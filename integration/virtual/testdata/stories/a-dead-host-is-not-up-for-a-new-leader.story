@@ -1,5 +1,5 @@
 # The leader changes while a dead host is suspect. A member still has its session, but the host is not up.
-cluster imap seed=1 round-trip=200
+cluster imap seed=2 round-trip=200
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
 host mail-3 region=b zone=b1

@@ -1,5 +1,5 @@
 # Hangs end at many moments around the one at which the agents end the sessions. So some end just before it.
-cluster imap patient=yes round-trip=100 seed=1
+cluster imap patient=yes round-trip=100 seed=2
 host mail-1 store=a
 host mail-2 store=a
 host mail-3 store=a

@@ -1,5 +1,5 @@
 # A maintenance begins in a round. The members stop that with the next heartbeat, before the leader has looked again.
-cluster imap seed=1 round-trip=200 sessions=600
+cluster imap seed=3 round-trip=200 sessions=600
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 host mail-3 region=a zone=z3 empty=yes
