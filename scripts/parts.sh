@@ -41,6 +41,7 @@ part_slow() {
 
 part_race() {
   local -x GORACE=${GORACE:-atexit_sleep_ms=0} # by default, each program sleeps for a second at its end
+  GORACE+=" suppressions='$PWD/scripts/race-suppressions.txt'"
   RAPID_CHECKS=${RAPID_CHECKS:-30} scripts/test.sh -race -short -timeout 60m -p "$cpus" ./server/... ./agent/... ./client/...
 }
 
