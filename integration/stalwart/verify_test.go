@@ -23,6 +23,10 @@ import (
 // begins among them.
 const roundsOverLimit = 11
 
+// roundPause keeps a series of rounds below Stalwart's limit of HTTP requests for one account, which the
+// manual's exemption does not lift.
+const roundPause = 4 * time.Second
+
 // twoRegions replaces the geographic preset, which needs more nodes in each region.
 const twoRegions = `name: geographic
 policy: {drain_delay: 2s}
@@ -58,6 +62,7 @@ func TestVerifyPassesUnderEachModelAndWithinTheDefaultLimits(t *testing.T) {
 	s.accountIs(before)
 	s.exemptOffice()
 	for range roundsOverLimit {
+		time.Sleep(roundPause)
 		s.passesEverywhere("with the exemption", status)
 	}
 	s.reachesLimit("from another host", s.Network.Host())
