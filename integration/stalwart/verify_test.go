@@ -62,7 +62,7 @@ func TestVerifyPassesUnderEachModelAndWithinTheDefaultLimits(t *testing.T) {
 	s.accountIs(before)
 	s.exemptOffice()
 	for range roundsOverLimit {
-		time.Sleep(roundPause)
+		time.Sleep(roundPause) // Stalwart counts requests by the minute
 		s.passesEverywhere("with the exemption", status)
 	}
 	s.reachesLimit("from another host", s.Network.Host())
