@@ -19,10 +19,11 @@ const (
 	schema3 = 3
 	schema4 = 4
 	schema5 = 5
+	schema6 = 6
 
 	// Schema is the newest schema of commands and snapshots that this build reads.
 	// It reads all schemas from 1.
-	Schema = schema5
+	Schema = schema6
 )
 
 // since reports whether the rules of a schema apply to the current command.

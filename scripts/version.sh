@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the version of this tree: the newest release, and the time and the hash of the commit,
-# as in 0.4.0+20270105093000.gabcdef0. Changes that are not committed add .modified. Debian and
+# as in 0.5.0+20270105093000.gabcdef0. Changes that are not committed add .modified. Debian and
 # RPM sort it between that release and the next. internal/release does the same for `go build`.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."

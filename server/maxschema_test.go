@@ -17,7 +17,7 @@ func TestMaxSchemaHoldsTheSchemaBackAndCannotLowerIt(t *testing.T) {
 	if _, err := raftnode.Init(m.dir, raftnode.InitOptions{ClusterName: testCluster, MemberName: m.name, RaftAddress: m.raft, Address: m.address}); err != nil {
 		t.Fatal(err)
 	}
-	for _, limit := range []uint32{1, 1, 2, 2, 3, 3, 4, 4, fsm.Schema + 1} {
+	for _, limit := range []uint32{1, 1, 2, 2, 3, 3, 4, 4, 5, 5, fsm.Schema + 1} {
 		g.startAs(m, Config{MaxSchema: limit})
 		want := min(limit, fsm.Schema)
 		g.until("the schema", func() bool {

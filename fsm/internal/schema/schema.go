@@ -13,6 +13,7 @@ const (
 	Third  Number = 3
 	Fourth Number = 4
 	Fifth  Number = 5
+	Sixth  Number = 6
 )
 
 // Since reports whether the rules of another schema apply under n. 0 stands for the newest
