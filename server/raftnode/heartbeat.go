@@ -37,6 +37,7 @@ func (p *networkPort) forward() {
 	for call := range channel.Values(p.node.stream.closing, p.NetworkTransport.Consumer()) {
 		if entries, ok := call.Command.(*raft.AppendEntriesRequest); ok {
 			p.node.age.hear(entries.LeaderCommitIndex, time.Now())
+			entries.LeaderCommitIndex = matchedCommit(entries)
 		}
 		p.toLoop(call)
 	}

@@ -171,16 +171,7 @@ func TestAnOldLeaderAppliesNoWriteThatWasNeverCommitted(t *testing.T) {
 	if _, err := old.node.Propose(ctxFor(t), []*storev1.Envelope{put("lost", "never committed")}); err == nil {
 		t.Fatal("the old leader acknowledged a write")
 	}
-	for _, m := range members {
-		m.drops.Store(nil)
-	}
-	c.write("k", "last")
-	for _, m := range members {
-		eventually(t, "each member has the last write", func() bool { return get(m.machine, "k") == "last" })
-		if value := get(m.machine, "lost"); value != "" {
-			t.Errorf("%s has applied the write %q", m.identity.Name, value)
-		}
-	}
+	healAndCompare(t, c, members)
 }
 
 // holdOnce returns a function that blocks its first call until the returned channel is closed.

@@ -87,7 +87,7 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 	}
 	term, asked := args.Term, w.now()
 	since := w.recordRequest(id, term)
-	commit := min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
+	limitSentCommit(args)
 	send := func() error { return w.Transport.AppendEntries(id, target, args, resp) }
 	var err error
 	if heartbeat(args) {
@@ -105,7 +105,7 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 	}
 	if err == nil && resp.Success {
 		w.recordAck(id, ack{term: term, sent: asked})
-		w.recordCommit(id, commit)
+		w.recordCommit(id, matchedCommit(args))
 		if heartbeat(args) {
 			w.answered(id, since)
 		} else {
