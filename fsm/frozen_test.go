@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -57,6 +58,9 @@ var notRules = []string{
 	"fsm.Schema", "fsm.chunkSize", "fsm/topology.maxCapacity", "fsm/topology.defaultCapacity", "fsm/topology.maxRegions",
 }
 
+// movedRules has the present name of each released constant that has moved or was renamed.
+var movedRules = map[string]string{}
+
 func TestLimitsAndDefaultsChangeOnlyWithASchema(t *testing.T) {
 	now := frozen.Constants(t, "..")
 	for name, value := range standardLimits.byName() {
@@ -65,8 +69,12 @@ func TestLimitsAndDefaultsChangeOnlyWithASchema(t *testing.T) {
 	for i, dir := range frozen.Schemas(t, "..") {
 		was := frozen.ReadList(t, filepath.Join(dir, "constants.txt"))
 		for _, name := range was.Names() {
-			if now[name] != "" && now[name] != was[name] && !slices.Contains(notRules, name) {
-				t.Errorf("%s is %s, and %s in schema %d. If Apply does not use it, add it to notRules. Otherwise%s", name, now[name], was[name], i+1, stepsForARule)
+			switch is := now[cmp.Or(movedRules[name], name)]; {
+			case slices.Contains(notRules, name):
+			case is == "":
+				t.Errorf("%s of schema %d is not found. If it has a new name, add that to movedRules. If Apply did not use it, add it to notRules.", name, i+1)
+			case is != was[name]:
+				t.Errorf("%s is %s, and %s in schema %d. If Apply does not use it, add it to notRules. Otherwise%s", name, is, was[name], i+1, stepsForARule)
 			}
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/constant"
-	"go/importer"
 	"go/parser"
 	"go/token"
 	"go/types"
@@ -99,15 +98,15 @@ func typeOf(f protoreflect.FieldDescriptor) string {
 
 // applyPackages are the packages whose rules Apply uses.
 var applyPackages = []string{
-	"fsm", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/internal/poolsize", "fsm/location", "fsm/record", "fsm/topology",
-	"internal/maintenance", "internal/node", "proto/naming",
+	"fsm", "fsm/effect", "fsm/floor", "fsm/freeze", "fsm/internal/fence", "fsm/internal/poolsize", "fsm/location", "fsm/topology",
+	"internal/evidence", "internal/maintenance", "internal/node", "internal/users/usergroup", "proto/naming",
 }
 
 // Constants returns the numbers and durations that the packages of Apply declare. Many are
 // limits that no log of a reasonable size reaches. root is the path of the repository.
 func Constants(t testing.TB, root string) List {
 	t.Helper()
-	list, positions, imports := List{}, token.NewFileSet(), onlyTime{importer.Default()}
+	list, positions := List{}, token.NewFileSet()
 	for _, dir := range applyPackages {
 		var files []*ast.File
 		paths, _ := filepath.Glob(filepath.Join(root, dir, "*.go")) // the pattern is valid
@@ -119,7 +118,7 @@ func Constants(t testing.TB, root string) List {
 			files = append(files, file)
 		}
 		// The errors are about the imports that were left out.
-		checked, _ := (&types.Config{Importer: imports, IgnoreFuncBodies: true, Error: func(error) {}}).Check(dir, positions, files, nil)
+		checked, _ := (&types.Config{Importer: onlyTime{positions}, IgnoreFuncBodies: true, Error: func(error) {}}).Check(dir, positions, files, nil)
 		for _, name := range checked.Scope().Names() {
 			c, ok := checked.Scope().Lookup(name).(*types.Const)
 			if !ok || c.Val().Kind() != constant.Int {
@@ -133,13 +132,27 @@ func Constants(t testing.TB, root string) List {
 	return list
 }
 
+// durations is the part of the package time that constants use. The real one cannot be imported in a
+// test that was built with -trimpath.
+const durations = `package time
+type Duration int64
+const (
+	Nanosecond Duration = 1
+	Microsecond, Millisecond, Second = 1e3 * Nanosecond, 1e6 * Nanosecond, 1e9 * Nanosecond
+	Minute, Hour = 60 * Second, 3600 * Second
+)`
+
 // onlyTime imports the package time and no other, which is much faster than all of them.
-type onlyTime struct{ types.Importer }
+type onlyTime struct{ positions *token.FileSet }
 
 // Import implements types.Importer.
 func (i onlyTime) Import(path string) (*types.Package, error) {
 	if path != "time" {
 		return nil, os.ErrNotExist
 	}
-	return i.Importer.Import(path)
+	file, err := parser.ParseFile(i.positions, "time.go", durations, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	return new(types.Config).Check(path, i.positions, []*ast.File{file}, nil)
 }
