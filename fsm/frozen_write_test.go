@@ -78,6 +78,7 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 	applyUserTables(t)
 	applyRareCasesOfSchema3(t)
 	applyRareCasesOfSchema4(t)
+	applyRareCasesOfSchema5(t)
 	recorded.Lock()
 	recorded.done, recorded.logs = true, nil
 	recorded.Unlock()

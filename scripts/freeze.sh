@@ -17,7 +17,7 @@ mkdir "$ROSTER_FREEZE_DIR"
 
 echo "recording the logs of the release's tests"
 cp -r integration/rig/frozen "$tree/integration/rig/"
-for file in frozen_replay frozen_variants frozen_schema4 frozen_write; do
+for file in frozen_replay frozen_variants frozen_schema4 frozen_schema5 frozen_write; do
   rm -f "$tree/fsm/${file}_test.go"
   cp "fsm/${file}_test.go" "$tree/fsm/zz_${file}_test.go"
 done

@@ -71,6 +71,12 @@ daemons:
     services:
       - {name: files, endpoints: [{host: 127.0.0.1, port: 8001, tls: none}]}
     process: {argv: [/usr/bin/python3, -m, http.server, --bind, 127.0.0.1, "8001"]}
+  - name: spare
+    driver: process
+    services:
+      - {name: spare, endpoints: [{host: 127.0.0.1, port: 8003, tls: none}]}
+    process: {argv: [/usr/bin/python3, -m, http.server, --bind, 127.0.0.1, "8003"]}
+    check: {command: [/bin/true]}
   - name: notes
     driver: exec
     services:
@@ -87,7 +93,7 @@ name: first
 pools:
   - {name: all, services: [imap, jmap, webdav, lmtp, files, notes, smtp-outbound, managesieve], scale: {metric: sessions, target: 100, min: 1, max: 2}}
 services:
-  - {name: imap, floor: 0, drain_idle: 10s}
+  - {name: imap, floor: 0, drain_idle: 10s, rebalance_sessions: true}
   - {name: jmap, floor: 0}
   - {name: webdav, floor: 0}
   - {name: lmtp, floor: 0}
@@ -96,6 +102,7 @@ services:
   - {name: smtp-outbound, floor: 0}
   - {name: managesieve, floor: 0}
 policy: {drain_delay: 5s}
+stores: [{name: db-2, where: {region: eu}}]
 dns:
   zone: cluster.example.org
   ttl: 5s
@@ -110,6 +117,7 @@ var secondTopology = strings.NewReplacer(
 	", managesieve]", "], users: by-name",
 	"  - {name: managesieve, floor: 0}\n", "",
 	"name: smtp-outbound,", "name: smtp-outbound, domains: [example.org],",
+	", rebalance_sessions: true", "", // a pool with users cannot have it
 	"drain_delay: 5s", "drain_delay: 1h",
 ).Replace(firstTopology)
 
@@ -225,7 +233,7 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	h.Run("systemd-run", "--unit", "session", "--property", "Restart=on-failure", "--property", "RestartSec=3", "python3", "-c", holdSession)
 	untilCommand(t, h, "grep ann "+agentDir+"/daemons/dovecot/check-place.json")
 	systemctl(h, "stop", "session")
-	for _, file := range []string{"daemons/dovecot/chains.json", "daemons/calendars/check-place.json", "peers.nft"} {
+	for _, file := range []string{"daemons/dovecot/chains.json", "daemons/calendars/check-place.json", "daemons/spare/idle-check.json", "peers.nft"} {
 		untilCommand(t, h, "test -s "+agentDir+"/"+file)
 	}
 	h.Run("sh", "-c", "systemd-run --unit verify roster verify --watch --name probe-1 --interval 1h --allow-unverified "+

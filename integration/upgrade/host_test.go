@@ -25,6 +25,7 @@ import (
 // Since schema 3, it has `users`, a sender, a mail certificate, a fixed DNS record and a renderer.
 // Since schema 4, it has a verifier, an incident that is over and one that goes on, a maintenance
 // that kept its queues, a test of its fence, closed peer ports, a second certificate and a Stalwart 0.16.
+// Since schema 5, it has `stores`, a revision with `rebalance_sessions`, and a stopped daemon with its own check.
 
 const (
 	agentDir = "/var/lib/roster/agent"

@@ -97,6 +97,9 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	if oldSchema >= 4 {
 		u.useSchema4()
 	}
+	if oldSchema >= 5 {
+		u.useSchema5()
+	}
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
 		u.replaceAll(c.Members, old)
@@ -205,6 +208,14 @@ func (u *upgrade) useSchema4() {
 		}
 		return nil
 	})
+}
+
+// useSchema5 is like useSchema2.
+func (u *upgrade) useSchema5() {
+	u.t.Helper()
+	withKeys := strings.NewReplacer("name: scaled", "name: stores\nstores: [{name: default, where: {region: a}}]", "drain_idle: 10s", "drain_idle: 10s, rebalance_sessions: true")
+	u.c.CLI("topology", "apply", "--yes", "-f", u.c.File("stores.yaml", withKeys.Replace(topologyOfSchema2))).OK(u.t)
+	u.c.Settled(bound, "stores")
 }
 
 func (u *upgrade) whileWriting(do func()) {
