@@ -14,12 +14,13 @@ import (
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/mail/mailclient"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 
 // logins are the services where users can log in. Those with the clearest error
 // messages come first.
-var logins = []string{"imap", "pop3", "jmap", "webdav", "submission"}
+var logins = []string{"imap", "pop3", "jmap", "webdav", "exchange", "submission"}
 
 // loginEndpoints returns the endpoints where users can log in.
 func loginEndpoints(services []*v1.ServiceClaim) []*v1.Endpoint {
@@ -63,6 +64,8 @@ func loginAt(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, passwor
 		return web(ctx, p, e, http.MethodGet, "/.well-known/jmap", user, password)
 	case "webdav": // read the properties of a collection
 		return web(ctx, p, e, "PROPFIND", "/.well-known/caldav", user, password)
+	case "exchange": // read the versions of ActiveSync
+		return web(ctx, p, e, http.MethodOptions, service.ActiveSyncPath, user, password)
 	}
 	s, err := p.Open(ctx, e)
 	if err != nil {

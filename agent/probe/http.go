@@ -13,6 +13,7 @@ import (
 	"net/url"
 
 	"roster/internal/mail/mailclient"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -69,6 +70,20 @@ func (p *Prober) webdav(ctx context.Context, e *v1.Endpoint) error {
 		status = answer.Status
 	}
 	return p.failed(ctx, e, fmt.Errorf("OPTIONS %s: %w, without a DAV header", paths[len(paths)-1], unexpected(status)))
+}
+
+// exchange expects a request for a login, or the versions of ActiveSync (MS-ASHTTP §2.2.4). A
+// Stalwart whose Exchange protocols are off answers 404.
+func (p *Prober) exchange(ctx context.Context, e *v1.Endpoint) error {
+	path := cmp.Or(e.GetPath(), service.ActiveSyncPath)
+	answer, err := p.Request(ctx, e, http.MethodOptions, path, nil)
+	if err != nil {
+		return err
+	}
+	if answer.StatusCode == http.StatusUnauthorized || answer.Header.Get("MS-ASProtocolVersions") != "" {
+		return nil
+	}
+	return p.failed(ctx, e, fmt.Errorf("OPTIONS %s: %w, so the Exchange protocols seem to be off", path, unexpected(answer.Status)))
 }
 
 // Request sends a request and follows redirects, but always connects to the

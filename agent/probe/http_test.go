@@ -28,7 +28,7 @@ type answer struct {
 	header, body string
 }
 
-func TestJMAPAndWebDAVAreFoundWhereTheirStandardsSay(t *testing.T) {
+func TestWebServicesAreFoundWhereTheirStandardsSay(t *testing.T) {
 	const session = `{"capabilities":{"urn:ietf:params:jmap:core":{}}}`
 	for name, c := range map[string]struct {
 		service, path string
@@ -42,17 +42,21 @@ func TestJMAPAndWebDAVAreFoundWhereTheirStandardsSay(t *testing.T) {
 		"jmap, as Cyrus has it": {"jmap", "", map[string]answer{
 			"GET /.well-known/jmap": {301, "Location: https://mail.example.test/jmap", ""}, "GET /jmap": {401, "", ""},
 		}, false, []string{"GET /.well-known/jmap", "GET /jmap"}},
-		"jmap with a path":           {"jmap", "/session", map[string]answer{"GET /session": {200, "", session}}, false, []string{"GET /session"}},
-		"jmap, absent":               {"jmap", "", nil, true, []string{"GET /.well-known/jmap"}},
-		"jmap, led to nothing":       {"jmap", "", map[string]answer{"GET /.well-known/jmap": {307, "Location: /gone", ""}}, true, nil},
-		"jmap, broken":               {"jmap", "", map[string]answer{"GET /.well-known/jmap": {500, "", session}}, true, nil},
-		"jmap, a page of some kind":  {"jmap", "", map[string]answer{"GET /.well-known/jmap": {200, "", "<html>"}}, true, nil},
-		"jmap, a circle":             {"jmap", "", map[string]answer{"GET /.well-known/jmap": {307, "Location: /.well-known/jmap", ""}}, true, nil},
-		"webdav, as Stalwart has it": {"webdav", "", map[string]answer{"OPTIONS /.well-known/caldav": {307, "Location: /dav/cal", ""}, "OPTIONS /dav/cal": {200, "DAV: 1, 2", ""}}, false, []string{"OPTIONS /.well-known/caldav", "OPTIONS /dav/cal"}},
-		"webdav, files only":         {"webdav", "", map[string]answer{"OPTIONS /": {200, "DAV: 1", ""}}, false, nil},
-		"webdav with a path":         {"webdav", "/files", map[string]answer{"OPTIONS /files": {200, "DAV: 1", ""}}, false, []string{"OPTIONS /files"}},
-		"webdav that wants a login":  {"webdav", "/files", map[string]answer{"OPTIONS /files": {401, "", ""}}, false, nil},
-		"webdav, absent":             {"webdav", "", map[string]answer{"OPTIONS /": {200, "Allow: GET", ""}}, true, nil},
+		"jmap with a path":              {"jmap", "/session", map[string]answer{"GET /session": {200, "", session}}, false, []string{"GET /session"}},
+		"jmap, absent":                  {"jmap", "", nil, true, []string{"GET /.well-known/jmap"}},
+		"jmap, led to nothing":          {"jmap", "", map[string]answer{"GET /.well-known/jmap": {307, "Location: /gone", ""}}, true, nil},
+		"jmap, broken":                  {"jmap", "", map[string]answer{"GET /.well-known/jmap": {500, "", session}}, true, nil},
+		"jmap, a page of some kind":     {"jmap", "", map[string]answer{"GET /.well-known/jmap": {200, "", "<html>"}}, true, nil},
+		"jmap, a circle":                {"jmap", "", map[string]answer{"GET /.well-known/jmap": {307, "Location: /.well-known/jmap", ""}}, true, nil},
+		"webdav, as Stalwart has it":    {"webdav", "", map[string]answer{"OPTIONS /.well-known/caldav": {307, "Location: /dav/cal", ""}, "OPTIONS /dav/cal": {200, "DAV: 1, 2", ""}}, false, []string{"OPTIONS /.well-known/caldav", "OPTIONS /dav/cal"}},
+		"webdav, files only":            {"webdav", "", map[string]answer{"OPTIONS /": {200, "DAV: 1", ""}}, false, nil},
+		"webdav with a path":            {"webdav", "/files", map[string]answer{"OPTIONS /files": {200, "DAV: 1", ""}}, false, []string{"OPTIONS /files"}},
+		"webdav that wants a login":     {"webdav", "/files", map[string]answer{"OPTIONS /files": {401, "", ""}}, false, nil},
+		"exchange, as Stalwart has it":  {"exchange", "", map[string]answer{"OPTIONS /Microsoft-Server-ActiveSync": {401, "", ""}}, false, []string{"OPTIONS /Microsoft-Server-ActiveSync"}},
+		"exchange without a login":      {"exchange", "/sync", map[string]answer{"OPTIONS /sync": {200, "MS-ASProtocolVersions: 14.1", ""}}, false, nil},
+		"exchange, switched off":        {"exchange", "", map[string]answer{"OPTIONS /Microsoft-Server-ActiveSync": {302, "Location: /Microsoft-Server-ActiveSync/", ""}}, true, nil},
+		"exchange, a page of some kind": {"exchange", "/", map[string]answer{"OPTIONS /": {200, "Allow: GET", ""}}, true, nil},
+		"webdav, absent":                {"webdav", "", map[string]answer{"OPTIONS /": {200, "Allow: GET", ""}}, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var (

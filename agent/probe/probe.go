@@ -151,6 +151,8 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 		return p.jmap(ctx, endpoint)
 	case "webdav":
 		return p.webdav(ctx, endpoint)
+	case "exchange":
+		return p.exchange(ctx, endpoint)
 	}
 	s, err := p.openWithin(ctx, patient, endpoint)
 	if err == nil {

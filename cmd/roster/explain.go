@@ -40,7 +40,7 @@ what Roster does about that.` + offlineHelp,
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 			switch len(args) {
 			case 0:
-				return topology.KnownServices(), cobra.ShellCompDirectiveNoFileComp
+				return topology.AllServices(), cobra.ShellCompDirectiveNoFileComp
 			case 1:
 				return sh.complete(nodeIDs)(cmd, nil, typed)
 			default:

@@ -15,7 +15,7 @@ func TestTheReferenceNamesEveryKeyAndEveryKnownService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	words := KnownServices()
+	words := AllServices()
 	for _, part := range append(topologyFile.Parts, nodesFile.Parts...) {
 		words = append(words, strictyaml.Keys(part.Message.ProtoReflect().Descriptor())...)
 	}

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/internal/mail/background"
+	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -55,14 +56,21 @@ func withOneSMTP(t *v1.Topology) *v1.Topology {
 			s.Name = smtpServices[0]
 		}
 	}
-	declareTasks(t)
+	declareLaterServices(t)
 	return t
 }
 
-// declareTasks adds an entry for each background task that a pool names. A file needs none, and
+// laterServices returns the services that Roster knows beside KnownServices. Apply takes them for
+// services of the operator's own.
+func laterServices() []string { return append([]string{service.Exchange}, background.All()...) }
+
+// AllServices returns KnownServices, followed by exchange and the background tasks.
+func AllServices() []string { return append(KnownServices(), laterServices()...) }
+
+// declareLaterServices adds an entry for each of laterServices that a pool names. A file needs none, and
 // the stored topology stays valid under every schema.
-func declareTasks(t *v1.Topology) {
-	for _, name := range background.All() {
+func declareLaterServices(t *v1.Topology) {
+	for _, name := range laterServices() {
 		if slices.Contains(Placed(t), name) && !slices.ContainsFunc(t.GetServices(), func(s *v1.Service) bool { return s.GetName() == name }) {
 			t.Services = append(t.Services, &v1.Service{Name: name})
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"roster/internal/mail/background"
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,8 +22,9 @@ const MixedModel = "mixed"
 // In a geographic topology, each pool belongs to one region. There are at least
 // two regions, and not all of them have the same pools. In the other models,
 // the pools are exactly those of the preset, and none is limited to a region.
-// A pool with smtp-outbound may also have submission. Only a unified topology may
-// have other services, because every node still runs every service.
+// A pool with smtp-outbound may also have submission, and one with jmap may have
+// exchange. Only a unified topology may have other services, because every node
+// still runs every service.
 //
 // A preset may leave out services, and several models may then have the same
 // pools. Only for such pools, the name of the topology says which model it is.
@@ -85,6 +87,9 @@ func shapeOf(pools []*v1.Pool) []string {
 		names, _ := expandNames(p.GetServices(), nil)
 		if slices.Contains(names, "smtp-outbound") {
 			names = slice.Filter(names, func(name string) bool { return name != "submission" })
+		}
+		if slices.Contains(names, "jmap") {
+			names = slice.Filter(names, func(name string) bool { return name != service.Exchange })
 		}
 		return strings.Join(slices.Sorted(slices.Values(names)), " ")
 	})

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/mail/background"
+	"roster/internal/mail/service"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -112,16 +112,16 @@ func (f *findings) claims(entry *filev1.ListedNode, at path, listsServices bool)
 }
 
 // AddTasks lets the listed or invented nodes that can run every known service also run the
-// background tasks that a topology places. It changes the nodes.
+// background tasks that a topology places, and exchange if it places that. It changes the nodes.
 func AddTasks(nodes []*v1.Node, t *v1.Topology) {
 	has := func(n *v1.Node, name string) bool {
 		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetName() == name })
 	}
 	for _, n := range nodes {
-		for _, name := range background.All() {
+		for _, name := range laterServices() {
 			if slices.Contains(Placed(t), name) && !has(n, name) && !slices.ContainsFunc(KnownServices(), func(known string) bool { return !has(n, known) }) {
 				n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{
-					Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Storage: n.Claims.Services[0].GetStorage(), Task: true,
+					Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Storage: n.Claims.Services[0].GetStorage(), Task: name != service.Exchange,
 				})
 			}
 		}

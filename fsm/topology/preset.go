@@ -102,7 +102,8 @@ func templateOf(model string) (modelTemplate, error) {
 // Preset returns the topology of a model for the given nodes. Each pool gets at least one
 // node. Counts and regions come from the nodes. A node without claimed services can run
 // every service. Preset leaves out each service that no node can run, and each pool that then
-// has no service. The order of the nodes does not matter. The caller may change the result.
+// has no service. It puts exchange beside jmap if the nodes offer it.
+// The order of the nodes does not matter. The caller may change the result.
 // The error may wrap ErrUnknownModel or ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 	return PresetOptions{}.Preset(model, nodes)
@@ -140,6 +141,9 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	if err != nil {
 		return nil, fmt.Errorf("the model %s: %w", model, o.withOtherModels(err, nodes))
 	}
+	if offerExchange(nodes) {
+		addExchange(pools)
+	}
 	t := &v1.Topology{Name: model, Pools: pools}
 	if hasIMAP(t) {
 		t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle), RebalanceSessions: o.RebalanceSessions}}
@@ -149,8 +153,8 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 		if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none
 			t.Pools = append(t.Pools, background.Pool(background.Push, len(nodes)))
 		}
-		declareTasks(t)
 	}
+	declareLaterServices(t)
 	return t, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -39,6 +40,25 @@ func (o PresetOptions) adapt(pools []poolTemplate, leftOut []string) (kept []poo
 		}
 	}
 	return kept
+}
+
+// offerExchange reports whether some nodes list exchange, and all that can run jmap do. If only some
+// did, a pool with both services would lose the others.
+func offerExchange(nodes []*v1.Node) bool {
+	lists := func(n *v1.Node) bool {
+		return slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName, service.Exchange) != nil
+	}
+	lacks := func(n *v1.Node) bool { return canRun(n, []string{"jmap"}) && !lists(n) }
+	return slices.ContainsFunc(nodes, lists) && !slices.ContainsFunc(nodes, lacks)
+}
+
+// addExchange puts exchange into each pool that has jmap.
+func addExchange(pools []*v1.Pool) {
+	for _, p := range pools {
+		if at := slices.Index(p.GetServices(), "jmap"); at >= 0 {
+			p.Services = slices.Insert(p.Services, at+1, service.Exchange)
+		}
+	}
 }
 
 // errNoService returns the error for nodes that can run none of the services of a preset.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -47,7 +46,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		}
 	}
 	var parts []string
-	for _, s := range append(KnownServices(), background.All()...) {
+	for _, s := range AllServices() {
 		if services[s] > 0 {
 			parts = append(parts, fmt.Sprintf("%s %d", s, services[s]))
 		}

@@ -76,7 +76,7 @@ func parse(fileName string, src []byte) (*strictyaml.File, *v1.Topology, error) 
 		return nil, nil, file.Err()
 	}
 	expandServices(t, file.Root)
-	declareTasks(t)
+	declareLaterServices(t)
 	if err := file.Check(validate(0, t).Findings); err != nil {
 		return nil, nil, err
 	}

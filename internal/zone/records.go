@@ -22,7 +22,7 @@ type offer struct {
 	implicit bool
 }
 
-// offers has the records of RFC 6186, 8314, 5804, 8620 and 6764.
+// offers has the records of RFC 6186, 8314, 5804, 8620 and 6764, and that of Autodiscover (MS-OXDISCO).
 var offers = []offer{
 	{"imap", "imaps", true}, {"imap", "imap", false},
 	{"pop3", "pop3s", true}, {"pop3", "pop3", false},
@@ -30,6 +30,7 @@ var offers = []offer{
 	{"managesieve", "sieve", false},
 	{"jmap", "jmap", true},
 	{"webdav", "caldavs", true}, {"webdav", "carddavs", true},
+	{"exchange", "autodiscover", true},
 }
 
 // port returns the usual port.

@@ -80,3 +80,18 @@ func webdav(req *http.Request) *http.Response {
 	}
 	return page(http.StatusMethodNotAllowed, "text/plain", "not built\n")
 }
+
+// exchange answers only the first request of an ActiveSync client (MS-ASHTTP §2.2.3). It accepts any credentials.
+func exchange(req *http.Request) *http.Response {
+	switch {
+	case req.Header.Get("Authorization") == "":
+		res := page(http.StatusUnauthorized, "text/plain", "who are you?\n")
+		res.Header.Set("WWW-Authenticate", `Basic realm="exchange"`)
+		return res
+	case req.Method == http.MethodOptions:
+		res := page(http.StatusOK, "text/plain", "")
+		res.Header.Set("MS-ASProtocolVersions", "14.1")
+		return res
+	}
+	return page(http.StatusMethodNotAllowed, "text/plain", "not built\n")
+}

@@ -21,6 +21,8 @@ func (ses *session) run() {
 		ses.http(jmap)
 	case "webdav":
 		ses.http(webdav)
+	case "exchange":
+		ses.http(exchange)
 	case "smtp-inbound", "smtp-outbound", "submission":
 		ses.smtp("EHLO")
 	case "lmtp":

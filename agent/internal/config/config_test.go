@@ -154,7 +154,7 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"not a port", "port: 143", "port: 0", 8, 45, "not a port", "65535"},
 		{"large port", "port: 143", "port: 65536", 8, 45, "not a port", "65535"},
 		{"odd TLS", "port: 143", "port: 143, tls: ssl", 8, 55, "T110", "starttls"},
-		{"path of imap", "port: 143", "port: 143, path: /x", 8, 56, "path", "jmap and webdav"},
+		{"path of imap", "port: 143", "port: 143, path: /x", 8, 56, "path", "jmap, webdav and exchange"},
 		{"one endpoint twice", "[{host: 127.0.0.1, port: 143}]", "[{host: 127.0.0.1, port: 143}, {host: 127.0.0.1, port: 143}]", 8, 51, "already", "of its own"},
 		{"one path twice", "endpoints: [{host: 127.0.0.1, port: 143}]\n", "endpoints: [{host: 127.0.0.1, port: 143}]\n      - {name: jmap, endpoints: [{host: 127.0.0.1, port: 80, path: /x}]}\n      - {name: webdav, endpoints: [{host: 127.0.0.1, port: 80, path: /x}]}\n", 10, 36, "already", "path of its own"},
 		{"odd mode", "dir: data", "dir: data\nmode: watch", 3, 7, "T110", "act, observe"},

@@ -248,7 +248,7 @@ func (c *checker) endpoints(d *filev1.DaemonConfig, s *filev1.ServiceConfig, at 
 		}
 		taken[address] = owner{NameOf(d), s.GetName(), e.GetPath()}
 		if e.GetPath() != "" && (!web || !strings.HasPrefix(e.GetPath(), "/")) {
-			c.add(at.To("path"), "only jmap and webdav have one, and it begins with /", "path %q", e.GetPath())
+			c.add(at.To("path"), "only jmap, webdav and exchange have one, and it begins with /", "path %q", e.GetPath())
 		}
 		if e.GetTls() == v1.Tls_TLS_STARTTLS && web {
 			c.add(at.To("tls"), "use implicit or none", "HTTP has no STARTTLS")

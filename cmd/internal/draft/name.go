@@ -18,6 +18,7 @@ const longestName = 16
 // purposes has a word for the services that have one purpose.
 var purposes = map[string]string{
 	"imap": "mailbox", "pop3": "mailbox", "jmap": "mailbox", "managesieve": "mailbox", "lmtp": "mailbox", "webdav": "mailbox",
+	"exchange":     "mailbox",
 	"smtp-inbound": "smtp", "smtp-outbound": "smtp", "submission": "smtp",
 }
 

@@ -14,7 +14,6 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/internal/consent"
-	"roster/internal/mail/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -132,7 +131,7 @@ type served struct {
 // readyNodes returns the services of a settled cluster, in the order of the known services. Tasks come last.
 func readyNodes(settled *whatif.Cluster) (services []served) {
 	placed := topology.Placed(settled.Topology)
-	for _, name := range slices.Concat(topology.KnownServices(), background.All()) {
+	for _, name := range topology.AllServices() {
 		if slices.Contains(placed, name) {
 			services = append(services, served{name: name, nodes: settled.ReadyNodes(name)})
 		}

@@ -27,6 +27,9 @@ type Traits struct {
 	// Long is true if a session can keep a server busy for minutes or more. A balancer then
 	// chooses the server with the fewest connections.
 	Long bool
+	// Sticky is true if a server keeps a client's state in its memory between requests. A balancer
+	// then sends all requests of one client to the same server.
+	Sticky bool
 	// Trusts is true if the service trusts its clients. A balancer must not offer it unless the
 	// operator asks for that.
 	Trusts bool
@@ -38,6 +41,7 @@ var table = map[string]Traits{
 	"managesieve":   {Port: 4190, TLSPort: 4190, Greeting: `"`, Long: true},
 	"jmap":          {Port: 80, TLSPort: 443, Web: true, Long: true}, // push keeps a request open
 	"webdav":        {Port: 80, TLSPort: 443, Web: true},
+	Exchange:        {Port: 80, TLSPort: 443, Web: true, Long: true, Sticky: true},
 	"submission":    {Port: 587, TLSPort: 465, Greeting: "220", Queues: true, Confirms: true},
 	"smtp-inbound":  {Port: 25, Greeting: "220", Queues: true, Confirms: true}, // no sender uses implicit TLS
 	"smtp-outbound": {Port: 25, Greeting: "220", Queues: true, Confirms: true, Trusts: true},

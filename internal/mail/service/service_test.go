@@ -13,7 +13,7 @@ func TestASickNodeEndsOnlySessionsThatConfirmNoMessage(t *testing.T) {
 			ended = append(ended, name)
 		}
 	}
-	if want := []string{"imap", "jmap", "managesieve", "webdav"}; !slices.Equal(ended, want) {
+	if want := []string{"exchange", "imap", "jmap", "managesieve", "webdav"}; !slices.Equal(ended, want) {
 		t.Errorf("a sick node ends sessions of %v, want %v", ended, want)
 	}
 }
