@@ -91,7 +91,7 @@ While no member answers, the file stays as it is. See docs/operate/traffic.md.`,
 	f.StringSliceVar(&r.options.Bind, "bind", nil, "IP `address` at which the balancer listens; repeat the flag for more (default 0.0.0.0)")
 	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`, such as imap-tls=1993; port 0 leaves the backend out")
 	f.StringVar(&r.options.Region, "region", "", "prefer the nodes of this `region`; clients go to other regions only if this one has no node for them")
-	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
+	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP, WebDAV and Exchange")
 	f.BoolVar(&r.useNodeTLS, "node-tls", false, "with --https-cert, let HAProxy use TLS to the nodes, as soon as it can verify their certificates")
 	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "let HAProxy pass ACME challenges (HTTP-01) from its port 80 to the nodes")
 	f.BoolVar(&r.options.Fragment, "fragment", false, "write only a part of a config, which HAProxy reads after your own config file")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"roster/internal/mail/service"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -42,10 +43,7 @@ func (c *Config) addChallenges(in *v1.Traffic, o Options, can abilities) error {
 		if !l.EndsTLS {
 			continue
 		}
-		candidates := []*v1.Backend{l.Backend.from}
-		if l.ByPath != nil {
-			candidates = append(candidates, l.ByPath.from)
-		}
+		candidates := slice.Map(l.backends(), func(b *Backend) *v1.Backend { return b.from })
 		if b := challengeBackend(l.Port, candidates, implicitTLS, o, can); b != nil {
 			// All programs in one network share the names of abstract sockets.
 			socket := fmt.Sprintf("roster-%.6x", sha256.Sum256([]byte(strings.Join(l.Addresses, " "))))

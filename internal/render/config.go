@@ -39,8 +39,15 @@ type Listener struct {
 	Addresses []string
 	// EndsTLS is true if the balancer decrypts the connections.
 	EndsTLS bool
-	// Backend gets all clients, except requests for the Paths of ByPath.
+	// Backend gets all clients, except requests for the Paths of ByPath and of Exchange.
 	Backend, ByPath *Backend
+	// Exchange gets the requests for its Paths, in any case of letters.
+	Exchange *Backend
+}
+
+// backends returns the backends that a listener has, beginning with the main one.
+func (l *Listener) backends() []*Backend {
+	return slices.DeleteFunc([]*Backend{l.Backend, l.ByPath, l.Exchange}, func(b *Backend) bool { return b == nil })
 }
 
 // Backend has the endpoints of one service and store that take the same kind of connection.
@@ -48,8 +55,10 @@ type Backend struct {
 	Name, Service string
 	// HTTP is true if the balancer can read the requests. Long is true if sessions last long.
 	HTTP, Long bool
-	Paths      []string
-	Servers    []Server
+	// Sticky is true if all requests of one client must reach the same server.
+	Sticky  bool
+	Paths   []string
+	Servers []Server
 	// Greeting is how each server's first line begins. It is empty if the client speaks first.
 	Greeting string
 	// HasSocket is true if the balancer has a stats socket, through which Roster ends sessions.
@@ -121,8 +130,9 @@ func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 	if can.own {
 		c.Notes = slices.DeleteFunc(c.Notes, func(n Note) bool { return n.Kind == GuessedPort || n.Kind == PlainHTTP })
 	} else {
+		c.addExchangeFallbacks()
 		c.Backends = slices.DeleteFunc(c.Backends, func(b *Backend) bool {
-			return !slices.ContainsFunc(c.Listeners, func(l *Listener) bool { return l.Backend == b || l.ByPath == b })
+			return !slices.ContainsFunc(c.Listeners, func(l *Listener) bool { return slices.Contains(l.backends(), b) })
 		})
 	}
 	if len(c.Backends) == 0 {
@@ -155,7 +165,7 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	for _, kind := range []endpointKind{plain, implicitTLS} {
 		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, HasSocket: o.Socket != "", usualPort: traits.Port}
 		names := append([]string{from.GetName()}, from.GetAliases()...)
-		b.from = from
+		b.from, b.Sticky = from, traits.Sticky
 		b.watched = b.HasSocket && !o.Once
 		b.main = slices.Contains(names, b.Service)
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {
@@ -172,6 +182,9 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 		}
 		b.Name, b.aliases = names[0], names[1:]
 		c.addServers(b, from.GetServers(), kind, o.Region, can)
+		if b.Service == service.Exchange {
+			b.Paths = exchangePaths()
+		}
 		// A backend and its port follow from all nodes that can serve it, so no drain or failure changes them.
 		nodePorts := portsOf(from.GetServers(), b, kind, can)
 		if len(nodePorts) == 0 {

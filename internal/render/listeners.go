@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 )
 
@@ -21,10 +22,14 @@ func (all ports) add(b *Backend, port uint16, o Options) bool {
 	case port == 0:
 	case l == nil:
 		all[port] = &Listener{Port: port, Backend: b, EndsTLS: b.HTTP && o.HTTPSCert != ""}
-	case b.HTTP && l.Backend.HTTP && l.ByPath == nil && l.Backend.Service != b.Service:
-		l.share(b)
-	default:
+	case !b.HTTP || !l.Backend.HTTP || slices.ContainsFunc(l.backends(), func(has *Backend) bool { return has.Service == b.Service }):
 		return false
+	case b.Service == service.Exchange:
+		l.Exchange = b
+	case l.Backend.Service == service.Exchange:
+		l.Backend, l.Exchange = b, l.Backend
+	default:
+		l.share(b)
 	}
 	return true
 }
@@ -33,10 +38,12 @@ func (all ports) add(b *Backend, port uint16, o Options) bool {
 // first. A port follows an alias, so that it stays when another store appears.
 func (c *Config) addNamedPorts(byPort ports, o Options) (rest []*Backend, _ error) {
 	unused := maps.Clone(o.Ports)
-	var others []*Backend
+	var exchange, others []*Backend
 	for _, b := range c.Backends {
 		names := b.names()
 		switch i := slices.IndexFunc(names, func(name string) bool { _, named := unused[name]; return named }); {
+		case i < 0 && b.main && b.Service == service.Exchange: // it must not take the port that JMAP has had
+			exchange = append(exchange, b)
 		case i < 0 && b.main:
 			rest = append(rest, b)
 		case i < 0:
@@ -51,7 +58,7 @@ func (c *Config) addNamedPorts(byPort ports, o Options) (rest []*Backend, _ erro
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		c.note(NoSuchBackend, "--port names %s, which is not a backend now; the backends are: %s", name, strings.Join(c.names(), ", "))
 	}
-	return append(rest, others...), nil
+	return slices.Concat(rest, exchange, others), nil
 }
 
 // addUsualPort gives a backend its usual port, or else another one.
@@ -89,8 +96,13 @@ func (c *Config) addListeners(o Options) error {
 	if err != nil {
 		return err
 	}
+	jmapPort, named := o.Ports["jmap"]
 	for _, b := range rest {
-		c.addUsualPort(byPort, b, o)
+		// Its clients came through JMAP's port before the topology placed it.
+		followsJMAP := named && b.main && b.HTTP && b.Service == service.Exchange
+		if !followsJMAP || !byPort.add(b, jmapPort, o) {
+			c.addUsualPort(byPort, b, o)
+		}
 	}
 	c.Listeners = slices.SortedFunc(maps.Values(byPort), func(a, b *Listener) int { return cmp.Compare(a.Port, b.Port) })
 	for _, l := range c.Listeners {
@@ -111,10 +123,18 @@ func (o Options) addresses(port uint16) []string {
 func (c *Config) dropEmptyBackends() {
 	empty := func(b *Backend) bool { return b == nil || len(b.Servers) == 0 }
 	for _, l := range c.Listeners {
-		if empty(l.Backend) {
-			l.Backend, l.ByPath = l.ByPath, nil
-		} else if empty(l.ByPath) {
+		if empty(l.ByPath) {
 			l.ByPath = nil
+		}
+		if empty(l.Exchange) {
+			l.Exchange = nil
+		}
+		switch {
+		case !empty(l.Backend):
+		case l.ByPath != nil:
+			l.Backend, l.ByPath = l.ByPath, nil
+		default:
+			l.Backend, l.Exchange = l.Exchange, nil
 		}
 	}
 	c.Listeners = slices.DeleteFunc(c.Listeners, func(l *Listener) bool { return empty(l.Backend) })
@@ -125,7 +145,7 @@ func (c *Config) names() (all []string) {
 	return slice.Map(c.Backends, func(b *Backend) string { return b.Name })
 }
 
-// share adds a second web service to a port. JMAP gets the requests that have no path of WebDAV,
+// share gives a port to both JMAP and WebDAV. JMAP gets the requests that have no path of WebDAV,
 // unless WebDAV is at the root of its servers.
 func (l *Listener) share(other *Backend) {
 	jmap, webdav := l.Backend, other

@@ -190,6 +190,6 @@ func (c *Config) notePlainToNodes(o Options, can abilities) {
 	case o.trust.fault != nil:
 		c.note(PlainToNodes, "%s, since --node-tls fails: %s; fix: correct that, as docs/operate/traffic.md#tls-for-jmap-and-webdav says", effect, oneLine(o.trust.fault.Error()))
 	default:
-		c.note(PlainToNodes, "%s; fix: use --node-tls, and give JMAP and WebDAV an endpoint with `tls: implicit` on each node", effect)
+		c.note(PlainToNodes, "%s; fix: use --node-tls, and give each web service an endpoint with `tls: implicit` on each node", effect)
 	}
 }

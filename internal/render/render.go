@@ -27,8 +27,8 @@ type Options struct {
 	Ports map[string]uint16
 	// Region makes the nodes of other regions backups. Empty: none is a backup.
 	Region string
-	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for JMAP
-	// and WebDAV.
+	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for the
+	// services that speak HTTP.
 	HTTPSCert string
 	// ACMEHTTP opens port 80 for the HTTP-01 challenges of the nodes.
 	ACMEHTTP bool
@@ -128,9 +128,15 @@ func Names() []string { return slices.Sorted(maps.Keys(formats)) }
 // Named returns a format that is built in, or nil.
 func Named(name string) Format { return formats[name] }
 
+// builtInFuncs are the functions that an operator's template does not get.
+var builtInFuncs = template.FuncMap{
+	"rareCheck": rareCheck, "challenges": challengesOf,
+	"isWeb": isWeb, "pathPattern": pathPattern, "serverIDs": serverIDs, "hashedServers": hashedServers,
+}
+
 func builtIn(file string, can abilities) Format {
 	return func(in *v1.Traffic, o Options) (File, error) {
-		t, err := newTemplate(file).Funcs(template.FuncMap{"rareCheck": rareCheck, "challenges": challengesOf}).ParseFS(templates, file)
+		t, err := newTemplate(file).Funcs(builtInFuncs).ParseFS(templates, file)
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}

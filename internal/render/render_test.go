@@ -66,12 +66,9 @@ func inputOf(nodes ...*v1.Node) *v1.Traffic {
 func layout(c *Config) string {
 	var words []string
 	for _, l := range c.Listeners {
-		for _, b := range []*Backend{l.Backend, l.ByPath} {
-			if b == nil {
-				continue
-			}
+		for _, b := range l.backends() {
 			word := fmt.Sprint(l.Port, ">", b.Name)
-			if b == l.ByPath {
+			if b != l.Backend {
 				word += b.Paths[0]
 			}
 			for _, s := range b.Servers {
@@ -98,12 +95,6 @@ func layoutCases(cert string) map[string]layoutCase {
 	down := func(n *v1.Node) *v1.Node { n.State = v1.NodeState_NODE_STATE_DOWN; return n }
 	host := func(n *v1.Node, host string) *v1.Node { n.Claims.Services[0].Endpoints[0].Host = host; return n }
 	inPool := func(n *v1.Node) *v1.Node { n.Assignments[0].Pool = "one"; return n }
-	shared := func(n *v1.Node) *v1.Node {
-		for _, claim := range n.GetClaims().GetServices() {
-			claim.Daemon = "stalwart"
-		}
-		return n
-	}
 	nodes := func(all ...*v1.Node) []*v1.Node { return all }
 	return map[string]layoutCase{
 		"usual ports": {
@@ -162,8 +153,28 @@ func layoutCases(cert string) map[string]layoutCase {
 			want:  "80>jmap 1:8080, 80>webdav/dav 1:8080", notes: []NoteKind{PlainHTTP},
 		},
 		"one daemon for the web, without paths": {
-			nodes: nodes(shared(nodeOf(1, "", "jmap:8080", "webdav:8081"))), options: Options{HTTPSCert: cert},
-			want: "443>jmap 1:8080, 443>webdav/dav 1:8081", notes: []NoteKind{PlainToNodes},
+			nodes: nodes(stalwartOf(1, "jmap:8080", "webdav:8081")), options: Options{HTTPSCert: cert},
+			want: "443>jmap 1:8080, 443>webdav/dav 1:8081, 443>exchange.jmap/ews 1:8080", notes: []NoteKind{PlainToNodes},
+		},
+		"three web services on one port": {
+			nodes: nodes(stalwartOf(1, "exchange:8080"), stalwartOf(2, "jmap:8080", "webdav:8080")),
+			want:  "80>jmap 2:8080, 80>webdav/dav 2:8080, 80>exchange/ews 1:8080", notes: []NoteKind{PlainHTTP},
+		},
+		"only exchange": {nodes: nodes(stalwartOf(1, "exchange:8080")), want: "80>exchange 1:8080", notes: []NoteKind{PlainHTTP}},
+		"no node of exchange gets clients": {
+			nodes: nodes(stalwartOf(1, "exchange:8080+draining"), stalwartOf(2, "jmap:8080", "exchange:8080+free")),
+			want:  "80>jmap 2:8080, 80>exchange.jmap/ews 2:8080", notes: []NoteKind{PlainHTTP},
+		},
+		"a template gets no backend that the cluster lacks": {
+			nodes: nodes(stalwartOf(1, "jmap:8080")), can: abilities{own: true}, want: "80>jmap 1:8080",
+		},
+		"exchange follows the port of JMAP": {
+			nodes: nodes(stalwartOf(1, "jmap:8080", "exchange:8080")), options: Options{Ports: map[string]uint16{"jmap": 8443}},
+			want: "8443>jmap 1:8080, 8443>exchange/ews 1:8080",
+		},
+		"exchange opens no plain port, and leaves JMAP its own": {
+			nodes:   nodes(stalwartOf(1, "jmap:443+tls", "jmap:8080", "exchange:443+tls", "exchange:8080")),
+			options: Options{Ports: map[string]uint16{"jmap": 0}, noGuess: true}, want: "443>jmap-tls 1:443", notes: []NoteKind{GuessedPort},
 		},
 		"TLS ends at the balancer": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:8443+tls+/")),

@@ -261,6 +261,18 @@ func TestWeightsFollowCapacityWithinAStoreAndALimit(t *testing.T) {
 	}
 }
 
+func TestLoadMovesNoClientThatMustStayOnItsNode(t *testing.T) {
+	for service, want := range map[string]uint32{"jmap": 40, "exchange": 100} {
+		nodes := nodesOf("ready ready")
+		for _, n := range nodes {
+			n.Claims.Services[0].Name, n.Assignments[0].Service, n.Reports[0].Service = service, service, service
+		}
+		if got := New(Cluster{Nodes: nodes}).Weight(nodes[0], service, 40); got != want {
+			t.Errorf("%s has the weight %d, want %d", service, got, want)
+		}
+	}
+}
+
 func oddNodes(rule *Rule, code string) (ids string) {
 	for _, r := range rule.Odd() {
 		if r.GetCode() == code {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/internal/health"
+	traits "roster/internal/mail/service"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -77,6 +78,9 @@ func (s *shares) lowered(weight uint64) uint64 {
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
 // A sick service that stays open beside a ready or silent one has the lowest weight.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
+	if traits.Of(service).Sticky { // each change of a weight moves clients, and load changes all the time
+		load = 0
+	}
 	s := r.shares[health.GroupOf(n, service)]
 	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK
 	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)

@@ -11,8 +11,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// services are those that a simulated host can run.
-var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
+var (
+	// modelServices are the services of the examples.
+	modelServices = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
+	// services are those that a simulated host can run.
+	services = append(slices.Clone(modelServices), "exchange")
+)
 
 // The services without a port or clients.
 const (

@@ -85,7 +85,7 @@ func (d *drawing) withUsers(pools []*v1.Pool) []*v1.Pool {
 }
 
 func (d *drawing) drawHosts() {
-	second := pick(d, []string{"webdav", "smtp-inbound"})
+	second := pick(d, []string{"webdav", "smtp-inbound", "exchange", "smtp-inbound"})
 	if d.has(DeferMail, MoveQueue) {
 		second = "smtp-inbound"
 	} else if d.has(FailSender) {
@@ -97,7 +97,7 @@ func (d *drawing) drawHosts() {
 	case onePool:
 		count += d.rng.IntN(6)
 	case models:
-		d.Cluster.Services = services
+		d.Cluster.Services = modelServices
 		fallthrough
 	default:
 		count += d.rng.IntN(3)
