@@ -49,6 +49,7 @@ the test account of --user, and does these tests:
 - It reads a message.
 - It waits for a new message with IMAP IDLE.
 - It writes a file by WebDAV.
+- It logs in by ActiveSync, and opens the inbox by EWS.
 
 Afterwards, it deletes what it has written. It sends the password only to mail servers whose
 certificate it can verify.

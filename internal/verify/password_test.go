@@ -27,7 +27,8 @@ func TestOnlyVerifiedServersGetThePassword(t *testing.T) {
 			s := newSite(t)
 			s.add("a", n)
 			s.add("b", &node{})
-			s.expect("a submission TLS UNTRUSTED", "a imap TLS UNTRUSTED", "a jmap TLS UNTRUSTED", "a pop3 TLS UNTRUSTED", "a webdav TLS UNTRUSTED")
+			s.expect("a submission TLS UNTRUSTED", "a imap TLS UNTRUSTED", "a jmap TLS UNTRUSTED", "a pop3 TLS UNTRUSTED", "a webdav TLS UNTRUSTED",
+				"a exchange TLS UNTRUSTED")
 			if n.attempts.Load() > 0 {
 				t.Error("the server got the password")
 			}
@@ -60,7 +61,7 @@ func attemptsAt(nodes ...*node) (sum int32) {
 }
 
 func TestAWrongPasswordIsTriedOnce(t *testing.T) {
-	for _, services := range [][]string{nil, {plan.Submission}, {plan.POP3}, {plan.JMAP}, {plan.WebDAV}} {
+	for _, services := range [][]string{nil, {plan.Submission}, {plan.POP3}, {plan.JMAP}, {plan.WebDAV}, {plan.Exchange}} {
 		t.Run(strings.Join(services, ""), func(t *testing.T) {
 			s := newSite(t)
 			nodes := []*node{s.add("a", &node{}, services...), s.add("b", &node{}, services...), s.add("c", &node{}, services...)}

@@ -181,6 +181,8 @@ func (n *node) serveHTTP(l net.Listener) {
 	paths := http.NewServeMux()
 	paths.Handle("/", cmp.Or[http.Handler](n.dav, &webdav.Handler{FileSystem: n.site.files, LockSystem: webdav.NewMemLS()}))
 	paths.Handle("/.well-known/jmap", http.RedirectHandler(n.elsewhere+"/session", http.StatusTemporaryRedirect))
+	paths.HandleFunc("OPTIONS /Microsoft-Server-ActiveSync", func(http.ResponseWriter, *http.Request) {})
+	paths.Handle("/EWS/Exchange.asmx", cmp.Or[http.Handler](n.ews, answerEWS("NoError")))
 	paths.HandleFunc("/api", n.answerJMAP)
 	paths.HandleFunc("/session", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"apiUrl": "%s/api", "primaryAccounts": {"urn:ietf:params:jmap:mail": "a"}}`, n.elsewhere)

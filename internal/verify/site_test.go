@@ -73,8 +73,8 @@ type node struct {
 	sentPrivateText atomic.Bool
 	// closesAtOnce makes its ports close each connection without a greeting.
 	closesAtOnce bool
-	// dav replaces the server for plain files.
-	dav             http.Handler
+	// dav replaces the server for plain files, and ews the one for EWS.
+	dav, ews        http.Handler
 	elsewhere       string
 	refusesPassword atomic.Bool
 	hidesFirst      atomic.Bool

@@ -61,7 +61,10 @@ func (t *trial) run(ctx context.Context) {
 	}
 	var files sync.WaitGroup
 	defer files.Wait()
-	files.Go(func() { t.writeFiles(ctx) })
+	files.Go(func() {
+		t.writeFiles(ctx)
+		inTurn(ctx, ofService(t.paths, plan.Exchange), func(p *path) error { return p.VisitExchange(ctx) })
+	})
 	t.readEverywhere(ctx)
 }
 

@@ -21,7 +21,7 @@ func TestEachEndpointGetsOneConnection(t *testing.T) {
 			round := s.expect()
 			endpoints, connections := len(round.GetResults()), int(s.connections.Load())
 			t.Logf("%d endpoints, %d connections", endpoints, connections)
-			if endpoints != 6*nodes || connections != endpoints+1 || round.GetDeliveryDuration() == nil {
+			if endpoints != 7*nodes || connections != endpoints+1 || round.GetDeliveryDuration() == nil {
 				t.Errorf("%v", round)
 			}
 			s.expectEmpty(s.store)

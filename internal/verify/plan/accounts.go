@@ -55,7 +55,7 @@ func accountOn(store string, stores []string, accounts []Account) Account {
 // withAccounts gives each target its account.
 func withAccounts(targets []Target, accounts []Account) (all []Target, _ error) {
 	mail := storesOf(targets, Reads)
-	files := storesOf(targets, func(service string) bool { return service == WebDAV })
+	files := storesOf(targets, func(service string) bool { return service == WebDAV || service == Exchange })
 	recipients := slice.Filter(accounts, func(a Account) bool {
 		if a.Store == "" {
 			return len(mail) <= 1

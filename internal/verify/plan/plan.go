@@ -23,10 +23,11 @@ const (
 	JMAP       = "jmap"
 	POP3       = "pop3"
 	WebDAV     = "webdav"
+	Exchange   = service.Exchange
 )
 
 // Services returns the services that a verifier tries, in the order of its table.
-func Services() []string { return []string{MX, Submission, IMAP, JMAP, POP3, WebDAV} }
+func Services() []string { return []string{MX, Submission, IMAP, JMAP, POP3, WebDAV, Exchange} }
 
 // Sends reports whether a service takes messages.
 func Sends(service string) bool { return service == MX || service == Submission }

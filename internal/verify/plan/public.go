@@ -41,6 +41,9 @@ func (o Options) publicPort(b *v1.Backend, behind []*v1.Endpoint, implicit bool)
 		usual, suffix = traits.TLSPort, "-tls"
 	}
 	names := append([]string{b.GetName()}, b.GetAliases()...)
+	if slices.Contains(names, Exchange) { // as in the renderer, it follows the port of JMAP
+		names = append(names, JMAP)
+	}
 	for _, name := range names {
 		if port, named := o.Ports[name+suffix]; named {
 			return port

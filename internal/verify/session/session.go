@@ -1,6 +1,6 @@
-// Package session does a user's work at one endpoint, by SMTP, IMAP, POP3, JMAP or WebDAV. It says
-// at which step the work ended, and keeps the password from servers that it has not verified. It must not
-// know other endpoints, or compare them. Begin at Client.
+// Package session does a user's work at one endpoint, by SMTP, IMAP, POP3, JMAP, WebDAV or Exchange.
+// It says at which step the work ended, and keeps the password from servers that it has not verified. It must
+// not know other endpoints, or compare them. Begin at Client.
 package session
 
 import (
