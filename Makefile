@@ -6,7 +6,7 @@ TOOL := $(GO) tool -modfile=tools.mod
 # With -trimpath, all clones and copies of the tree share one build cache.
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 
-.PHONY: help build packages release vulncheck setup test full hunt mutants simulation faults lint generate check dev bench
+.PHONY: help build packages release vulncheck setup test full hunt mutants contract simulation faults lint generate check dev bench
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -39,6 +39,9 @@ hunt: ## search for new faults with new seeds; TIME=10m says how long, PARTS=fuz
 
 mutants: setup ## check that the tests catch every mutant; MUTANTS='queue-*' selects some
 	@scripts/mutants.sh
+
+contract: ## test a Stalwart program for all that Roster relies on; STALWART=FILE names it
+	@scripts/stalwart-contract.sh "$(STALWART)"
 
 simulation: ## run random schedules of a whole cluster in virtual time; TIME=10m says how long, FAMILY=long draws long faults
 	ROSTER_SIMULATION_TIME=$(TIME) scripts/simulate.sh -count=1 -timeout 0 -v -run '^Test$(if $(filter long,$(FAMILY)),Long,Random)Schedules'

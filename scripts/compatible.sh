@@ -25,7 +25,8 @@ for version in "${versions[@]}"; do
   (cd "$tree" && quietly "$apidiff" -m -w "$tree.api" roster)
   quietly "$apidiff" -m -incompatible "$tree.api" "$work/api" >"$work/changes"
   # Test helpers are not promised, and fsm.Schema and agent.Capability are meant to rise.
-  if grep -vE '^- (\./|package roster/)(integration|scripts)/|^- \./(fsm\.Schema|agent\.Capability): value changed' "$work/changes" >&2; then
+  # CHANGELOG names the packages that were removed.
+  if grep -vE '^- (\./|package roster/)(integration|scripts)/|^- \./(fsm\.Schema|agent\.Capability): value changed|^- package roster/agent/daemon/stalwart: removed' "$work/changes" >&2; then
     echo "these changes break Go programs that use $version; fix: keep the old name, and add a new one" >&2
     exit 1
   fi

@@ -50,24 +50,26 @@ func (d discovered) endpoints() (all []string) {
 	return slices.Compact(all)
 }
 
-// startStalwart starts a Stalwart of 0.15 at an address, with a command line before it and
-// further settings. It returns the file with the password.
-func startStalwart(t *testing.T, address, settings string, before ...string) string {
+// startStalwart starts a Stalwart at an address, with a command line before it. It trusts some networks as
+// proxies. It returns the file with the password.
+func startStalwart(t *testing.T, address string, trusted program.Object, before ...string) string {
 	t.Helper()
 	t.Setenv("ROSTER_TEST_STALWART", "") // the fake needs no stores
 	dir := t.TempDir()
+	config, password, store := filepath.Join(dir, "config.json"), filepath.Join(dir, "password"), "FAKE_STORE="+filepath.Join(dir, "store")
+	write(t, config, program.Stores{}.Config())
+	write(t, password, "secret")
 	stalwart, err := program.Find(dir)
-	config, password := filepath.Join(dir, "config.toml"), filepath.Join(dir, "password")
 	if err == nil {
-		err = os.WriteFile(config, []byte(program.Stores{}.Config(1, "secret")+program.Listeners(address)+settings), 0o600)
-	}
-	if err == nil {
-		err = os.WriteFile(password, []byte("secret"), 0o600)
+		err = stalwart.Prepare(config, "secret", []string{store}, func(now program.Settings) error {
+			_, err := now.Create("x:NetworkListener", program.Object{"name": "manage", "protocol": "http", "bind": program.Object{"127.0.0.1:9000": true}})
+			return errors.Join(err, stalwart.AddListeners(now, address), now.Update("x:SystemSettings", "singleton", program.Object{"proxyTrustedNetworks": trusted}))
+		})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	background(t, slices.Concat(before, []string{"env", "FAKE_STORE=" + filepath.Join(dir, "store"), stalwart.Path, "--config", config})...)
+	background(t, slices.Concat(before, []string{"env", store, "STALWART_RECOVERY_ADMIN=admin:secret", stalwart.Path, "--config", config})...)
 	listens(t, address+":587")
 	return password
 }
@@ -106,7 +108,7 @@ func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}
-	password, path := startStalwart(t, "0.0.0.0", ""), filepath.Join(t.TempDir(), "etc", "agent.yaml")
+	password, path := startStalwart(t, "0.0.0.0", nil), filepath.Join(t.TempDir(), "etc", "agent.yaml")
 	write := []string{"agent", "discover", "--write", "--config", path, "-o", "json"}
 	if r := cluster.Run(t, write...); r.Code != 1 || !strings.Contains(r.Stdout+r.Stderr, "--storage") {
 		t.Errorf("without a terminal: %s", r)
@@ -123,7 +125,7 @@ func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 		t.Errorf("%v in %s", d.endpoints(), out)
 	}
 	written, err := os.ReadFile(path)
-	if err != nil || !strings.Contains(string(written), "password_file: "+password) || !strings.Contains(string(written), "if it trusts a proxy") {
+	if err != nil || !strings.Contains(string(written), "password_file: "+password) {
 		t.Errorf("%v: %s", err, written)
 	}
 	again := cluster.Run(t, append(write, "--storage", "other", "--admin", "admin", "--password-file", password)...)
@@ -137,7 +139,7 @@ func discover(t *testing.T, password string) discovered {
 	return onlyDaemon(t, cluster.Run(t, "agent", "discover", "--storage", "local", "--admin", "admin", "--password-file", password, "-o", "json").OK(t).Stdout)
 }
 
-func TestDiscoverReadsThePortsAndTrustedProxiesOfStalwart16(t *testing.T) {
+func TestDiscoverReadsThePortsAndTrustedProxiesOfStalwart(t *testing.T) {
 	require.Slow(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
@@ -154,11 +156,10 @@ func TestDiscoverReadsThePortsAndTrustedProxiesOfStalwart16(t *testing.T) {
 		t.Cleanup(stop)
 		stores, err = stores.NewDatabase()
 	}
-	err = errors.Join(err, os.WriteFile(password, []byte("secret"), 0o600), os.WriteFile(config, []byte(stores.Config16()), 0o600))
+	err = errors.Join(err, os.WriteFile(password, []byte("secret"), 0o600), os.WriteFile(config, []byte(stores.Config()), 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
-	stalwart.Need(t, "0.16")
 	err = stalwart.Prepare(config, "secret", []string{store}, func(s program.Settings) error {
 		listen := func(name, protocol, bind string, trusted program.Object) error {
 			_, err := s.Create("x:NetworkListener", program.Object{"name": name, "protocol": protocol, "bind": program.Object{bind: true}, "overrideProxyTrustedNetworks": trusted})
@@ -191,7 +192,7 @@ func TestDiscoverFindsAContainerThatWantsAProxyHeader(t *testing.T) {
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}
-	d := discover(t, startStalwart(t, netns.Hub, "[server.proxy]\ntrusted-networks = [\"10.77.0.0/24\", \"127.0.0.1\"]\n", container...))
+	d := discover(t, startStalwart(t, netns.Hub, program.Object{"10.77.0.0/24": true, "127.0.0.1": true}, container...))
 	want := []string{"imap:143+proxy", "imap:993+tls+proxy", "jmap:8080+proxy", "smtp-inbound:25+proxy", "submission:587+proxy", "webdav:8081+proxy"}
 	if d.Driver != "external" || d.Stalwart.ManagementPort != 9000 || !slices.Equal(d.endpoints(), want) {
 		t.Errorf("%v in %+v", d.endpoints(), d)
@@ -205,7 +206,7 @@ func TestDiscoverFindsThePublishedPortsOfAContainer(t *testing.T) {
 		return
 	}
 	own := network.Host()
-	password := startStalwart(t, own.Address, "", own.Argv(container...)...)
+	password := startStalwart(t, own.Address, nil, own.Argv(container...)...)
 	self, _ := os.Executable()
 	proxy := filepath.Join(t.TempDir(), dockerProxy)
 	if out, err := exec.Command("cp", self, proxy).CombinedOutput(); err != nil {

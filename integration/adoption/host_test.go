@@ -1,10 +1,10 @@
 package adoption
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -124,13 +124,10 @@ func stalwart(t *testing.T, dir, path string, on *netns.Host, number int) *host 
 	h := &host{Host: on, id: fmt.Sprintf("mail-%d", number), ports: map[string]int{
 		"imap": 143, "jmap": 8080, "webdav": 8081, "smtp-inbound": 25, "smtp-outbound": 0,
 	}}
-	config := filepath.Join(dir, h.id+".toml")
-	write(t, config, "[imap]\nauth.allow-plain-text = true\n"+program.Stores{}.Config(number, "secret")+program.Listeners(on.Address))
-	write(t, filepath.Join(dir, "password"), "secret")
-	store := filepath.Join(dir, "store")
-	h.start(t, []string{"FAKE_STORE=" + store}, path, "--config", config)
+	config, store, hostname := filepath.Join(dir, "config.json"), filepath.Join(dir, "store"), h.id+".example.test"
+	h.start(t, []string{"FAKE_STORE=" + store, "STALWART_HOSTNAME=" + hostname, "STALWART_RECOVERY_ADMIN=admin:" + daemons.Password}, path, "--config", config)
 	h.daemon = &filev1.DaemonConfig{Driver: "stalwart", Storage: "postgresql-1", Services: h.serves(), Stalwart: &filev1.StalwartConfig{
-		Program: path, Config: config, Admin: "admin", PasswordFile: filepath.Join(dir, "password"), Env: map[string]string{"FAKE_STORE": store},
+		Program: path, Config: config, Hostname: hostname, Admin: "admin", PasswordFile: filepath.Join(dir, "password"), Env: map[string]string{"FAKE_STORE": store},
 	}}
 	return h
 }
@@ -230,32 +227,20 @@ func (h *host) connect(t *testing.T) {
 	}
 }
 
-// setUpStalwarts creates a user, and exempts the checker from the limit of five SMTP connections a
-// second. The checker has the members' address, and members connect to the ports too.
-func (h *host) setUpStalwarts(t *testing.T) {
+// setUpStalwarts writes the files and the settings that all Stalwarts share.
+func setUpStalwarts(t *testing.T, dir string, server program.Program) {
 	t.Helper()
-	for _, call := range []struct{ method, path, body string }{
-		// Stalwart creates the default limits at each start until the first key exists.
-		{http.MethodPost, "settings", `[{"type":"insert","values":[["version.spam-filter","1"],["queue.limiter.inbound.ip.match","remote_ip != '` + netns.Hub + `'"]]}]`},
-		{http.MethodGet, "reload", ""},
-		{http.MethodPost, "principal", `{"type":"domain","name":"example.test"}`},
-		{http.MethodPost, "principal", fmt.Sprintf(`{"type":"individual","name":"ann","secrets":[%q],"emails":["ann@example.test"],"roles":["user"]}`, daemons.Password)},
-	} {
-		cluster.Until(t, bound, call.method+" "+call.path, func() error {
-			request, err := http.NewRequestWithContext(t.Context(), call.method, "http://"+h.address("jmap")+"/api/"+call.path, strings.NewReader(call.body))
-			if err != nil {
-				return err
-			}
-			request.SetBasicAuth("admin", "secret")
-			answer, err := http.DefaultClient.Do(request)
-			if err != nil {
-				return err
-			}
-			if _ = answer.Body.Close(); answer.StatusCode != http.StatusOK {
-				return fmt.Errorf("Stalwart answers %s", answer.Status)
-			}
-			return nil
-		})
+	config := filepath.Join(dir, "config.json")
+	write(t, config, program.Stores{}.Config())
+	write(t, filepath.Join(dir, "password"), daemons.Password)
+	err := server.Prepare(config, daemons.Password, []string{"FAKE_STORE=" + filepath.Join(dir, "store")}, func(now program.Settings) error {
+		_, err := now.Create("x:MtaInboundThrottle", program.Object{"key": program.Object{"remoteIp": true}, "enable": true,
+			"rate": program.Object{"count": 5, "period": 1000}, "match": program.Object{"else": "remote_ip != '" + netns.Hub + "'"}})
+		return errors.Join(err, server.AddListeners(now, "::"), now.AddUsers("ann"),
+			now.Update("x:Imap", "singleton", program.Object{"allowPlainTextAuth": true}))
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

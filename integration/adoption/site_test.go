@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,18 +33,19 @@ type hostSite struct {
 func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *hostSite {
 	t.Helper()
 	dir := loopback.Dir(t)
-	program := filepath.Join(dir, "stalwart")
-	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/rig/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
-		t.Fatalf("build the fake Stalwart: %v\n%s", err, out)
+	t.Setenv("ROSTER_TEST_STALWART", "") // the fake needs no stores
+	fake, err := program.Find(dir)
+	if err != nil {
+		t.Fatal(err)
 	}
-	s := &hostSite{t: t, dir: dir, program: program}
+	setUpStalwarts(t, dir, fake)
+	s := &hostSite{t: t, dir: dir, program: fake.Path}
 	for number := 1; number <= 3; number++ {
-		h := stalwart(t, dir, program, network.Host(), number)
+		h := stalwart(t, dir, s.program, network.Host(), number)
 		h.daemon.ChangeMode = mode
 		s.hosts = append(s.hosts, h)
 	}
 	s.hosts = append(s.hosts, dovecot(t, dir, network.Host(), 4), postfix(t, dir, network.Host(), 5))
-	s.hosts[0].setUpStalwarts(t)
 	var nodes []cluster.Node
 	for _, h := range s.hosts {
 		h.connect(t)

@@ -27,7 +27,6 @@ var mayNameHomes = []string{
 // mayNameStalwart may also name that home, which has a driver of its own.
 var mayNameStalwart = []string{
 	"agent/internal/config/drivers.go", // the table of drivers
-	"agent/daemon/stalwart",            // the driver's released names
 	"agent/setup.go",                   // the command line's way to a takeover
 }
 
@@ -77,15 +76,15 @@ func TestOnlyItsHomeKnowsAMailServer(t *testing.T) {
 }
 
 // One series can then be changed or deleted without reading the other.
-func TestOnlyStalwartsDriverKnowsBothSeries(t *testing.T) {
+func TestOnlyStalwartsDriverKnowsTheFolderOf016(t *testing.T) {
 	const home = homesFolder + "stalwart"
 	for _, s := range sources(t) {
-		if !strings.HasPrefix(s.dir, home+"/") {
+		if !strings.HasPrefix(s.dir, home+"/") || within(s.dir, home+"/v016") {
 			continue
 		}
 		for _, imp := range s.file.Imports {
 			path, _ := strconv.Unquote(imp.Path.Value)
-			if path == "roster/"+home+"/v015" || path == "roster/"+home+"/v016" {
+			if within(path, "roster/"+home+"/v016") {
 				t.Errorf("%s/%s imports %s: call it from %s", s.dir, s.name, path, home)
 			}
 		}

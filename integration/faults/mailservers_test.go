@@ -55,7 +55,7 @@ func (s *testbed) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMo
 		}
 		return path
 	}
-	secret := file("password", password)
+	secret, config := file("password", password), file("config.json", program.Stores{}.Config())
 	run, watched = slices.Clone(nodes), slices.Clone(nodes)
 	for i, n := range nodes {
 		s.t.Cleanup(s.hosts[n.ID].Crash) // mail servers outlive their agents
@@ -69,7 +69,7 @@ func (s *testbed) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMo
 			Driver: "stalwart", Storage: "postgresql", ChangeMode: mode, Services: services,
 			Check: &filev1.CheckConfig{Interval: durationpb.New(time.Second)},
 			Stalwart: &filev1.StalwartConfig{
-				Program: s.program, Config: file(n.ID+".toml", program.Stores{}.Config(i+1, password)),
+				Program: s.program, Config: config, Hostname: n.ID + ".example.test",
 				Admin: "admin", PasswordFile: secret, Env: map[string]string{"FAKE_STORE": store},
 			},
 		}}

@@ -3,7 +3,6 @@ package faults
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -68,7 +67,7 @@ func TestTheStoreIsAway(t *testing.T) {
 // all nodes.
 func (s *testbed) setStoreAway(node string, away bool) {
 	s.t.Helper()
-	if err := s.store.SetAway(strings.TrimPrefix(node, "mail-"), away); err != nil {
+	if err := s.store.SetAway(node+".example.test", away); err != nil {
 		s.t.Fatal(err)
 	}
 }

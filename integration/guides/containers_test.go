@@ -12,6 +12,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/fakestalwart"
+	"roster/integration/rig/program"
 	"roster/integration/rig/testmail"
 	"roster/proto/pause"
 	"roster/proto/reasons"
@@ -23,7 +24,7 @@ const containers = "mail-servers/stalwart/containers.md"
 func inContainers() guide {
 	var before []string
 	var stopClient func()
-	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "store", "lb"}, steps: []step{
+	return guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "store", "lb"}, steps: []step{
 		installPackage, firstMember, moreMembers,
 		{page: stalwart, section: "1.", then: (*site).configurePodman},
 		{page: containers, section: "1.", then: (*site).makeImages},

@@ -28,7 +28,6 @@ const (
 	dovecot     = "mail-servers/dovecot/local.md"
 	otherDaemon = "mail-servers/other.md"
 	stalwart    = "mail-servers/stalwart/new.md"
-	stalwart015 = "mail-servers/stalwart/0.15.md"
 	daily       = "mail-servers/stalwart/daily-work.md"
 )
 
@@ -122,8 +121,7 @@ var guides = map[string]guide{
 	"Regions":     threeRegions(),
 	"Takeover":    takeover(),
 	"Containers":  inContainers(),
-	"Stalwart016": stalwartGuide("0.16"),
-	"Stalwart015": stalwartGuide("0.15"),
+	"Stalwart":    stalwartGuide(),
 }
 
 func (g guide) and(more ...step) guide {
@@ -167,45 +165,33 @@ func (s *site) activateOwnNodes() {
 	s.changes = append(s.changes, "activate mail-1 mail-2 mail-3", "activate "+strings.Join(s.nodes, " "))
 }
 
-func stalwartGuide(version string) guide {
-	settings := step{page: stalwart, section: "3."}
-	if version == "0.15" {
-		settings = step{page: stalwart015, section: "The config"}
-	}
-	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}}.and(
+func stalwartGuide() guide {
+	g := guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}}.and(
 		installPackage, firstMember, moreMembers,
 		step{page: stalwart, section: "1.", then: func(s *site) {
 			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
 		}},
 		step{page: stalwart, section: "2."},
-		settings,
+		step{page: stalwart, section: "3."},
 		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
 		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
 	)
-	if version == "0.15" {
-		g = g.and(step{page: stalwart015, section: "Exemptions"})
-	}
 	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
 		s.open("993", "mail-1", "mail-2", "mail-3")
 		s.open("25", "mail-4", "mail-5")
 		for _, node := range s.nodes {
 			s.sh(node, "cp /usr/local/bin/stalwart stalwart.new; echo >>stalwart.new", "")
 		}
-	}}, step{page: daily, section: "A patch version", then: func(s *site) {
+	}}, step{page: daily, section: "A new version", then: func(s *site) {
 		s.sh("mail-3", "cmp stalwart.new /proc/$(pgrep -x -o stalwart)/exe", "")
 		s.sh("mail-2", "cmp /usr/local/bin/stalwart~ /proc/$(pgrep -x -o stalwart)/exe", "")
 		s.healthy()
 		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
-		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
-		s.sh("store", "curl --silent --show-error --insecure --user "+ann+":"+password+" imaps://mail-3 --request NOOP", "")
+		s.sh("store", "curl --silent --show-error --insecure --user ann@example.org:"+password+" imaps://mail-3 --request NOOP", "")
 		for _, node := range s.nodes {
 			s.sh(node, "umask 077; echo 'walnut 9 orbit lantern' >/etc/roster/new-password", "")
 		}
 	}})
-	if version == "0.15" { // its command must also edit the config
-		return g
-	}
-	g.hosts = append(g.hosts, "lb")
 	g = g.and(step{page: stalwart, section: "7.", then: func(s *site) {
 		_ = s.logIn("lb").Close()
 		s.until("lb", "cat /etc/haproxy/haproxy.cfg", `server mail-1 10.0.0.11:8?443 .*verify required`, 4) // JMAP and WebDAV have two backends each
@@ -266,10 +252,6 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	}
 	changes = []string{"maintenance run", "maintenance run --yes --bake 1s",
 		"admin: admin", "admin: admin\n      env: {" + strings.Replace(stalwartVariable(), "=", `: "`, 1) + `"}`}
-	if version == "0.15" {
-		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
-			"- name: push", "#", "- name: indexing", "#", "- name: housekeeping", "#", "- {name: push,", "#", "- {name: chores,", "#")
-	}
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		return changes
 	}
@@ -277,11 +259,8 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found.Need(t, version)
-	// The hosts have no DNS.
-	return append(changes,
-		`["x:Tracer/set"`, `["x:SpamPyzor/set",{"update":{"singleton":{"enable":false}}},"8"], ["x:Tracer/set"`,
-		"[tracer.stdout]", "[spam-filter]\npyzor.enable = false\n[tracer.stdout]")
+	found.As(t, version) // it skips for another series
+	return changes
 }
 
 func pages(t *testing.T) []string {

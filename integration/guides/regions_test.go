@@ -13,6 +13,7 @@ import (
 	"roster/integration/rig/manual"
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 	"roster/proto/reasons"
 )
 
@@ -46,7 +47,7 @@ func (r region) nodes() []string {
 func threeRegions() guide {
 	links := map[string]*netns.Link{}
 	var work *regionalClients
-	g := guide{stalwart: "0.16"}
+	g := guide{stalwart: program.V1}
 	for _, r := range regions {
 		g.hosts = append(g.hosts, r.hosts()...)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/manual"
+	"roster/integration/rig/program"
 	"roster/integration/rig/testmail"
 )
 
@@ -21,7 +22,7 @@ const (
 // takeover follows the guide for running Stalwarts, beside a session on each node.
 func takeover() guide {
 	var sessions []*testmail.IMAP
-	return guide{stalwart: "0.16", hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
+	return guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
 		installPackage,
 		{page: install, section: "1.", on: "lb"},
 		{page: stalwart, section: "1."},

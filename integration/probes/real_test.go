@@ -29,7 +29,6 @@ func TestTenMinutesOfProbesAtARealStalwartBanNobody(t *testing.T) {
 	}
 	stalwart, err := program.Find(t.TempDir())
 	must(t, err)
-	stalwart.Need(t, "0.16")
 	if !stalwart.Real() {
 		t.Skip("ROSTER_TEST_STALWART names no Stalwart")
 	}
@@ -37,12 +36,12 @@ func TestTenMinutesOfProbesAtARealStalwartBanNobody(t *testing.T) {
 	must(t, err)
 	t.Cleanup(stop)
 	config := filepath.Join(t.TempDir(), "config.json")
-	must(t, os.WriteFile(config, []byte(stores.Config16()), 0o600))
+	must(t, os.WriteFile(config, []byte(stores.Config()), 0o600))
 	must(t, stalwart.Prepare(config, "secret", nil, func(now program.Settings) error {
 		var faults []error
 		for _, p := range ports {
 			_, err := now.Create("x:NetworkListener", program.Object{"name": fmt.Sprint(p.protocol, p.port), "protocol": p.protocol, "useTls": true,
-				"tlsImplicit": p.speaks == v1.Tls_TLS_IMPLICIT, "bind": program.Object{fmt.Sprintf("[::]:%d", p.port): true}})
+				stalwart.Name("NetworkListener.implicitTls"): p.speaks == v1.Tls_TLS_IMPLICIT, "bind": program.Object{fmt.Sprintf("[::]:%d", p.port): true}})
 			faults = append(faults, err)
 		}
 		return errors.Join(faults...)

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -50,44 +48,30 @@ func startStalwarts(t *testing.T, nodes int) *cluster {
 	store, err := fakestalwart.OpenStore(filepath.Join(dir, "store"))
 	must(t, err)
 	c, network := &cluster{store: store}, wire.New()
+	must(t, store.AddUsers("example.test", "right", "ann", "ben"))
+	for _, p := range ports {
+		_, err := store.Create("x:NetworkListener", map[string]any{"name": fmt.Sprint(p.protocol, p.port), "protocol": p.protocol,
+			"implicitTls": p.speaks == v1.Tls_TLS_IMPLICIT, "bind": map[string]any{fmt.Sprint("[::]:", p.port): true}})
+		must(t, err)
+	}
+	config := filepath.Join(dir, "config.json")
+	must(t, os.WriteFile(config, []byte("{}"), 0o600))
 	for i := range nodes {
-		host := network.Host(fmt.Sprintf("mail-%d", i+1))
-		config := fmt.Sprintf("[cluster]\nnode-id = %d\n[server]\nhostname = \"mail-%d.example.test\"\n"+
-			"[authentication.fallback-admin]\nuser = \"admin\"\nsecret = \"secret\"\n", i+1, i+1)
-		for _, p := range ports {
-			config += fmt.Sprintf("[server.listener.\"%s-%d\"]\nbind = [%q]\nprotocol = %q\ntls.implicit = %t\n",
-				p.protocol, p.port, host.Address(int(p.port)), p.protocol, p.speaks == v1.Tls_TLS_IMPLICIT)
-		}
-		file := filepath.Join(dir, fmt.Sprintf("%d.toml", i+1))
-		must(t, os.WriteFile(file, []byte(config), 0o600))
+		name := fmt.Sprintf("mail-%d", i+1)
+		host := network.Host(name)
+		ip, _, _ := net.SplitHostPort(host.Address(1))
 		p, err := fakestalwart.Start(fakestalwart.Options{
-			Config: file, Store: store, Log: io.Discard, Env: func(string) string { return "" }, Dial: host.Dial,
-			Listen: func(address string, _ bool) (net.Listener, error) { return host.Listen(address) },
+			Config: config, Store: store, Log: io.Discard, Dial: host.Dial,
+			Env: func(variable string) string { return map[string]string{"STALWART_HOSTNAME": name}[variable] },
+			Listen: func(address string) (net.Listener, error) {
+				return host.Listen(fakestalwart.ReplaceUnspecified(address, ip))
+			},
 		})
 		must(t, err)
 		t.Cleanup(p.Kill)
 		c.hosts = append(c.hosts, host)
 	}
-	c.addUser(t, "ann", "right")
-	c.addUser(t, "ben", "right")
 	return c
-}
-
-func (c *cluster) addUser(t *testing.T, name, password string) {
-	t.Helper()
-	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-		return c.hosts[0].Dial(ctx, address)
-	}}
-	body := fmt.Sprintf(`{"type":"individual","name":%q,"secrets":[%q],"emails":["%s@example.test"],"roles":["user"]}`, name, password, name)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+c.hosts[0].Address(8080)+"/api/principal", strings.NewReader(body))
-	must(t, err)
-	req.SetBasicAuth("admin", "secret")
-	res, err := transport.RoundTrip(req)
-	must(t, err)
-	_ = res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		t.Fatalf("add %s: %s", name, res.Status)
-	}
 }
 
 func (c *cluster) endpoint(node int, service string, port uint32, way v1.Tls) *v1.Endpoint {
@@ -216,7 +200,7 @@ func TestANodeWithoutItsStoreGreetsAndFailsItsCheck(t *testing.T) {
 				away bool
 				want check.Status
 			}{{false, check.Works}, {true, check.Fails}, {false, check.Works}} {
-				must(t, c.store.SetAway("1", step.away))
+				must(t, c.store.SetAway("mail-1", step.away))
 				time.Sleep(2 * time.Minute)
 				if s := k.State(); s.Status != step.want {
 					t.Errorf("%s, store away %t: the check says %s: %v", endpoint, step.away, s.Status, s.Err)

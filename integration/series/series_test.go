@@ -22,7 +22,7 @@ import (
 const (
 	bound        = 2 * time.Minute
 	password     = "gondola 7 quartz xylem"
-	older, newer = "0.15.5", "0.16.18"
+	older, newer = program.V016, program.V1
 )
 
 func TestMain(m *testing.M) { cluster.Main(m) }
@@ -82,15 +82,15 @@ func newFixture(t *testing.T, versions map[string]string) *fixture {
 	s.fake, err = os.ReadFile(stalwart.Path)
 	s.must(err)
 	s.must(os.WriteFile(filepath.Join(s.dir, "password"), []byte(password), 0o600))
-	for i, node := range []string{"a", "b"} {
+	for _, node := range []string{"a", "b"} {
 		s.must(os.Mkdir(filepath.Join(s.dir, node), 0o755))
 		s.install(node, versions[node])
-		config, port := filepath.Join(s.dir, node, "config.toml"), loopback.Range(t, 3)
-		s.must(os.WriteFile(config, []byte(program.Stores{}.Config(i+1, password)), 0o600))
+		config, port := filepath.Join(s.dir, node, "config.json"), loopback.Range(t, 3)
+		s.must(os.WriteFile(config, []byte(program.Stores{}.Config()), 0o600))
 		a := s.AddAgent(cluster.Node{ID: node})
 		s.must(os.WriteFile(a.Config, fmt.Appendf(nil, "node: %s\ndir: %s\nmembers: [%s]\nprobe_interval: 500ms\ndaemons:\n"+
 			"  - {driver: stalwart, storage: pg, change_mode: restart, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: %d}]}],\n"+
-			"     stalwart: {program: %s, config: %s, admin: admin, password_file: %s/password, management_port: %d, env: {FAKE_STORE: %[7]s/store}}}\n",
+			"     stalwart: {program: %s, config: %s, hostname: %[1]s.example.test, admin: admin, password_file: %[7]s/password, management_port: %[8]d, env: {FAKE_STORE: %[7]s/store-%[1]s}}}\n",
 			node, a.Data, s.Members[0].Address, port, s.program(node), config, s.dir, port+1), 0o600))
 		a.Start()
 		s.Agents[node] = a
@@ -137,7 +137,7 @@ func TestOfTwoSeriesThatStartTogetherOneRuns(t *testing.T) {
 func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	require.Long(t)
 	t.Parallel()
-	s := newFixture(t, map[string]string{"a": older, "b": "0.15.4"})
+	s := newFixture(t, map[string]string{"a": older, "b": program.PinnedBy050})
 	s.Settled(bound, "all")
 	if status := s.says(2, "DAEMON_VERSIONS", "stalwart"); status.State != "ok" {
 		t.Errorf("mixed versions make the state %s", status.State)
@@ -150,7 +150,7 @@ func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	s.says(2, "NEEDS_RESTART", "a", newer)
 	t.Log(s.CLI("status"), s.CLI("node", "get", "a"))
 	s.kill("a")
-	s.says(1, "SERIES_CONFLICT", "a", "0.16")
+	s.says(1, "SERIES_CONFLICT", "a", "1.0")
 	s.stopped("a")
 	t.Log(s.CLI("status"), s.CLI("node", "get", "a"))
 

@@ -24,7 +24,7 @@ func requireReal(t *testing.T) {
 // threeReal starts three nodes, and skips the test without the real Stalwart.
 func threeReal(t *testing.T, o scenario) *mailSite {
 	requireReal(t)
-	o.nodes, o.mode, o.model, o.as = 3, v1.ChangeMode_CHANGE_MODE_GATE, "unified", "0.16"
+	o.nodes, o.mode, o.model = 3, v1.ChangeMode_CHANGE_MODE_GATE, "unified"
 	s, _ := o.start(t)
 	return s
 }

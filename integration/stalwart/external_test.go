@@ -97,7 +97,7 @@ func TestAStalwartUnderAUnitOrScriptsIsGatedCheckedAndDrained(t *testing.T) {
 // superviseForeign adopts a node for each driver. It checks and drains those with these
 // indexes. Like scenario.start, it returns nil in the test's own process.
 func superviseForeign(t *testing.T, drivers []string, tested ...int) *mailSite {
-	s, _ := scenario{nodes: len(drivers), mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", drivers: drivers}.start(t)
+	s, _ := scenario{nodes: len(drivers), mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", drivers: drivers}.start(t)
 	if s == nil {
 		return nil
 	}

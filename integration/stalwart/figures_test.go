@@ -18,7 +18,7 @@ func TestStalwartHasFiguresWithEveryDriver(t *testing.T) {
 	for name, drivers := range map[string][]string{"own": nil, "foreign": {"exec", "external"}} {
 		t.Run(name, func(t *testing.T) {
 			users := []string{"idler1@example.test", "idler2@example.test", "idler3@example.test"}
-			s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", users: users, drivers: drivers}.start(t)
+			s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", users: users, drivers: drivers}.start(t)
 			if s == nil {
 				return
 			}

@@ -25,7 +25,7 @@ esac
 // takenOver stands for the driver stalwart with a process that Roster did not start.
 const takenOver = "taken over"
 
-// startForeign starts Stalwart 0.16 on a node without Roster, and waits until it listens. It
+// startForeign starts Stalwart on a node without Roster, and waits until it listens. It
 // changes the node's config, so that its agent adopts the process with this driver.
 func (s *mailSite) startForeign(n *cluster.Node, driver string) {
 	s.t.Helper()

@@ -11,6 +11,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/netns"
+	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
 )
@@ -41,7 +42,7 @@ func startDeaf(t *testing.T, nodes int, before func(*pushSite)) (*pushSite, map[
 	if !inside {
 		return nil, nil
 	}
-	s := newPushSite(t, network, nodes)
+	s := newPushSite(t, network, nodes, program.V016)
 	s.listPush()
 	s.apply("once", pushPool)
 	s.subscribe()

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"roster/agent/daemon/stalwart"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/internal/mail/taskreload"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -42,7 +42,7 @@ func TestImportedTasksNeedNoConsent(t *testing.T) {
 // observeFive starts five Stalwarts without Roster, and agents that observe them.
 func observeFive(t *testing.T, network *netns.Network) *mailSite {
 	s := newMailSite(t, network, scenario{
-		nodes: 5, as: "0.16", mode: v1.ChangeMode_CHANGE_MODE_GATE, tasks: true, drivers: slices.Repeat([]string{takenOver}, 5),
+		nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, tasks: true, drivers: slices.Repeat([]string{takenOver}, 5),
 		node: func(n *cluster.Node) {
 			n.Observe = true
 			n.Daemons[0].Services = append(n.Daemons[0].Services, &filev1.ServiceConfig{Name: "push"})
@@ -79,7 +79,7 @@ func importTasks(s *mailSite, activate func(*mailSite, []string)) {
 
 	s.maintain()
 	s.Until(bound, "only the pools run the tasks", func(now *cluster.Status) error {
-		if now.Sentences.Include(reasons.PushRepeated) || now.Sentences.Include(reasons.AgentWarns, stalwart.WarnTasksFixed) {
+		if now.Sentences.Include(reasons.PushRepeated) || now.Sentences.Include(reasons.AgentWarns, taskreload.Fixed) {
 			return fmt.Errorf("%s", now.Sentences)
 		}
 		return errors.Join(isCalm(now), hasReady(now, placed))

@@ -17,7 +17,7 @@ import (
 // ROSTER_CALM says for how long HAProxy is watched.
 func TestTheLimitOfConnectionsStopsAClientAndNoCheckOfHAProxy(t *testing.T) {
 	require.Slow(t)
-	o := scenario{nodes: 10, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", proxied: true}
+	o := scenario{nodes: 10, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", proxied: true}
 	o.preset.Submission = true
 	o.defaultLimits, o.settings = true, limitsOfTheGuide
 	s, _ := o.start(t)

@@ -58,30 +58,30 @@ type scenario struct {
 	nodes int
 	mode  v1.ChangeMode
 	model string
-	// as is the version that the fake simulates. Empty: 0.15.
+	// as is the version of Stalwart that the test needs. Empty: any, and the fake is the newest.
 	as string
 	// users are the users who wait for mail in IDLE.
 	users []string
-	// proxied makes a Stalwart 0.16 expect the PROXY header from HAProxy.
+	// proxied makes Stalwart expect the PROXY header from HAProxy.
 	proxied bool
 	// noRetries makes a client fail if HAProxy's first choice refuses it.
 	noRetries bool
-	// drivers has a driver for each node, if Roster does not own every Stalwart 0.16.
+	// drivers has a driver for each node, if Roster does not own every Stalwart.
 	drivers []string
 	// preset adds services to each model. With submission, the nodes have that too.
 	preset topology.PresetOptions
 	// pop3 adds POP3 wherever a model has IMAP.
 	pop3 bool
-	// defaultLimits leaves the rate limits and the spam filter of 0.16 on.
+	// defaultLimits leaves the rate limits and the spam filter on.
 	defaultLimits bool
-	// memoryInRedis makes Redis the in-memory store of 0.16, and not only its coordinator.
-	memoryInRedis bool
+	// relays sends all mail for other servers to the remote one.
+	relays bool
 	// tasks gives the nodes indexing and housekeeping.
 	tasks bool
 	// purgeEvery makes the fake run housekeeping that often. Do not set it if a stop follows a crash:
 	// a task that the crash cuts stays due for an hour, and each stop waits two minutes for it.
 	purgeEvery time.Duration
-	// settings changes the new database of 0.16. It may be nil.
+	// settings changes the new database. It may be nil.
 	settings func(program.Settings) error
 	// release is the version of Roster, if that is not this build.
 	release string
@@ -200,14 +200,25 @@ func backend(service string) string {
 	return service
 }
 
-// processes returns the process ids of the mail servers, by node.
+func isIndexer(environment []byte) bool {
+	return bytes.Contains(environment, []byte("STALWART_HOSTNAME=indexer."))
+}
+
+// processes returns the process ids of the mail servers, by node. It leaves out the indexers, which come
+// and go with their service.
 func (s *mailSite) processes() map[string][]int {
+	s.t.Helper()
+	return s.processesWith(func(environment []byte) bool { return !isIndexer(environment) })
+}
+
+func (s *mailSite) processesWith(fits func(environment []byte) bool) map[string][]int {
 	s.t.Helper()
 	all := make(map[string][]int)
 	for node, host := range s.Hosts {
 		for _, id := range host.Processes() {
-			// Before a start of 0.16, the agent runs helpers with a random administrator.
-			if env, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id), "environ")); bytes.Contains(env, []byte("STALWART_RECOVERY_ADMIN=roster-")) {
+			// Before a start, the agent runs helpers with a random administrator.
+			env, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id), "environ"))
+			if bytes.Contains(env, []byte("STALWART_RECOVERY_ADMIN=roster-")) || !fits(env) {
 				continue
 			}
 			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.servers.Path && !netns.AsksVersion(id) {

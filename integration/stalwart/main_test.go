@@ -4,7 +4,7 @@
 // the clients saw.
 //
 // The Stalwart is the project's fake. If ROSTER_TEST_STALWART names the real program,
-// 0.15 or 0.16, the same tests run against that. The real program needs the packages
+// 1.x or 0.16, the same tests run against that. The real program needs the packages
 // postgresql and redis-server.
 package stalwart
 

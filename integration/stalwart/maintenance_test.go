@@ -19,7 +19,7 @@ func TestAMaintenanceWithoutACommandReplacesEveryStalwart(t *testing.T) {
 	for i := range 20 { // Stalwart limits the sessions of one user
 		users = append(users, fmt.Sprintf("user-%d@example.test", i))
 	}
-	s, _ := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", users: users}.start(t)
+	s, _ := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", users: users}.start(t)
 	if s == nil {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
 	v1 "roster/proto/roster/v1"
@@ -25,17 +26,17 @@ func users(n int) []string {
 func TestNoClientNoticesThatFiveNodesChangeTheirModel(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	changeModels(t, 5, "0.15", "unified", "service-specific", "paired", "weighted")
+	changeModels(t, 5, "", "unified", "service-specific", "paired", "weighted")
 }
 
 func TestNoClientNoticesThatNodesOf16ChangeTheirModel(t *testing.T) {
 	require.Slow(t)
-	changeModels(t, 5, "0.16", "unified", "service-specific", "paired", "weighted")
+	changeModels(t, 5, program.V016, "unified", "service-specific", "paired", "weighted")
 }
 
 func TestNoClientNoticesAnyChangeOfTenNodes(t *testing.T) {
 	require.Soak(t)
-	changeModels(t, 10, "0.15", site.Tour("unified", "service-specific", "weighted", "paired", "geographic")...)
+	changeModels(t, 10, "", site.Tour("unified", "service-specific", "weighted", "paired", "geographic")...)
 }
 
 // changeModels applies models one after the other to nodes with a gate, while clients

@@ -50,7 +50,7 @@ func TestANodeThatLosesItsPowerInAWriteStopsNoOther(t *testing.T) {
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		t.Skip("it needs the real Stalwart in ROSTER_TEST_STALWART, because the fake has no PostgreSQL")
 	}
-	s, _ := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16"}.start(t)
+	s, _ := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified"}.start(t)
 	if s == nil {
 		return
 	}

@@ -24,7 +24,7 @@ func logIn(host *netns.Host, user, password string) (greeted bool, err error) {
 func TestBadLoginsThroughHAProxyBanOnlyTheirClient(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", proxied: true}.start(t)
+	s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", proxied: true}.start(t)
 	if s == nil {
 		return
 	}

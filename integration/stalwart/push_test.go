@@ -29,7 +29,7 @@ type pushSite struct {
 	sent  int
 }
 
-func newPushSite(t *testing.T, network *netns.Network, nodes int) *pushSite {
+func newPushSite(t *testing.T, network *netns.Network, nodes int, as string) *pushSite {
 	t.Helper()
 	const name = "push.example.test"
 	s := &pushSite{phones: program.NewPhones(t, name, netns.Hub), users: []string{ann, ben, cem, dora}}
@@ -43,7 +43,7 @@ func newPushSite(t *testing.T, network *netns.Network, nodes int) *pushSite {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
-	s.mailSite = newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, as: "0.16"})
+	s.mailSite = newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, as: as})
 	return s
 }
 
@@ -182,7 +182,7 @@ func TestEachPushArrivesOnceAlsoAfterItsNodeIsLost(t *testing.T) {
 	if !inside {
 		return
 	}
-	s := newPushSite(t, network, 5)
+	s := newPushSite(t, network, 5, "")
 	s.listPush()
 	s.apply("once", pushPool)
 	s.subscribe()
@@ -213,7 +213,7 @@ func TestASickNodeLeavesPushToItsStandIn(t *testing.T) {
 	if !inside {
 		return
 	}
-	s := newPushSite(t, network, 3)
+	s := newPushSite(t, network, 3, "")
 	s.listPush()
 	s.apply("once", pushPool)
 	s.subscribe()
@@ -237,7 +237,7 @@ func TestPushGoesOnThroughAnUpgrade(t *testing.T) {
 		return
 	}
 	useRelease(t, "0.2.0")
-	s := newPushSite(t, network, 3)
+	s := newPushSite(t, network, 3, "")
 	s.apply("released", "")
 	s.subscribe()
 	before := s.processes()

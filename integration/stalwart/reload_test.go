@@ -72,7 +72,7 @@ func TestStatusNamesTheSettingThatStopsAFailover(t *testing.T) {
 	processes := s.processes()
 
 	settings := program.Settings{Base: "http://" + front("jmap"), Password: password}
-	milter, err := settings.Create("x:MtaMilter", program.Object{"hostname": "old-filter.invalid", "port": 11332,
+	milter, err := settings.Create("x:MtaMilter", program.Object{s.servers.Name("MtaMilter.host"): "old-filter.invalid", "port": 11332,
 		"stages": program.Object{"data": true}, "enable": program.Object{"else": "false"}})
 	if err != nil {
 		t.Fatal(err)

@@ -32,9 +32,9 @@ type remote struct {
 }
 
 // relayToRemote makes Stalwart send all mail for other domains to the remote server.
-func relayToRemote(now program.Settings) error {
+func relayToRemote(server program.Program, now program.Settings) error {
 	_, err := now.Create("x:MtaRoute", program.Object{"@type": "Local", "name": "local"})
-	_, err2 := now.Create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", "address": netns.Hub, "port": remotePort, "protocol": "smtp"})
+	_, err2 := now.Create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", server.Name("MtaRoute.host"): netns.Hub, "port": remotePort, "protocol": "smtp"})
 	return errors.Join(err, err2)
 }
 

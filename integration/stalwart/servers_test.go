@@ -3,7 +3,6 @@ package stalwart
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,13 +14,12 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// Stalwart 0.16 refuses weaker passwords.
+// Stalwart refuses weaker passwords.
 const password = "gondola 7 quartz xylem"
 
 // mailServers are the Stalwart processes of a cluster, with their stores.
 type mailServers struct {
 	program.Program
-	is016  bool
 	dir    string
 	stores program.Stores
 	// purgeEvery is how often each process of the fake schedules a purge. 0: once a day.
@@ -33,16 +31,17 @@ type mailServers struct {
 func newMailServers(t *testing.T, dir string, o scenario) *mailServers {
 	t.Helper()
 	s := &mailServers{dir: dir}
-	version := o.as
-	var err error
-	if s.Program, err = program.Find(dir); err == nil && s.Real() {
-		version = s.Version
+	found, err := program.Find(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Program = found.As(t, o.as); s.Real() {
 		var stop func()
 		if s.stores, stop, err = program.StartStores(netns.Hub); err == nil {
 			t.Cleanup(stop)
 		}
 	}
-	if s.is016 = strings.HasPrefix(version, "0.16"); s.is016 && err == nil {
+	if err == nil {
 		err = s.prepare(o)
 	}
 	if err != nil {
@@ -66,16 +65,13 @@ func (s *mailServers) file(name, text string) string {
 
 // config returns the agent's config for the Stalwart of a node.
 func (s *mailServers) config(node int) *filev1.StalwartConfig {
-	c := &filev1.StalwartConfig{Program: s.Path, Admin: "admin", PasswordFile: s.file("password", password), Env: s.env()}
-	if s.is016 {
-		c.Config, c.Hostname = s.file("config.json", s.stores.Config16()), fmt.Sprintf("mail-%d.example.test", node)
-	} else {
-		c.Config = s.file(fmt.Sprintf("mail-%d.toml", node), "[imap]\nauth.allow-plain-text = true\n"+s.stores.Config(node, password))
+	return &filev1.StalwartConfig{
+		Program: s.Path, Config: s.file("config.json", s.stores.Config()), Hostname: fmt.Sprintf("mail-%d.example.test", node),
+		Admin: "admin", PasswordFile: s.file("password", password), Env: s.env(),
 	}
-	return c
 }
 
-// prepare changes the settings of a new 0.16 database for these tests.
+// prepare changes the settings of a new database for these tests.
 func (s *mailServers) prepare(o scenario) error {
 	return s.Prepare(s.config(0).GetConfig(), password, []string{"FAKE_STORE=" + s.env()["FAKE_STORE"]}, func(now program.Settings) error {
 		redis := program.Object{"@type": "Redis", "url": fmt.Sprintf("redis://%s:%d", s.stores.Host, s.stores.Redis)}
@@ -89,13 +85,14 @@ func (s *mailServers) prepare(o scenario) error {
 			trusted := program.Object{"proxyTrustedNetworks": program.Object{netns.Hub: true}}
 			err2 = errors.Join(err2, err, now.Update("x:SystemSettings", "singleton", trusted))
 		}
-		if o.memoryInRedis {
-			err2 = errors.Join(err2, now.Update("x:InMemoryStore", "singleton", redis))
+		if o.relays {
+			err2 = errors.Join(err2, relayToRemote(s.Program, now))
 		}
 		if o.settings != nil {
 			err2 = errors.Join(err2, o.settings(now))
 		}
 		return errors.Join(err, err2,
+			now.Update("x:InMemoryStore", "singleton", redis),
 			now.Update("x:Coordinator", "singleton", redis),
 			now.Update("x:Imap", "singleton", program.Object{"allowPlainTextAuth": true}),
 			// Without a name server, Stalwart cannot find Pyzor's host, and then applies no
@@ -137,40 +134,15 @@ func liftLimits(now program.Settings) error {
 
 // addUsers creates accounts through any node that serves JMAP.
 func (s *mailServers) addUsers(users ...string) error {
-	if s.is016 {
-		now := program.Settings{Base: webScheme + front("jmap"), Password: password}
-		domain, err := now.Create("x:Domain", program.Object{"name": "example.test"})
-		for _, user := range users {
-			if err != nil {
-				return err
-			}
-			name, _, _ := strings.Cut(user, "@")
-			_, err = now.Create("x:Account", program.Object{"@type": "User", "name": name, "domainId": domain,
-				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(password)}}})
-		}
-		return err
-	}
-	type call struct{ method, path, body string }
-	calls := []call{
-		// Stalwart creates the default limits at each start until the first key exists.
-		// As in liftLimits, the limit of connections exempts HAProxy.
-		{http.MethodPost, "settings", `[{"type":"insert","prefix":null,"assert_empty":false,"values":[["version.spam-filter","1"],
-			["queue.limiter.inbound.ip.match","remote_ip != '` + netns.Hub + `'"],["queue.limiter.inbound.sender.enable","false"]]}]`},
-		{http.MethodGet, "reload", ""},
-		{http.MethodPost, "principal", `{"type":"domain","name":"example.test"}`},
-	}
+	now := program.Settings{Base: webScheme + front("jmap"), Password: password}
+	domain, err := now.Create("x:Domain", program.Object{"name": "example.test"})
 	for _, user := range users {
-		calls = append(calls, call{http.MethodPost, "principal",
-			fmt.Sprintf(`{"type":"individual","name":%q,"secrets":[%q],"emails":[%[1]q],"roles":["user"]}`, user, password)})
-	}
-	for _, c := range calls {
-		request, err := http.NewRequest(c.method, "http://"+front("jmap")+"/api/"+c.path, strings.NewReader(c.body))
-		if err == nil {
-			err = send(request, "admin", http.StatusOK)
-		}
 		if err != nil {
-			return fmt.Errorf("%s %s: %w", c.method, c.body, err)
+			return err
 		}
+		name, _, _ := strings.Cut(user, "@")
+		_, err = now.Create("x:Account", program.Object{"@type": "User", "name": name, "domainId": domain,
+			"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": program.CheapHash(password)}}})
 	}
-	return nil
+	return err
 }

@@ -44,7 +44,7 @@ func TestASickNodeGetsNoClientsUnlessAllAreSick(t *testing.T) {
 	for i := range 6 {
 		users = append(users, fmt.Sprintf("idler%d@example.test", i))
 	}
-	s, _ := scenario{nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", users: users}.start(t)
+	s, _ := scenario{nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", users: users}.start(t)
 	if s == nil {
 		return
 	}

@@ -73,7 +73,7 @@ func (s *mailSite) awaitPart(part, want string) {
 func TestStatusIsNotOKWhileAStoreTakesNoWrites(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	o := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", memoryInRedis: true}
+	o := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified"}
 	s, _ := o.start(t)
 	if s == nil {
 		return

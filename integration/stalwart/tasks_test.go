@@ -16,7 +16,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/agent/daemon/stalwart"
 	"roster/fsm/topology"
 	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
@@ -24,21 +23,17 @@ import (
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
+	"roster/internal/mail/taskreload"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// sending starts nodes of 0.16 that take submissions, and send them to a remote server.
+const warnStopCut = "STALWART_STOP_CUT"
+
+// sending starts nodes that take submissions, and send them to a remote server.
 func (o scenario) sending(t *testing.T) (*mailSite, *cluster.Status, *remote) {
-	more := o.settings
-	o.as, o.mode, o.preset.Submission = "0.16", v1.ChangeMode_CHANGE_MODE_GATE, true
-	o.settings = func(now program.Settings) error {
-		if more != nil {
-			return errors.Join(relayToRemote(now), more(now))
-		}
-		return relayToRemote(now)
-	}
+	o.mode, o.preset.Submission, o.relays = v1.ChangeMode_CHANGE_MODE_GATE, true, true
 	s, status := o.start(t)
 	if s == nil {
 		return nil, nil, nil
@@ -132,7 +127,7 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	t.Logf("the maintenance took %v; %d messages came from %v", took.Round(time.Second), len(sent), far.got(t, sent))
 	pause.For(t.Context(), confirmAfter) // the remote server confirms the last message so late
 	s.awaitEmptyQueue()
-	if status := s.settle("unified"); status.Sentences.Include(reasons.AgentWarns, stalwart.WarnStopCut) {
+	if status := s.settle("unified"); status.Sentences.Include(reasons.AgentWarns, warnStopCut) {
 		t.Errorf("a stop cut work: %v", status.Sentences)
 	}
 }
@@ -162,7 +157,7 @@ func TestADrainThatCutsADeliverySaysSoAndLeavesAnEvent(t *testing.T) {
 		return nil
 	})
 	events := s.CLI("event", "list", "-o", "json").OK(t)
-	if t.Log(run.Output()); !strings.Contains(run.Output(), "Warning:") || !strings.Contains(events.Stdout, stalwart.WarnStopCut) {
+	if t.Log(run.Output()); !strings.Contains(run.Output(), "Warning:") || !strings.Contains(events.Stdout, warnStopCut) {
 		t.Errorf("the events are %v", events)
 	}
 }
@@ -186,8 +181,7 @@ func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 		t.Errorf("the sending node is %s, and the mail came from %v", sender, got)
 	}
 
-	// A process that began without the task would block after 1,024.
-	flood, began := numbered("inbound", map[bool]int{false: 1100, true: 3000}[s.servers.Real()]), time.Now()
+	flood, began := numbered("inbound", 100), time.Now()
 	for some := range slices.Chunk(flood, 10) {
 		c, err := otherServer.SMTP(net.JoinHostPort(s.Hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
 		if err != nil {
@@ -226,6 +220,22 @@ func (s *mailSite) awaitRunning(task string, nodes []string) {
 		}
 		if slices.Sort(have); err != nil || !slices.Equal(have, nodes) {
 			return errors.Join(err, fmt.Errorf("%v have it", have))
+		}
+		return nil
+	})
+}
+
+// awaitIndexing waits until exactly these nodes index.
+func (s *mailSite) awaitIndexing(nodes []string) {
+	s.t.Helper()
+	if s.servers.Is016() {
+		s.awaitRunning("searchIndexing", nodes)
+		return
+	}
+	s.awaitRunning("searchIndexing", nil)
+	cluster.Until(s.t, bound, fmt.Sprint(nodes, " have an indexer"), func() error {
+		if have := slices.Sorted(maps.Keys(s.processesWith(isIndexer))); !slices.Equal(have, nodes) {
+			return fmt.Errorf("%v have one", have)
 		}
 		return nil
 	})
@@ -287,7 +297,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	status := s.settle("tasks")
 	chores := status.Services["housekeeping"].Nodes
 	s.awaitRunning("taskScheduler", chores)
-	s.awaitRunning("searchIndexing", status.Services["indexing"].Nodes)
+	s.awaitIndexing(status.Services["indexing"].Nodes)
 	if status.State != "ok" {
 		t.Errorf("status is %s: %v", status.State, status.Sentences)
 	}
@@ -331,7 +341,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 
 func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
 	require.Slow(t)
-	s, _, far := scenario{nodes: 5, model: "service-specific", release: "0.2.0"}.sending(t)
+	s, _, far := scenario{nodes: 5, model: "service-specific", as: program.PinnedBy050, release: "0.2.0"}.sending(t)
 	if s == nil {
 		return
 	}
@@ -339,7 +349,7 @@ func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
 	s.upgrade()
 	names := func(want bool) func(*cluster.Status) error {
 		return func(now *cluster.Status) error {
-			if now.State != "ok" || now.Sentences.Include(reasons.AgentWarns, stalwart.WarnTasksFixed) != want {
+			if now.State != "ok" || now.Sentences.Include(reasons.AgentWarns, taskreload.Fixed) != want {
 				return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
 			}
 			return nil

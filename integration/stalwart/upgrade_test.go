@@ -108,8 +108,8 @@ func TestAClusterOf040StaysOKThroughAnUpgrade(t *testing.T) {
 func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	const onlyReads = "node-4"
 	s, _ := scenario{
-		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", release: release, users: users(4), noRetries: true,
-		drivers: []string{"stalwart", "stalwart", "exec", "external"}, memoryInRedis: true, settings: addReader,
+		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: program.PinnedBy050, release: release, users: users(4), noRetries: true,
+		drivers: []string{"stalwart", "stalwart", "exec", "external"}, settings: addReader,
 		node: func(n *cluster.Node) {
 			if n.ID == onlyReads {
 				n.Daemons[0].Stalwart.Admin = "reader@host.test"

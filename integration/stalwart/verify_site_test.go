@@ -37,7 +37,7 @@ func startVerified(t *testing.T, model string, proxied bool) *verifiedSite {
 	authority := testcert.Pair{}.Authority("test", testcert.Month)
 	caFile, _ := authority.Write(t.TempDir())
 	certificate, key := authority.Issue(x509.ECDSA, testcert.Month, publicName).Write(t.TempDir())
-	o := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: model, as: "0.16", pop3: true, defaultLimits: true, node: useTLS}
+	o := scenario{nodes: 5, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: model, pop3: true, defaultLimits: true, node: useTLS}
 	o.preset.Submission, o.proxied = true, proxied
 	o.settings = func(now program.Settings) error {
 		useHTTPS(t, caFile)

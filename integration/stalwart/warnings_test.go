@@ -36,7 +36,7 @@ func (s *mailSite) awaitWarning(state, code string, want int) {
 func TestStatusWarnsBeforeACrashAndOfSlowChecks(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16"}.start(t)
+	s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified"}.start(t)
 	if s == nil {
 		return
 	}

@@ -17,7 +17,6 @@ import (
 	"roster/agent/daemon/preset"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
-	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 )
@@ -70,7 +69,11 @@ func ofStore(health way) map[string]way {
 	return map[string]way{"health": health, "sessions": toolBreaks, "queue": noQueue, "deliveries": noQueue, "unit": ownChild}
 }
 
-var stalwartConfig = strings.NewReplacer(`type = "postgresql"`, "type = \"rocksdb\"\npath = \"@dir/store\"").Replace(program.Stores{}.Config(1, password))
+const stalwartConfig = `{"@type":"RocksDb"}`
+
+// stalwartStore has the settings of a Stalwart that Roster does not start.
+const stalwartStore = `{"x:NetworkListener":{"1":{"name":"submission","protocol":"smtp","bind":{"127.0.0.1:@port":true}},
+	"2":{"name":"manage","protocol":"http","bind":{"127.0.0.1:@manage":true}}}}`
 
 // stalwartUnder returns a Stalwart whose process belongs to another driver.
 func stalwartUnder(driver string, unit way) subject {
@@ -78,10 +81,10 @@ func stalwartUnder(driver string, unit way) subject {
 		config:  driver + ", stalwart: {admin: admin, password_file: @dir/password, management_port: @manage}",
 		service: "submission", more: ", {name: smtp-outbound}", external: unit == byPorts,
 		files: map[string]string{
-			"password":  password,
-			"bin/serve": "#!/bin/sh\necho $$ >@dir/pid; FAKE_STORE=@dir/store exec @stalwart --config @dir/config.toml\n",
-			"config.toml": stalwartConfig + "[server.listener.submission]\nbind = \"127.0.0.1:@port\"\nprotocol = \"smtp\"\n" +
-				"[server.listener.manage]\nbind = \"127.0.0.1:@manage\"\nprotocol = \"http\"\n",
+			"password": password,
+			"bin/serve": "#!/bin/sh\necho $$ >@dir/pid\n" +
+				"FAKE_STORE=@dir/store STALWART_RECOVERY_ADMIN='admin:" + password + "' exec @stalwart --config @dir/config.json\n",
+			"config.json": stalwartConfig, "store/objects": stalwartStore,
 		},
 		ways: map[string]way{"health": wrongPassword, "sessions": byKernel, "queue": wrongPassword, "deliveries": wrongPassword, "unit": unit},
 	}
@@ -96,10 +99,10 @@ var subjects = map[string]subject{
 		ways: map[string]way{"health": toolNeverWorks, "sessions": inMemory, "queue": inMemory, "deliveries": inMemory, "unit": inMemory},
 	},
 	"stalwart": {
-		config: "driver: stalwart, change_mode: restart, stalwart: {program: @stalwart, config: @dir/config.toml, admin: admin, " +
+		config: "driver: stalwart, change_mode: restart, stalwart: {program: @stalwart, config: @dir/config.json, hostname: mail.example.test, admin: admin, " +
 			"password_file: @dir/password, management_port: @manage, env: {FAKE_STORE: @dir/store}}",
 		service: "submission", more: ", {name: smtp-outbound}",
-		files: map[string]string{"password": password, "config.toml": stalwartConfig},
+		files: map[string]string{"password": password, "config.json": stalwartConfig},
 		ways:  map[string]way{"health": wrongPassword, "sessions": byKernel, "queue": wrongPassword, "deliveries": wrongPassword, "unit": ownChild},
 	},
 	"external": {

@@ -44,7 +44,8 @@ daemons:
       - {name: jmap, endpoints: [{host: 127.0.0.1, port: 8080, tls: none}]}
     stalwart:
       program: /usr/bin/stalwart
-      config: /etc/roster/stalwart.toml
+      config: /etc/roster/stalwart.json
+      hostname: mail-1.example.org
       admin: admin
       password_file: /etc/roster/stalwart-password
       env: {FAKE_STORE: /var/lib/stalwart}
@@ -159,7 +160,7 @@ func storeWithCoordinator(t *testing.T) map[string]string {
 	dir := t.TempDir()
 	config, store := filepath.Join(dir, "config.json"), filepath.Join(dir, "store")
 	stalwart, err := program.Find(dir)
-	if err := errors.Join(err, os.WriteFile(config, []byte(program.Stores{}.Config16()), 0o600)); err != nil {
+	if err := errors.Join(err, os.WriteFile(config, []byte(program.Stores{}.Config()), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	err = stalwart.Prepare(config, "test-word", []string{"FAKE_STORE=" + store}, func(now program.Settings) error {
@@ -190,8 +191,8 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	roster, source := cluster.Release(t, root, release.Newest().Version)
 	initial := map[string]string{
 		"/etc/roster/agent.yaml":           agentConfig,
-		"/etc/roster/stalwart.toml":        program.Stores{}.Config(1, "test-word"),
-		"/etc/roster/stalwart-0.16.json":   program.Stores{}.Config16(),
+		"/etc/roster/stalwart.json":        program.Stores{}.Config(),
+		"/etc/roster/stalwart-0.16.json":   program.Stores{}.Config(),
 		"/etc/roster/stalwart-password":    "test-word",
 		"/etc/dovecot/conf.d/10-auth.conf": dovecotDatabases,
 		"/etc/dovecot/local.conf":          dovecotGuard,

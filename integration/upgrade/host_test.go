@@ -66,7 +66,7 @@ func boot(t *testing.T, network *netns.Network, roster, source string, files map
 	unit := func(name string) string { return read(t, filepath.Join(source, "scripts/packages/units", name)) }
 	all := map[string]string{
 		"/usr/bin/roster":                            read(t, roster),
-		"/usr/bin/stalwart":                          read(t, stalwart.Path),
+		"/usr/bin/stalwart":                          read(t, stalwart.As(t, program.V016).Path),
 		"/etc/sysusers.d/roster.conf":                "u roster -\n",
 		"/etc/systemd/system/roster-agent.service":   unit("roster-agent.service"),
 		"/etc/systemd/system/roster-gate.service":    unit("roster-gate.service"),
@@ -167,6 +167,7 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 	for i, dir := range frozen.Schemas(t, root) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			files := frozen.Host(t, dir, "")
+			migrateStalwart(files)
 			files["/etc/roster/server.env"] = fmt.Sprintf("ROSTER_SERVER_FLAGS=--max-schema=%d\n", i+1)
 			h := boot(t, network, cluster.Binary(t), root, files)
 
@@ -196,6 +197,14 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 			}
 		})
 	}
+}
+
+// migrateStalwart gives the frozen host's Stalwart 0.15 a config that Roster can start, as its operator
+// would. The records that the agent has stored for that daemon stay as they are.
+func migrateStalwart(files map[string]string) {
+	const config = "/etc/roster/agent.yaml"
+	files[config] = strings.Replace(files[config], "stalwart.toml\n", "stalwart.json\n      hostname: mail-1.example.org\n", 1)
+	files["/etc/roster/stalwart.json"] = program.Stores{}.Config()
 }
 
 func hasUsers(files map[string]string) bool { return files[agentDir+"/users.json"] != "" }

@@ -75,10 +75,7 @@ var driverKinds = map[string]driverKind{
 		},
 		check: func(d *filev1.DaemonConfig) strictyaml.Findings { return stalwart.CheckSection(NameOf(d), d) },
 		need:  "`config`, `admin` and `password_file`",
-		overlaps: func(d *filev1.DaemonConfig) bool {
-			facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig())
-			return err == nil && facts.SharedStore
-		},
+		overlaps: func(d *filev1.DaemonConfig) bool { return stalwart.SharesStore(d.GetStalwart().GetConfig()) },
 	},
 	DriverBuiltin: {
 		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return builtin.New(spec) },
@@ -129,7 +126,7 @@ func alwaysOn(d *filev1.DaemonConfig) []string {
 	if d.GetStalwart() == nil {
 		return nil
 	}
-	return stalwart.AlwaysOn(d)
+	return stalwart.AlwaysOn()
 }
 
 // tasksOf returns the services that are tasks if a daemon has them; see ServiceClaim.task.

@@ -2,7 +2,6 @@ package fakestalwart
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +17,7 @@ func TestUnknownCommandsBanAnAddressOnAllNodes(t *testing.T) {
 			if !s.greets(clientAddress, 1) {
 				t.Fatal("banned too early")
 			}
-			_, _ = s.node(1).talk(t, 143, "< * OK …\n> a FOO").in.ReadString('\n')
+			_, _ = s.node(1).Talk(t, 143, "< * OK …\n> a FOO").In.ReadString('\n')
 		}
 		synctest.Wait()
 		second.Stop()
@@ -31,8 +30,7 @@ func TestUnknownCommandsBanAnAddressOnAllNodes(t *testing.T) {
 				t.Errorf("node %d bans everybody", node)
 			}
 		}
-		s.manage(1, "POST /api/settings", `[{"type":"clear","prefix":"server.blocked-ip."}]`)
-		s.manage(1, "/api/reload/server.blocked-ip", "")
+		s.calls(1, `["x:BlockedIp/set",{"destroy":["1"]},"0"]`, `["x:Action/set",{"create":{"r":{"@type":"ReloadSettings"}}},"1"]`)
 		synctest.Wait()
 		if !s.greets(clientAddress, 2) {
 			t.Error("the ban was lifted, and node 2 does not talk")
@@ -46,8 +44,8 @@ func TestRefusedLoginsCountByNameOverAllAddresses(t *testing.T) {
 		refused := 0
 		for ; refused < 200; refused++ {
 			client := fmt.Sprintf("192.0.2.%d", refused%10+10)
-			conn := s.from(client, 1).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann wrong")
-			if _, err := conn.in.ReadString('\n'); err != nil {
+			conn := s.from(client, 1).Talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann wrong")
+			if _, err := conn.In.ReadString('\n'); err != nil {
 				break
 			}
 		}
@@ -59,13 +57,10 @@ func TestRefusedLoginsCountByNameOverAllAddresses(t *testing.T) {
 
 func TestExemptAddressesAreNeverBanned(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
+		s.create("x:AllowedIp", object{"address": clientAddress})
 		s.start(1)
-		s.manage(1, "POST /api/settings", `[{"type":"insert","prefix":"server.allowed-ip","values":[["192.0.2.1",""]],"assert_empty":false}]`)
-		if answer := s.manage(1, "/api/reload", ""); !strings.Contains(answer, `"errors":{}`) {
-			t.Fatal(answer)
-		}
 		for range 40 {
-			s.node(1).talk(t, 143, "< * OK …\n> a FOO\n< a BAD …")
+			s.node(1).Talk(t, 143, "< * OK …\n> a FOO\n< a BAD …")
 		}
 	})
 }
@@ -75,8 +70,8 @@ func TestADayOfPoliteProbesBansNobody(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		for range 24 * 60 * 6 {
-			s.node(1).talk(t, 143, "< * OK …\n> a LOGOUT\n< * BYE …\n< a OK …").conn.Close()
-			s.node(1).talk(t, 25, "< 220 …\n> QUIT\n< 221 …").conn.Close()
+			s.node(1).Talk(t, 143, "< * OK …\n> a LOGOUT\n< * BYE …\n< a OK …").Conn.Close()
+			s.node(1).Talk(t, 25, "< 220 …\n> QUIT\n< 221 …").Conn.Close()
 			time.Sleep(10 * time.Second)
 		}
 	})

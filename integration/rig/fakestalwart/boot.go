@@ -1,7 +1,6 @@
 package fakestalwart
 
 import (
-	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -9,77 +8,62 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math/big"
+	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"time"
 )
 
-// readFile reads the config file. Its format shows the version.
+// readFile reads the config file and the host name. Of 0.15, the fake has only the ports, so that file can be anything.
 func (p *Process) readFile() error {
 	text, err := os.ReadFile(p.Config)
 	if err != nil {
 		return fmt.Errorf("Could not read configuration file %q: %w", p.Config, err) //nolint:staticcheck // as Stalwart writes it
 	}
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		p.v16, p.node = true, p.Env("STALWART_HOSTNAME")
-		if p.node == "" { // as the real program does
-			if p.node, err = os.Hostname(); err != nil {
-				return err
-			}
+	if p.node = p.Env("STALWART_HOSTNAME"); p.node == "" { // as the real program does
+		if p.node, err = os.Hostname(); err != nil {
+			return err
 		}
-		return json.Unmarshal(text, &object{})
 	}
-	if p.file, err = readSettings(p.Config); err != nil {
-		return err
+	if p.is015() {
+		return nil
 	}
-	if p.node = expand(p.file["cluster.node-id"], p.Env); p.node == "" {
-		p.node = "1"
-	}
-	return nil
+	return json.Unmarshal(text, &object{})
 }
 
-// addDefaults writes to the database what Stalwart's first start writes. In 0.16, a
-// start in recovery mode does not write it.
+// is015 reports whether the process stands for a version that has none of the management API.
+func (p *Process) is015() bool { return strings.HasPrefix(p.Version, "0.15.") }
+
+// addDefaults writes to the database what Stalwart's first start writes. A start in recovery mode does not.
 func (p *Process) addDefaults() error {
-	if p.v16 {
-		if err := p.takeLease(); err != nil || p.Env("STALWART_RECOVERY_MODE") == "1" {
-			return err
-		}
-		if err := p.addRoles(); err != nil {
-			return err
-		}
-		return edit(p.Store, "objects", (*objects).addDefaults)
+	if err := p.takeLease(); err != nil || p.Env("STALWART_RECOVERY_MODE") == "1" {
+		return err
 	}
-	return edit(p.Store, "settings", func(s *settings) {
-		if _, ok := (*s)["version.spam-filter"]; ok {
-			return
-		}
-		if *s == nil {
-			*s = settings{}
-		}
-		maps.Copy(*s, defaults)
-	})
+	if err := p.addRoles(); err != nil {
+		return err
+	}
+	return edit(p.Store, "objects", (*objects).addDefaults)
 }
 
 func (p *Process) readConfig() (*config, problems, error) {
-	if p.v16 {
-		o, err := load[objects](p.Store, "objects")
-		if err != nil {
-			return nil, nil, err
-		}
-		c, problems := o.config(p.Env("STALWART_ROLE"), p.Env)
-		return c, problems, nil
-	}
-	database, err := load[settings](p.Store, "settings")
+	o, err := load[objects](p.Store, "objects")
 	if err != nil {
 		return nil, nil, err
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	c, problems := p.file.config(database, p.Env)
+	c, problems := o.config(p.Env)
+	if bind := p.Env("STALWART_RECOVERY_MODE_BIND"); p.Env("STALWART_RECOVERY_MODE") == "1" && bind != "" && !p.is016 {
+		c.listeners[0].bind = []string{net.JoinHostPort(bind, p.Env("STALWART_RECOVERY_MODE_PORT"))}
+	}
 	return c, problems, nil
+}
+
+// Reload applies all settings in this process alone, as SIGHUP does in 1.x.
+func (p *Process) Reload() {
+	for key, problem := range p.reload() {
+		p.log("ERROR", "Configuration error (config.build-error)", "key", key, "reason", problem)
+	}
 }
 
 // reload applies all settings. If one of them has an error, it applies none.
@@ -109,12 +93,7 @@ func (p *Process) reloadBlocked() {
 
 // ban blocks an address on all nodes, until an operator removes the ban.
 func (p *Process) ban(address netip.Addr) {
-	var err error
-	if p.v16 {
-		err = edit(p.Store, "objects", func(o *objects) { o.create("x:BlockedIp", object{"address": address.String()}) })
-	} else {
-		err = edit(p.Store, "settings", func(s *settings) { (*s)["server.blocked-ip."+address.String()] = "" })
-	}
+	err := edit(p.Store, "objects", func(o *objects) { o.create("x:BlockedIp", object{"address": address.String()}) })
 	if err != nil {
 		p.log("ERROR", "Store error (store.postgresql-error)", "reason", err)
 	}
@@ -148,4 +127,30 @@ func selfSigned(name string) (tls.Certificate, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
+}
+
+// addRoles writes the default roles in Stalwart's steps: count, write the roles, then name them
+// as the defaults. Processes that start together write them twice, or miss the defaults.
+// FAKE_ROLES_PAUSE is a duration between the steps.
+func (p *Process) addRoles() error {
+	pause, _ := time.ParseDuration(p.Env("FAKE_ROLES_PAUSE"))
+	if o, err := load[objects](p.Store, "objects"); err != nil || len(o["x:Role"]) > 0 {
+		return err
+	}
+	var ids []string
+	time.Sleep(pause)
+	err := edit(p.Store, "objects", func(o *objects) {
+		for _, name := range []string{"User", "Group", "Tenant Administrator", "System Administrator"} {
+			ids = append(ids, o.create("x:Role", object{"description": name}))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	time.Sleep(pause)
+	return edit(p.Store, "objects", func(o *objects) {
+		if len((*o)["x:Authentication"]) == 0 {
+			o.update("x:Authentication", "singleton", object{"defaultUserRoleIds": map[string]any{ids[0]: true}})
+		}
+	})
 }

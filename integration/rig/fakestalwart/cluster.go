@@ -14,6 +14,8 @@ import (
 // real sockets and only the time of package time, so it works under testing/synctest.
 type Cluster struct {
 	Store *Store
+	// Version is that of the next processes. Empty: DefaultVersion.
+	Version string
 	// Net is the network. Its hosts are named by their addresses.
 	Net *wire.Net
 	// Log receives the logs of the processes. By default, they are dropped.
@@ -47,7 +49,7 @@ func (c *Cluster) Host(address string) *wire.Host {
 func (c *Cluster) Start(address, config string, environment ...string) (*Process, error) {
 	host := c.Host(address)
 	return Start(Options{
-		Config: config, Store: c.Store, Log: c.Log, Dial: host.Dial,
+		Version: c.Version, Config: config, Store: c.Store, Log: c.Log, Dial: host.Dial,
 		Env: func(name string) string {
 			for _, entry := range environment {
 				if value, ok := strings.CutPrefix(entry, name+"="); ok {
@@ -56,13 +58,7 @@ func (c *Cluster) Start(address, config string, environment ...string) (*Process
 			}
 			return ""
 		},
-		Listen: func(at string, share bool) (net.Listener, error) {
-			at = ReplaceUnspecified(at, address)
-			if share {
-				return host.ListenShared(at)
-			}
-			return host.Listen(at)
-		},
+		Listen: func(at string) (net.Listener, error) { return host.ListenShared(ReplaceUnspecified(at, address)) },
 	})
 }
 

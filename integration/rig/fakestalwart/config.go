@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// config has the settings that a process uses until the next reload. Versions 0.15 and
-// 0.16 store them in different forms (settings.go, objects.go).
+// config has the settings that a process uses until the next reload.
 type config struct {
 	// idleTimeout ends IMAP IDLE in sessions that begin now. 0 means never.
 	idleTimeout time.Duration
@@ -27,7 +26,6 @@ type config struct {
 
 	hostname  string
 	listeners []listener // read once, at start
-	reusePort bool
 
 	allowed []netip.Prefix // never banned
 	blocked []netip.Prefix
@@ -40,16 +38,12 @@ type config struct {
 
 	endpoints []rule // which HTTP requests are refused
 
-	outbound    bool // this process has a queue runner; read once, at start
-	localMail   bool // it delivers to mailboxes
-	remoteMail  bool // it sends to other servers
-	smarthost   string
-	retry       []time.Duration // pauses between attempts to deliver a message
-	metrics     bool
-	clearLogin  bool // IMAP LOGIN without TLS
-	requireAuth bool // on SMTP ports other than 25
-	admin       account
-	cert, key   string // PEM; empty: the process makes its own
+	outbound   bool // this process has a queue runner; read once, at start
+	smarthost  string
+	metrics    bool
+	clearLogin bool // IMAP LOGIN without TLS
+	admin      account
+	cert, key  string // PEM; empty: the process makes its own
 }
 
 type listener struct {
@@ -74,21 +68,6 @@ func (p problems) networks(key string, values []string) (all []netip.Prefix) {
 			continue
 		}
 		all = append(all, network)
-	}
-	return all
-}
-
-// durations reads times such as 2m. Without any, these are the defaults.
-func (p problems) durations(key string, values []string) (all []time.Duration) {
-	if len(values) == 0 {
-		values = []string{"2m", "5m", "10m", "15m", "30m", "1h", "2h"}
-	}
-	for _, value := range values {
-		duration, err := time.ParseDuration(value)
-		if err != nil {
-			p[key] = fmt.Sprintf("Invalid duration %q", value)
-		}
-		all = append(all, duration)
 	}
 	return all
 }

@@ -2,7 +2,10 @@ package fakestalwart
 
 import (
 	"bytes"
+	"crypto/sha1"
 	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/mail"
@@ -22,12 +25,14 @@ type account struct {
 	Admin  bool
 	// From has the networks from which the account may log in. Empty means all.
 	From []string
-	// Denied has the permissions that an administrator of 0.16 lacks.
+	// Denied has the permissions that an administrator lacks.
 	Denied []string
 }
 
-// directory has the accounts and domains of the cluster. It is the same for both
-// versions.
+// recoveryAccount is the id of the recovery administrator. WebDAV has it as recoveryHome.
+const recoveryAccount, recoveryHome = "d333333", "_4294967295"
+
+// directory has the accounts and domains of the cluster.
 type directory struct {
 	Accounts []account
 	Domains  []string
@@ -48,25 +53,20 @@ type lastLogin struct {
 }
 
 // login finds an account. Refused logins count for bans, by address and by name.
-func (p *Process) login(s *session, name, secret string) (_ account, err error) {
-	defer func() {
-		if err == nil {
-			p.count("auth_success")
-		}
-	}()
+func (p *Process) login(s *session, name, secret string) (account, error) {
 	admin := p.config().admin
 	user, master, impersonates := strings.Cut(name, "%")
 	if admin.Name != "" && admin.Name == name && matches(admin.Secret, secret) {
 		return admin, nil
 	}
-	impersonates = impersonates && p.v16 && admin.Name == master && matches(admin.Secret, secret)
+	impersonates = impersonates && admin.Name == master && matches(admin.Secret, secret)
 	permitted := func(a account) (account, error) {
 		if p.config().noRoles || !impersonates && len(a.From) > 0 && !contains(problems{}.networks("", a.From), s.remote) {
 			return account{}, errNoRights
 		}
 		return a, nil
 	}
-	remembers := p.v16 && s.listener.protocol == "http"
+	remembers := s.listener.protocol == "http"
 	known, _ := p.logins.Load([2]string{name, secret})
 	if last, _ := known.(lastLogin); remembers && time.Now().Before(last.until) {
 		return permitted(last.account)
@@ -164,4 +164,23 @@ func (s *Store) deliver(account string, message []byte) error {
 		}
 		return err
 	}
+}
+
+// matches reports whether a password fits a stored secret. One that begins with $, _ or { is
+// read as a hash.
+func matches(stored, password string) bool {
+	if stored == "" || !strings.Contains("$_{", stored[:1]) {
+		return stored == password
+	}
+	scheme, text, _ := strings.Cut(stored, "}")
+	raw, _ := base64.StdEncoding.DecodeString(text)
+	switch {
+	case scheme == "{PLAIN":
+		return text == password
+	case scheme == "{SHA" && len(raw) == sha1.Size:
+		return sha1.Sum([]byte(password)) == [sha1.Size]byte(raw)
+	case scheme == "{SSHA512" && len(raw) >= sha512.Size:
+		return sha512.Sum512(append([]byte(password), raw[sha512.Size:]...)) == [sha512.Size]byte(raw)
+	}
+	return false
 }

@@ -1,4 +1,4 @@
-// Package fakestalwart behaves like the mail server Stalwart, versions 0.15 and 0.16,
+// Package fakestalwart behaves like the mail server Stalwart, versions 1.x and 0.16,
 // towards clients, probes and operators. Tests use it where the real program is missing
 // or too slow.
 //
@@ -11,12 +11,15 @@
 // [Cluster] runs processes in memory, for tests in virtual time.
 //
 // It differs from Stalwart in three intended ways. It refuses two live processes with
-// one node-id. It sends mail for other servers only to a relay host. It understands
+// one host name. It sends mail for other servers only to a relay host. It understands
 // expressions in the config only in the forms that Roster writes. Its background
-// tasks have no effect, and it has only some of the metrics.
+// tasks have no effect, and its only metrics are the numbers of connections.
+//
+// The contract tests in agent/internal/mailserver/stalwart run against it and against the real program.
 package fakestalwart
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -30,15 +33,20 @@ import (
 	"time"
 )
 
+// DefaultVersion is the newest version that the fake knows.
+const DefaultVersion = "1.4.0"
+
 // Options has the config of a process, and its connections to the outside.
 type Options struct {
-	// Config is the path of the config file: TOML for 0.15, JSON for 0.16.
+	// Version is the version that the process behaves like. Empty: DefaultVersion.
+	Version string
+	// Config is the path of the config file.
 	Config string
 	Store  *Store
 	// Env looks up a variable of the environment.
 	Env func(name string) string
-	// Listen opens a port, which other processes may share if share is true.
-	Listen func(address string, share bool) (net.Listener, error)
+	// Listen opens a port, which other processes may share.
+	Listen func(address string) (net.Listener, error)
 	// Dial connects to the relay host.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	Log  io.Writer
@@ -50,47 +58,46 @@ var (
 	// its settings.
 	ErrStoreAway = errors.New("Failed to read database configuration: PostgreSQL error (store.postgresql-error): " + //nolint:staticcheck // as Stalwart writes it
 		"reason = error connecting to server")
-	// ErrNodeTaken means that a live process has the same node-id (0.15) or hostname
-	// (0.16).
+	// ErrNodeTaken means that a live process has the same host name.
 	ErrNodeTaken = errors.New("another live process has this identity; the real Stalwart would go on and mix up ids")
 )
 
 // Process is one running Stalwart.
 type Process struct {
 	Options
-	metrics
-	v16      bool
-	node     string // the node-id of 0.15, the hostname of 0.16
-	id       int    // the node id of 0.16
+	is016    bool
+	node     string // its host name
+	id       int    // its node id
 	outbound bool   // it has a queue runner
 	identity io.Closer
 	tls      *tls.Config
 	current  atomic.Pointer[config]
 	reloads  sync.Mutex // one at a time
 
-	alive   context.Context // ends with the process
-	kill    context.CancelFunc
-	work    sync.WaitGroup
-	queue   queue
-	known   sync.Map // recipients that were found in the store; they are not looked up again
-	logins  sync.Map // a lastLogin for each name and password
-	newTask broadcast
-	push    pushTargets
-	sending atomic.Int32 // deliveries to other servers
-	mail    broadcast    // a mailbox may have new messages
-	listen  []net.Listener
+	alive       context.Context // ends with the process
+	kill        context.CancelFunc
+	work        sync.WaitGroup
+	queue       queue
+	known       sync.Map // recipients that were found in the store; they are not looked up again
+	logins      sync.Map // a lastLogin for each name and password
+	newTask     broadcast
+	newIndexing broadcast
+	push        pushTargets
+	sending     atomic.Int32 // deliveries to other servers
+	mail        broadcast    // a mailbox may have new messages
+	listen      []net.Listener
 
 	descriptions sync.Map // of accounts, by id
 	deaf         bool     // only handleNotice uses it
 
 	mu       sync.Mutex
-	file     settings // of 0.15
 	sessions map[*session]bool
 }
 
 // Start starts a process. It returns when all ports are open, or logged as taken.
 func Start(o Options) (*Process, error) {
-	p := &Process{Options: o, sessions: map[*session]bool{}}
+	o.Version = cmp.Or(o.Version, DefaultVersion)
+	p := &Process{Options: o, is016: strings.HasPrefix(o.Version, "0."), sessions: map[*session]bool{}}
 	if err := p.readFile(); err != nil {
 		return nil, err
 	}
@@ -123,21 +130,19 @@ func (p *Process) start() error {
 	for key, problem := range problems {
 		p.log("ERROR", "Configuration error (config.build-error)", "key", key, "reason", problem)
 	}
-	p.log("INFO", "Starting Stalwart Server (server.startup)", "version", p.version())
+	p.log("INFO", "Starting Stalwart Server (server.startup)", "version", p.Version)
 	if p.tls, err = p.certificate(c); err != nil {
 		return err
 	}
 	p.alive, p.kill = context.WithCancel(context.Background())
-	p.queue.events = make(chan queueEvent, queueEvents)
+	p.queue.due = make(chan struct{}, 1)
 	if p.outbound = c.outbound; p.outbound {
 		p.work.Go(p.deliverQueue)
 	}
 	p.startPush()
 	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.handleNotice) })
-	if p.v16 {
-		p.work.Go(p.renewLease)
-		p.startTasks()
-	}
+	p.work.Go(p.renewLease)
+	p.startTasks()
 	for _, l := range c.listeners {
 		if l.trusted == nil {
 			l.trusted = c.trusted // a reload does not change it
@@ -151,7 +156,7 @@ func (p *Process) start() error {
 
 // open opens a port. If the port is taken, the process continues without it.
 func (p *Process) open(l listener, address string) {
-	ln, err := p.Listen(address, p.config().reusePort)
+	ln, err := p.Listen(address)
 	if err != nil {
 		p.log("ERROR", "Network listener error (network.listen-error)", "listenerId", l.name, "reason", fmt.Sprintf("Failed to listen on %s: %v", address, err))
 		return
@@ -172,7 +177,7 @@ func (p *Process) open(l listener, address string) {
 // Stop ends the process as SIGTERM does. The ports close at once, each IMAP and SMTP
 // session gets a goodbye, and the process ends one second later.
 func (p *Process) Stop() {
-	p.log("INFO", "Shutting down Stalwart Server v"+p.version()+" (server.shutdown)")
+	p.log("INFO", "Shutting down Stalwart Server v"+p.Version+" (server.shutdown)")
 	for _, l := range p.listen {
 		_ = l.Close()
 	}
@@ -211,7 +216,13 @@ func (p *Process) handleNotice(notice string) {
 	}
 	switch kind, sender, _ := strings.Cut(notice, " "); kind {
 	case "subscriptions-lost":
-		p.deaf = true
+		if p.deaf = p.is016; !p.deaf { // it has subscribed again, and catches up
+			p.descriptions.Clear()
+			p.logins.Clear()
+			p.Reload()
+		}
+	case "index":
+		p.newIndexing.send()
 	case "described":
 		p.descriptions.Clear()
 	case "mail":
@@ -220,8 +231,8 @@ func (p *Process) handleNotice(notice string) {
 	case "subscription":
 		p.subscriptionChanged(sender)
 	case "reload":
-		if sender != p.node && len(p.reload()) == 0 { // the sender has done it already
-			p.queue.notify(p.alive, queueEvent{})
+		if sender != p.node { // the sender has done it already
+			p.Reload()
 		}
 	case "invalidate":
 		p.logins.Clear()
@@ -229,22 +240,15 @@ func (p *Process) handleNotice(notice string) {
 		p.reloadBlocked()
 	case "pause", "resume":
 		p.queue.paused.Store(kind == "pause")
-		p.queue.notify(p.alive, queueEvent{look: kind == "resume"})
+		p.queue.look()
 	case "queue":
 		if p.outbound && p.config().outbound { // a reload can take the task, but starts no runner
-			p.queue.notify(p.alive, queueEvent{look: true})
+			p.queue.look()
 		}
 	}
 }
 
 func (p *Process) config() *config { return p.current.Load() }
-
-func (p *Process) version() string {
-	if p.v16 {
-		return "0.16.18"
-	}
-	return "0.15.5"
-}
 
 // broadcast wakes all goroutines that wait for it.
 type broadcast struct {

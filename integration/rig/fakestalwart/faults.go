@@ -22,10 +22,14 @@ const (
 	DatabaseReadOnly Fault = "read-only"
 	// RedisFull means that the in-memory store refuses writes.
 	RedisFull Fault = "redis-full"
+	// OutOfMemory means that the process has used up its budget of memory, and refuses JMAP calls.
+	OutOfMemory Fault = "no-memory"
+	// RenamedListeners stands for a future version, which has another name for a property of listeners.
+	RenamedListeners Fault = "renamed"
 )
 
-// SetFault begins or ends a fault for the process with this node-id (0.15) or hostname
-// (0.16). An empty node means all processes.
+// SetFault begins or ends a fault for the process with this host name.
+// An empty node means all processes.
 func (s *Store) SetFault(f Fault, node string, on bool) error {
 	name := s.path(strings.TrimSuffix(string(f)+"-"+node, "-"))
 	if on {
@@ -41,15 +45,6 @@ func (p *Process) has(f Fault) bool {
 	return p.Store.exists(string(f)) || p.Store.exists(string(f)+"-"+p.node)
 }
 
-// lacksRedis reports whether a request to the in-memory store fails.
-func (p *Process) lacksRedis() bool {
-	lost := p.has(RedisLost)
-	if lost {
-		p.count("store_redis_error")
-	}
-	return lost
-}
-
 // away reports whether the database refuses the process. It waits while the database is silent.
 func (p *Process) away() bool {
 	p.waitOut(DatabaseSilent)
@@ -60,7 +55,7 @@ func (p *Process) away() bool {
 func (p *Process) takesNoWrites() bool { return p.away() || p.has(DatabaseReadOnly) }
 
 // writesToRedis reports whether a write to the in-memory store succeeds.
-func (p *Process) writesToRedis() bool { return !p.lacksRedis() && !p.has(RedisFull) }
+func (p *Process) writesToRedis() bool { return !p.has(RedisLost) && !p.has(RedisFull) }
 
 // waitOut returns when a fault or the process has ended.
 func (p *Process) waitOut(f Fault) {

@@ -28,14 +28,10 @@ func runVirtual(t *testing.T, test func(t *testing.T, s *fixture)) {
 		if s.Cluster, err = NewCluster(filepath.Join(s.dir, "store")); err != nil {
 			t.Fatal(err)
 		}
-		err = edit(s.Store, "objects", func(o *objects) {
-			o.create("principal", object{"type": "domain", "name": "example.test"})
-			for _, name := range []string{"ann", "bob"} {
-				o.create("principal", object{"type": "individual", "name": name, "secrets": []any{"pw"}, "emails": []any{name + "@example.test"}})
-			}
-		})
-		if err != nil {
-			t.Fatal(err)
+		must(t, s.Store.AddUsers("example.test", "pw", "ann", "bob"))
+		for port, protocol := range map[int]string{25: "smtp", 143: "imap", 993: "imap", 8080: "http"} {
+			s.create("x:NetworkListener", object{"name": fmt.Sprint(port), "protocol": protocol, "implicitTls": port == 993,
+				"bind": object{fmt.Sprint("[::]:", port): true}})
 		}
 		test(t, s)
 	})
@@ -43,78 +39,61 @@ func runVirtual(t *testing.T, test func(t *testing.T, s *fixture)) {
 
 func address(node int) string { return fmt.Sprintf("10.0.0.%d", 10+node) }
 
-// config15 is the file of a process of 0.15 on the host of a node.
-func config15(node, id int) string {
-	return program.Stores{}.Config(id, "secret") + program.Listeners(address(node))
-}
-
-// start starts a process of 0.15 with more settings.
-func (s *fixture) start(node int, more ...string) *Process {
-	s.t.Helper()
-	config := filepath.Join(s.dir, fmt.Sprintf("%d.toml", node))
-	if err := os.WriteFile(config, []byte(strings.Join(more, "\n")+config15(node, node)), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	return s.run(node, config)
-}
-
-// start16 starts a process of 0.16, which opens its ports on all addresses.
-func (s *fixture) start16(node int, role string) *Process {
-	s.t.Helper()
-	config := filepath.Join(s.dir, "config.json")
-	if err := os.WriteFile(config, []byte(`{"@type":"PostgreSql"}`), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	return s.run(node, config, fmt.Sprintf("STALWART_HOSTNAME=mail-%d.example.test", node), "STALWART_ROLE="+role, "STALWART_RECOVERY_ADMIN=admin:secret")
-}
-
-func (s *fixture) run(node int, config string, environment ...string) *Process {
-	s.t.Helper()
-	p, err := s.Start(address(node), config, environment...)
+func must(t *testing.T, err error) {
+	t.Helper()
 	if err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
-	s.t.Cleanup(p.Kill)
+}
+
+func (s *fixture) create(kind string, o object) (id string) {
+	s.t.Helper()
+	id, err := s.Store.Create(kind, o)
+	must(s.t, err)
+	return id
+}
+
+func hostname(node int) string { return fmt.Sprintf("mail-%d.example.test", node) }
+
+// tryStart starts a process on a node. Its variables replace the usual ones.
+func (s *fixture) tryStart(node int, environment ...string) (*Process, error) {
+	config := filepath.Join(s.dir, "config.json")
+	must(s.t, os.WriteFile(config, []byte(`{"@type":"PostgreSql"}`), 0o600))
+	p, err := s.Start(address(node), config, append(environment, "STALWART_HOSTNAME="+hostname(node), "STALWART_RECOVERY_ADMIN=admin:secret")...)
+	if err == nil {
+		s.t.Cleanup(p.Kill)
+	}
+	return p, err
+}
+
+func (s *fixture) start(node int, environment ...string) *Process {
+	s.t.Helper()
+	p, err := s.tryStart(node, environment...)
+	must(s.t, err)
 	return p
 }
 
 // node returns a function that connects a client to a node.
-func (s *fixture) node(node int) server { return s.from(clientAddress, node) }
+func (s *fixture) node(node int) program.Dial { return s.from(clientAddress, node) }
 
-func (s *fixture) from(client string, node int) server {
+func (s *fixture) from(client string, node int) program.Dial {
 	return func(port int) (net.Conn, error) {
 		return s.Host(client).Dial(s.t.Context(), fmt.Sprintf("%s:%d", address(node), port))
 	}
 }
 
-// manage makes a management call on the node itself and returns the answer.
-func (s *fixture) manage(node int, call, body string) string {
-	s.t.Helper()
-	port := 9000
-	if strings.HasPrefix(call, "POST /jmap") {
-		port = 8080
-	}
-	loopback := func(port int) (net.Conn, error) {
-		at := fmt.Sprintf("127.0.0.1:%d", port)
-		if port == 8080 {
-			at = fmt.Sprintf("%s:%d", address(node), port)
-		}
-		return s.Host(address(node)).Dial(s.t.Context(), at)
-	}
-	_, text := server(loopback).request(s.t, port, call, "admin:secret", body)
-	return text
-}
-
-// calls makes JMAP calls of 0.16, such as ["x:Domain/get",{},"0"].
+// calls makes JMAP calls, such as ["x:Domain/get",{},"0"].
 func (s *fixture) calls(node int, calls ...string) string {
 	s.t.Helper()
-	return s.manage(node, "POST /jmap/", `{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[`+strings.Join(calls, ",")+`]}`)
+	_, text := s.from(address(node), node).Request(s.t, 8080, "POST /jmap/", "admin:secret",
+		`{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[`+strings.Join(calls, ",")+`]}`)
+	return text
 }
 
 // send delivers a message to ann over SMTP and pauses, since more than five connections a second are refused.
 func (s *fixture) send(node int, subject string) {
 	s.t.Helper()
-	s.node(node).talk(s.t, 25, `
+	s.node(node).Talk(s.t, 25, `
 		< 220 …
 		> HELO x.y
 		< 250 …
@@ -137,7 +116,7 @@ func (s *fixture) send(node int, subject string) {
 func (s *fixture) wantMail(want int) {
 	s.t.Helper()
 	synctest.Wait()
-	messages, err := s.Store.Messages("2")
+	messages, err := s.Store.Messages("1")
 	if err != nil || len(messages) != want {
 		s.t.Fatalf("ann has %d messages, not %d (%v)", len(messages), want, err)
 	}

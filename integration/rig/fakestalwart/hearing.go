@@ -1,7 +1,7 @@
 package fakestalwart
 
-// LoseSubscriptions makes all running processes deaf for good, as a power cut of Redis's host does.
-// They still publish.
+// LoseSubscriptions ends all subscriptions silently, as a power cut of Redis's host does. A process of 0.16
+// is then deaf for good, but still publishes.
 func (s *Store) LoseSubscriptions() { s.publish("subscriptions-lost") }
 
 // principals answers Principal/get from the cache of accounts.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -59,7 +60,7 @@ var redirects = map[string]string{
 
 func (s *session) route(w http.ResponseWriter, r *http.Request) {
 	status := endpointStatus(s.p.config().endpoints, map[string]string{
-		"listener": s.listener.name, "url_path": r.URL.Path, "path": r.URL.Path, "system('node_hostname')": s.p.node,
+		"listener": s.listener.name, "path": r.URL.Path, "system('node_hostname')": s.p.node,
 	})
 	if code, err := strconv.Atoi(status); err == nil && code != http.StatusOK && !s.remote.IsLoopback() {
 		problem(w, code)
@@ -86,24 +87,16 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		s.p.writeMetrics(w)
-	case r.URL.Path == "/auth/token": // looks for an OAuth code in the in-memory store
-		if s.p.lacksRedis() {
-			problem(w, http.StatusInternalServerError)
-			return
-		}
-		problem(w, http.StatusBadRequest)
-	case r.URL.Path == "/auth/device":
-		s.p.beginDeviceLogin(w)
-	case r.URL.Path == "/api/account" && s.p.v16:
+	case r.URL.Path == "/auth/token" || r.URL.Path == "/auth/device":
+		problem(w, s.p.oauthStatus(r.URL.Path))
+	case r.URL.Path == "/api/account" && !s.p.is015():
 		if _, ok := s.httpLogin(w, r); ok {
 			writeJSON(w, object{"edition": "oss"})
 		}
-	case top == "api" && !s.p.v16:
-		s.manage(w, r)
-	case r.URL.Path == "/" && s.p.v16:
+	case r.URL.Path == "/":
 		w.Header().Set("Location", "/account")
 		w.WriteHeader(http.StatusFound)
-	case r.URL.Path == "/"+top && s.p.v16:
+	case r.URL.Path == "/"+top:
 		w.Header().Set("Location", r.URL.Path+"/")
 		w.WriteHeader(http.StatusFound)
 	default:
@@ -111,13 +104,19 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// beginDeviceLogin stands for writing an OAuth code to the in-memory store.
-func (p *Process) beginDeviceLogin(w http.ResponseWriter) {
-	if !p.writesToRedis() {
-		problem(w, http.StatusInternalServerError)
-		return
+// oauthStatus answers the requests with which agents up to 0.5.0 test the in-memory store. 1.x refuses
+// both before it uses that store.
+func (p *Process) oauthStatus(path string) int {
+	isToken := path == "/auth/token"
+	switch {
+	case p.is016 && (p.has(RedisLost) || !isToken && p.has(RedisFull)):
+		return http.StatusInternalServerError
+	case isToken:
+		return http.StatusBadRequest
+	case p.is016:
+		return http.StatusOK
 	}
-	writeJSON(w, object{"expires_in": 1800})
+	return http.StatusUnauthorized
 }
 
 // problem writes the JSON form that Stalwart has for errors, and also for "OK".
@@ -138,8 +137,8 @@ func (s *session) httpLogin(w http.ResponseWriter, r *http.Request) (user accoun
 	name, secret, given := r.BasicAuth()
 	if given {
 		found, err := s.p.login(s, name, secret)
-		// Rate limits need Redis. In 0.16 they do not apply to this host and to allowed addresses.
-		exempt := s.p.v16 && (s.remote.IsLoopback() || contains(s.p.config().allowed, s.remote))
+		// Rate limits need Redis. They do not apply to this host and to allowed addresses.
+		exempt := s.remote.IsLoopback() || contains(s.p.config().allowed, s.remote)
 		if err == nil && (exempt || s.p.writesToRedis()) {
 			return found, true
 		}
@@ -173,8 +172,16 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	if len(parts) > 2 && parts[2] != user.Name {
+	home := user.Name
+	if user.ID == recoveryAccount {
+		home = recoveryHome
+	}
+	if len(parts) > 2 && parts[2] != home || slices.Contains(user.Denied, "davFileMkCol") && r.Method == "MKCOL" {
 		problem(w, http.StatusForbidden)
+		return
+	}
+	if status := s.p.lockStatus(r); status != 0 {
+		problem(w, status)
 		return
 	}
 	folder := s.p.Store.path("dav", user.ID, parts[1])
@@ -187,4 +194,19 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 		prefix += "/" + parts[2]
 	}
 	(&webdav.Handler{Prefix: prefix, FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}).ServeHTTP(w, r)
+}
+
+// lockStatus answers a request that takes or names a lock, and returns 0 for others. Locks are in the in-memory
+// store. The fake keeps none, so no condition holds.
+func (p *Process) lockStatus(r *http.Request) int {
+	isLock, namesOne := r.Method == "LOCK", r.Header.Get("If") != ""
+	switch {
+	case isLock && !p.writesToRedis(), namesOne && p.has(RedisLost):
+		return http.StatusInternalServerError
+	case isLock:
+		return http.StatusCreated
+	case namesOne:
+		return http.StatusPreconditionFailed
+	}
+	return 0
 }

@@ -118,10 +118,7 @@ func (s *session) admit(user account) bool {
 }
 
 func (s *session) imapCapabilities() string {
-	capabilities := "IMAP4rev2 IMAP4rev1 ENABLE SASL-IR LITERAL+ ID UTF8=ACCEPT JMAPACCESS AUTH=PLAIN AUTH=OAUTHBEARER AUTH=XOAUTH2"
-	if s.p.v16 {
-		capabilities = strings.Replace(capabilities, " JMAPACCESS", "", 1)
-	}
+	capabilities := "IMAP4rev2 IMAP4rev1 ENABLE SASL-IR LITERAL+ ID UTF8=ACCEPT AUTH=PLAIN AUTH=OAUTHBEARER AUTH=XOAUTH2"
 	if !s.secure {
 		capabilities += " STARTTLS"
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// jmap serves the session object and the calls. In 0.16 they include management.
+// jmap serves the session object and the calls, which include management.
 func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, "/jmap/session") {
 		_, _, given := r.BasicAuth()
@@ -50,8 +50,9 @@ func (s *session) jmapCalls(w http.ResponseWriter, r *http.Request, user account
 		problem(w, http.StatusBadRequest)
 		return
 	}
-	if !s.p.v16 && s.p.away() {
-		problem(w, http.StatusInternalServerError)
+	if s.p.has(OutOfMemory) {
+		w.Header().Set("Retry-After", "5")
+		problem(w, http.StatusServiceUnavailable)
 		return
 	}
 	responses := [][3]any{}
@@ -80,10 +81,11 @@ func (s *session) jmapCalls(w http.ResponseWriter, r *http.Request, user account
 }
 
 type jmapArguments struct {
-	IDs     []string          `json:"ids"`
-	Create  map[string]object `json:"create"`
-	Update  map[string]object `json:"update"`
-	Destroy []string          `json:"destroy"`
+	IDs        []string `json:"ids"`
+	Properties []string
+	Create     map[string]object `json:"create"`
+	Update     map[string]object `json:"update"`
+	Destroy    []string          `json:"destroy"`
 
 	CalculateTotal  bool `json:"calculateTotal"`
 	Position, Limit int
@@ -115,7 +117,6 @@ func (a jmapArguments) isDenied(user account, kind string) bool {
 // call answers one method call. An error is the type of a JMAP error.
 func (p *Process) call(user account, method string, a jmapArguments) (any, error) {
 	kind, verb, _ := strings.Cut(method, "/")
-	p.count("jmap_method_call")
 	if method != "x:Action/set" && p.away() {
 		return nil, errUnavailable
 	}
@@ -129,7 +130,7 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	if method == "PushSubscription/set" {
 		return p.setSubscriptions(user, a)
 	}
-	if !p.v16 || !strings.HasPrefix(kind, "x:") {
+	if p.is015() || !strings.HasPrefix(kind, "x:") || kind == indexQueue && p.is016 {
 		return nil, errUnknownMethod
 	}
 	if !user.Admin || a.isDenied(user, kind) || kind == "x:Metric" { // the stored metrics need a license
@@ -158,11 +159,14 @@ func (p *Process) readObjects(user account, kind, verb string, a jmapArguments) 
 		for _, entry := range list {
 			id := entry.text("id")
 			if a.IDs == nil && id != "singleton" || slices.Contains(a.IDs, id) { // a list of all objects leaves out singletons
-				found = append(found, entry)
+				found = append(found, p.shown(kind, entry, a.Properties))
 			}
 		}
 		return map[string]any{"list": found[:min(len(found), mostObjects)], "notFound": []string{}}, nil
 	case "query":
+		if wanted := a.Filter.text("@type"); kind == "x:Task" && wanted != "" && !p.hasTaskType(wanted) {
+			return nil, errUnsupportedFilter
+		}
 		var ids []string
 		for _, entry := range list {
 			if name := a.Filter.text("name"); name != "" && name != entry.text("name") {
@@ -182,9 +186,10 @@ const mostObjects = 500
 
 // Types of JMAP errors.
 var (
-	errUnknownMethod = errors.New("unknownMethod")
-	errUnavailable   = errors.New("serverUnavailable")
-	errForbidden     = errors.New("forbidden")
+	errUnknownMethod     = errors.New("unknownMethod")
+	errUnavailable       = errors.New("serverUnavailable")
+	errUnsupportedFilter = errors.New("unsupportedFilter")
+	errForbidden         = errors.New("forbidden")
 )
 
 // objects are the objects of a type. Some are not stored as such.
@@ -196,13 +201,16 @@ func (p *Process) objects(kind string) (list []object, err error) {
 			list = append(list, object{"id": id})
 		}
 		return list, err
-	case "x:Task":
+	case "x:Task", indexQueue:
 		tasks, err := load[objects](p.Store, "tasks")
 		return tasks.list(kind), err
 	case "x:ClusterNode":
 		return p.Store.leases()
 	}
 	all, err := load[objects](p.Store, "objects")
+	if isSingleton(kind) {
+		all.update(kind, "singleton", nil)
+	}
 	return all.list(kind), err
 }
 
@@ -211,6 +219,10 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 	created, notCreated, updated, notUpdated := map[string]any{}, map[string]any{}, map[string]any{}, map[string]any{}
 	err := edit(p.Store, map[bool]string{false: "objects", true: "tasks"}[kind == "x:Task"], func(o *objects) {
 		for name, value := range a.Create {
+			if value = p.stored(kind, value); value == nil {
+				notCreated[name] = unknownProperty
+				continue
+			}
 			if secret, given := value.inner("credentials").inner("0")["secret"].(string); given && len(secret) < 8 {
 				notCreated[name] = object{"type": "invalidProperties", "properties": []string{"secret"}, "description": "Password must be at least 8 characters long."}
 				continue
@@ -225,7 +237,9 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 			created[name] = object{"id": o.create(kind, value)}
 		}
 		for id, patch := range a.Update {
-			if o.update(kind, id, patch) {
+			if patch = p.stored(kind, patch); patch == nil {
+				notUpdated[id] = unknownProperty
+			} else if o.update(kind, id, patch) {
 				updated[id] = nil
 			} else {
 				notUpdated[id] = object{"type": "notFound"}
@@ -235,7 +249,6 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 			delete((*o)[kind], id)
 		}
 	})
-	p.count("store_data_write")
 	if kind == "x:Account" {
 		p.accountsChanged(a)
 	}
@@ -252,7 +265,6 @@ func (p *Process) act(actions map[string]object) (any, error) {
 				notCreated[name] = object{"type": "validationFailed", "description": fmt.Sprint(problems)}
 				continue
 			}
-			p.queue.notify(p.alive, queueEvent{})
 			if p.Env("STALWART_RECOVERY_MODE") != "1" { // that mode tells no other process
 				p.Store.publish("reload " + p.node)
 			}

@@ -41,7 +41,7 @@ func (s *Store) within(name string, most int, window time.Duration) bool {
 // offence counts an offence of an address and reports whether the address is banned now.
 func (p *Process) offence(from netip.Addr, o offence, subject string) bool {
 	if from == netip.MustParseAddr("127.0.0.1") || from == netip.IPv6Loopback() || contains(p.config().allowed, from) ||
-		p.v16 && contains(p.config().trusted, from) {
+		contains(p.config().trusted, from) {
 		return false
 	}
 	good := p.Store.within(fmt.Sprintf("%s %s", o.name, from), o.most, 24*time.Hour)

@@ -36,5 +36,5 @@ func (p *Process) log(level, text string, pairs ...any) {
 	}
 }
 
-// toStdout is the tracer of recovery mode. The fake also uses it for 0.15.
+// toStdout is the tracer of recovery mode.
 var toStdout = []object{{"@type": "Stdout"}}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// objects are the settings of 0.16, and the accounts of both versions: by type,
-// then by id. A type with only one object calls it "singleton".
+// objects are the settings and the accounts, with the names of 1.x: by type, then by id.
+// A type with only one object calls it "singleton".
 type objects map[string]map[string]object
 
 type object map[string]any
@@ -110,7 +110,7 @@ func (o *objects) addDefaults() {
 		{"smtp", "smtp", 25, false}, {"submissions", "smtp", 465, true}, {"imaps", "imap", 993, true}, {"pop3s", "pop3", 995, true},
 		{"sieve", "manageSieve", 4190, false}, {"https", "http", 443, true}, {"http", "http", 8080, false},
 	} {
-		o.create("x:NetworkListener", object{"name": l.name, "protocol": l.protocol, "useTls": true, "tlsImplicit": l.implicitTLS,
+		o.create("x:NetworkListener", object{"name": l.name, "protocol": l.protocol, "useTls": true, "implicitTls": l.implicitTLS,
 			"bind": map[string]any{fmt.Sprintf("[::]:%d", l.port): true}})
 	}
 }
@@ -123,15 +123,16 @@ func (o objects) unknownHosts() problems {
 		found["SpamPyzor"] = "Invalid address: " + unknown
 	}
 	for _, milter := range o.list("x:MtaMilter") {
-		if strings.HasSuffix(milter.text("hostname"), ".invalid") {
+		if strings.HasSuffix(milter.text("host"), ".invalid") {
 			found["MtaMilter"] = unknown
 		}
 	}
 	return found
 }
 
-// config makes the config of a process with this role.
-func (o objects) config(role string, env func(string) string) (*config, problems) {
+// config makes the config of a process with these variables.
+func (o objects) config(env func(string) string) (*config, problems) {
+	role := env("STALWART_ROLE")
 	errors := o.unknownHosts()
 	addresses := func(kind string) (all []string) {
 		for _, entry := range o.list(kind) {
@@ -144,17 +145,12 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	c := &config{
 		hostname:     cmp.Or(system.text("defaultHostname"), env("STALWART_HOSTNAME"), systemName),
 		noRoles:      len(o["x:Authentication"]["singleton"].set("defaultUserRoleIds")) == 0,
-		reusePort:    true,
 		allowed:      errors.networks("x:AllowedIp", addresses("x:AllowedIp")),
 		blocked:      errors.networks("x:BlockedIp", addresses("x:BlockedIp")),
 		trusted:      errors.networks("x:SystemSettings", system.set("proxyTrustedNetworks")),
 		clearLogin:   o["x:Imap"]["singleton"]["allowPlainTextAuth"] == true,
 		outbound:     true,
-		localMail:    true,
-		remoteMail:   true,
-		retry:        errors.durations("x:MtaDeliverySchedule", nil),
 		metrics:      o["x:Metrics"]["singleton"].inner("prometheus").text("@type") == "Enabled",
-		requireAuth:  true,
 		imapSessions: 16,
 		idleTimeout:  30 * time.Minute,
 		blobFolder:   o["x:BlobStore"]["singleton"].text("path"),
@@ -168,16 +164,17 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {
 		c.metricsLogin = m.text("authUsername") + ":" + m.inner("authSecret").text("secret")
 	}
-	if ms, set := o["x:Imap"]["singleton"]["timeoutIdle"].(float64); set {
+	if ms, set := o["x:Imap"]["singleton"]["idleTimeout"].(float64); set {
 		c.idleTimeout = time.Duration(ms) * time.Millisecond
 	}
 	shards, _ := o["x:Jmap"]["singleton"]["pushShardsTotal"].(float64)
 	c.pushShards = int(shards)
-	if value, set := o["x:Imap"]["singleton"]["maxConcurrent"]; set {
+	if value, set := o["x:Imap"]["singleton"]["maxConcurrentConnections"]; set {
 		most, _ := value.(float64) // null means no limit
 		c.imapSessions = int(most)
 	}
 	c.admin.Name, c.admin.Secret, c.admin.Admin = strings.Cut(env("STALWART_RECOVERY_ADMIN"), ":")
+	c.admin.ID = recoveryAccount
 	for _, limit := range o.list("x:MtaInboundThrottle") {
 		if limit["enable"] == true {
 			if limit.inner("key")["remoteIp"] == true {
@@ -193,7 +190,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	}
 	for _, route := range o.list("x:MtaRoute") {
 		if route.text("@type") == "Relay" {
-			c.smarthost = fmt.Sprintf("%s:%v", route.text("address"), route["port"])
+			c.smarthost = fmt.Sprintf("%s:%v", route.text("host"), route["port"])
 		}
 	}
 
@@ -217,7 +214,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	for _, l := range o.list("x:NetworkListener") {
 		if opens(l.text("id")) {
 			c.listeners = append(c.listeners, listener{name: l.text("name"), protocol: strings.ToLower(l.text("protocol")),
-				bind: l.set("bind"), implicitTLS: l["tlsImplicit"] == true, trusted: errors.networks("x:NetworkListener", l.set("overrideProxyTrustedNetworks"))})
+				bind: l.set("bind"), implicitTLS: l["implicitTls"] == true, trusted: errors.networks("x:NetworkListener", l.set("overrideProxyTrustedNetworks"))})
 		}
 	}
 	return c, errors
@@ -235,7 +232,7 @@ func selects(group object, key, member string) bool {
 	return group.text("@type") != "DisableAll"
 }
 
-// directory lists the accounts of either version. Version 0.15 calls accounts and domains principals.
+// directory lists the accounts and domains.
 func (o objects) directory() (d directory) {
 	domains := map[string]string{}
 	for _, domain := range o.list("x:Domain") {
@@ -252,21 +249,6 @@ func (o objects) directory() (d directory) {
 		d.Accounts = append(d.Accounts, account{ID: a.text("id"), Name: email, Secret: secret, Emails: []string{email},
 			Admin: a.inner("roles").text("@type") == "Admin", From: a.inner("credentials").inner("0").set("allowedIps"),
 			Denied: a.inner("permissions").set("disabledPermissions")})
-	}
-	for _, p := range o.list("principal") {
-		texts := func(key string) (all []string) {
-			values, _ := p[key].([]any)
-			for _, value := range values {
-				all = append(all, fmt.Sprint(value))
-			}
-			return all
-		}
-		if p.text("type") == "domain" {
-			d.Domains = append(d.Domains, p.text("name"))
-		} else if secrets := texts("secrets"); len(secrets) > 0 {
-			d.Accounts = append(d.Accounts, account{ID: p.text("id"), Name: p.text("name"), Secret: secrets[0], Emails: texts("emails"),
-				Admin: slices.Contains(texts("roles"), "admin")})
-		}
 	}
 	return d
 }

@@ -3,8 +3,6 @@ package fakestalwart
 import (
 	"errors"
 	"net/http"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 )
@@ -13,11 +11,11 @@ func TestAStoreThatIsAwayRefusesLoginsAndRecipientsOnly(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.start(2)
-		if err := s.Store.SetAway("1", true); err != nil {
+		if err := s.Store.SetAway(hostname(1), true); err != nil {
 			t.Fatal(err)
 		}
-		s.node(1).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a NO [CONTACTADMIN] PostgreSQL error")
-		s.node(1).talk(t, 25, `
+		s.node(1).Talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a NO [CONTACTADMIN] PostgreSQL error")
+		s.node(1).Talk(t, 25, `
 			< 220 …
 			> HELO x.y
 			< 250 …
@@ -25,18 +23,14 @@ func TestAStoreThatIsAwayRefusesLoginsAndRecipientsOnly(t *testing.T) {
 			< 250 …
 			> RCPT TO:<ann@example.test>
 			< 451 4.4.3 Unable to verify address at this time.`)
-		if response, _ := s.node(1).request(t, 8080, "/healthz/ready", "", ""); response.StatusCode != http.StatusOK {
+		if response, _ := s.node(1).Request(t, 8080, "/healthz/ready", "", ""); response.StatusCode != http.StatusOK {
 			t.Errorf("/healthz/ready says %s", response.Status)
 		}
-		s.node(2).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …")
-		if err := s.Store.SetAway("3", true); err != nil {
+		s.node(2).Talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …")
+		if err := s.Store.SetAway(hostname(3), true); err != nil {
 			t.Fatal(err)
 		}
-		config := filepath.Join(s.dir, "3.toml")
-		if err := os.WriteFile(config, []byte(config15(3, 3)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := s.Start(address(3), config); !errors.Is(err, ErrStoreAway) {
+		if _, err := s.tryStart(3); !errors.Is(err, ErrStoreAway) {
 			t.Errorf("start without a store: %v", err)
 		}
 	})
@@ -45,8 +39,8 @@ func TestAStoreThatIsAwayRefusesLoginsAndRecipientsOnly(t *testing.T) {
 func TestSessionsAreNotifiedOfAShutdown(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		p := s.start(1)
-		idle := s.node(1).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
-		sending := s.node(1).talk(t, 25, `
+		idle := s.node(1).Talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
+		sending := s.node(1).Talk(t, 25, `
 			< 220 …
 			> HELO x.y
 			< 250 …
@@ -60,8 +54,8 @@ func TestSessionsAreNotifiedOfAShutdown(t *testing.T) {
 		begin := time.Now()
 		ended := make(chan struct{})
 		go func() { p.Stop(); close(ended) }()
-		idle.say(t, "< * BYE Server shutting down.\n< EOF")
-		sending.say(t, "< 421 4.3.0 mail-1.example.test Server shutting down.\n< EOF")
+		idle.Say(t, "< * BYE Server shutting down.\n< EOF")
+		sending.Say(t, "< 421 4.3.0 mail-1.example.test Server shutting down.\n< EOF")
 		if _, err := s.node(1)(143); err == nil {
 			t.Error("the port is open after the end was told")
 		}
@@ -76,15 +70,10 @@ func TestSessionsAreNotifiedOfAShutdown(t *testing.T) {
 func TestTwoProcessesShareTheirPortsAndNotTheirIdentity(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		old := s.start(1)
-		config := filepath.Join(s.dir, "1.toml")
-		if _, err := s.Start(address(1), config); !errors.Is(err, ErrNodeTaken) {
-			t.Fatalf("second process with node-id 1: %v", err)
+		if _, err := s.tryStart(1); !errors.Is(err, ErrNodeTaken) {
+			t.Fatalf("a second process with the same host name: %v", err)
 		}
-		next := filepath.Join(s.dir, "next.toml")
-		if err := os.WriteFile(next, []byte(config15(1, 101)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		s.run(1, next)
+		s.start(1, "STALWART_HOSTNAME=b."+hostname(1))
 		old.Stop()
 		if !s.greets(clientAddress, 1) {
 			t.Error("nobody answers after the exchange")
@@ -100,6 +89,6 @@ func TestAProcessRunsOnWithoutAPortThatIsTaken(t *testing.T) {
 		}
 		defer other.Close()
 		s.start(1)
-		s.node(1).talk(t, 993, "TLS\n< * OK …")
+		s.node(1).Talk(t, 993, "TLS\n< * OK …")
 	})
 }

@@ -21,7 +21,7 @@ func (p *Process) ownsShard(account string) bool {
 	total := p.config().pushShards
 	id, _ := strconv.Atoi(account)
 	shard, _ := strconv.Atoi(p.Env("STALWART_PUSH_SHARD"))
-	return p.v16 && p.Env("STALWART_RECOVERY_MODE") == "" && (total <= 1 || id%total == max(shard, 1)-1)
+	return p.Env("STALWART_RECOVERY_MODE") == "" && (total <= 1 || id%total == max(shard, 1)-1)
 }
 
 // startPush loads the subscriptions of the process's shard, if its role has the task.
@@ -53,8 +53,11 @@ func (p *Process) loadSubscriptions(account string) (unverified []object) {
 	return unverified
 }
 
-// subscriptionChanged handles the notice of a change. The role does not matter here.
+// subscriptionChanged handles the notice of a change. In 0.16, the role does not matter here.
 func (p *Process) subscriptionChanged(account string) {
+	if !p.is016 && !p.config().performs("pushNotifications") {
+		return
+	}
 	for _, s := range p.loadSubscriptions(account) {
 		p.post(s.text("url"), object{"@type": "PushVerification", "pushSubscriptionId": s.text("id"), "verificationCode": s.text("code")})
 	}

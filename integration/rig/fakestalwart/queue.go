@@ -15,36 +15,29 @@ import (
 	"time"
 )
 
-// queueEvents is how many events wait for the queue runner. In 0.16, a process without
-// a runner is blocked for good after so many messages and reloads.
-const queueEvents = 1024
-
 // These are the times after which a runner looks at the queue without an event.
 const (
-	firstLook  = time.Second
-	queueLook  = 5 * time.Minute
-	pausedLook = 24 * time.Hour // a start of the queue ends this wait
+	firstLook = time.Second
+	queueLook = 5 * time.Minute
 )
 
 // queueLock is how long a message stays with a process that died while it sent the message.
 const queueLock = 10 * time.Minute
 
-// queue sends events to the queue runner of a process.
+// retryAfter has the pauses between the attempts to deliver a message.
+var retryAfter = []time.Duration{2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 2 * time.Hour}
+
+// queue wakes the queue runner of a process.
 type queue struct {
-	events chan queueEvent
+	due    chan struct{}
 	paused atomic.Bool
 }
 
-type queueEvent struct {
-	look  bool // look at the queue
-	retry bool // also try messages that are not due yet
-}
-
-// notify sends an event to the runner. It waits while too many events wait.
-func (q *queue) notify(ctx context.Context, e queueEvent) {
+// look makes the runner look at the queue, if the process has one.
+func (q *queue) look() {
 	select {
-	case q.events <- e:
-	case <-ctx.Done():
+	case q.due <- struct{}{}:
+	default:
 	}
 }
 
@@ -87,28 +80,18 @@ func (p *Process) deliverQueue() {
 	next := time.NewTimer(firstLook)
 	defer next.Stop()
 	for {
-		todo := queueEvent{look: true}
 		select {
 		case <-p.alive.Done():
 			return
 		case <-next.C:
-		case todo = <-p.queue.events:
+		case <-p.queue.due:
 		}
-		for len(p.queue.events) > 0 {
-			event := <-p.queue.events
-			todo.look, todo.retry = todo.look || event.look, todo.retry || event.retry
-		}
-		if p.queue.paused.Load() {
-			next.Reset(pausedLook)
-		} else if todo.look {
-			next.Reset(p.deliverDue(todo.retry))
-		}
+		next.Reset(p.deliverDue())
 	}
 }
 
-// deliverDue delivers the messages that are due, or all messages. It returns the time
-// until the next one is due.
-func (p *Process) deliverDue(all bool) time.Duration {
+// deliverDue delivers the messages that are due. It returns the time until the next one is due.
+func (p *Process) deliverDue() time.Duration {
 	ids, err := p.Store.Queued()
 	if err != nil {
 		p.log("ERROR", "Store error (store.postgresql-error)", "reason", err)
@@ -118,9 +101,9 @@ func (p *Process) deliverDue(all bool) time.Duration {
 		if p.alive.Err() != nil || p.queue.paused.Load() || p.away() {
 			break
 		}
-		if p.v16 && p.config().smarthost != "" { // a slow receiver does not hold up other messages
-			p.work.Go(func() { p.deliverAndWake(id, all) })
-		} else if next := p.deliverMessage(id, all); !next.IsZero() {
+		if p.config().smarthost != "" { // a slow receiver does not hold up other messages
+			p.work.Go(func() { p.deliverAndWake(id) })
+		} else if next := p.deliverMessage(id); !next.IsZero() {
 			wait = min(wait, max(time.Until(next), 0))
 		}
 	}
@@ -128,15 +111,15 @@ func (p *Process) deliverDue(all bool) time.Duration {
 }
 
 // deliverAndWake delivers a message beside the runner, and wakes that for the next try.
-func (p *Process) deliverAndWake(id string, early bool) {
-	if next := p.deliverMessage(id, early); !next.IsZero() {
-		time.AfterFunc(time.Until(next), func() { p.queue.notify(p.alive, queueEvent{look: true}) })
+func (p *Process) deliverAndWake(id string) {
+	if next := p.deliverMessage(id); !next.IsZero() {
+		time.AfterFunc(time.Until(next), p.queue.look)
 	}
 }
 
 // deliverMessage tries each recipient once, and returns when to try again. Zero: no
 // further try is needed.
-func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
+func (p *Process) deliverMessage(id string) (next time.Time) {
 	f, ok := p.Store.hold("queue/"+id, 0)
 	if !ok {
 		return next // another process has it
@@ -147,7 +130,7 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 		p.log("ERROR", "Queue error (queue.read-error)", "queueId", id, "reason", err)
 		return next
 	}
-	if !early && time.Now().Before(m.Next) {
+	if time.Now().Before(m.Next) {
 		return m.Next
 	}
 	directory, err := p.directory()
@@ -155,25 +138,17 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 		return time.Now().Add(queueLook)
 	}
 	var left []string
-	deferred, c := false, p.config()
+	deferred := false
 	for _, to := range m.To {
 		account, local := directory.find(to)
-		if local && !c.localMail || !local && !c.remoteMail {
-			p.log("INFO", "Queue backpressure detected (queue.back-pressure)", "queueId", id, "limit", 0)
-			left = append(left, to)
-			continue
-		}
-		p.count("delivery_attempt_start")
-		if p.v16 && !local { // if a stop interrupts the delivery, another node repeats it later
+		if !local { // if a stop interrupts the delivery, another node repeats it later
 			locked := m
 			locked.Next = time.Now().Add(queueLock)
 			text, _ := json.Marshal(locked)
 			_, _ = f.WriteAt(text, 0) // without the lock, the delivery is repeated sooner
 		}
-		began := time.Now()
 		err := p.deliverTo(m, to, account, local)
-		p.measure("delivery_attempt_time", began)
-		if err != nil && p.v16 && p.alive.Err() != nil {
+		if err != nil && p.alive.Err() != nil {
 			return next
 		}
 		if isPermanent(err) {
@@ -185,9 +160,6 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 		}
 	}
 	if len(left) == 0 {
-		queued, _ := strconv.ParseInt(id, 10, 64)
-		p.measure("delivery_total_time", time.Unix(0, queued))
-		p.count("delivery_completed")
 		if err := os.Remove(f.Name()); err != nil {
 			p.log("ERROR", "Queue error (queue.write-error)", "queueId", id, "reason", err)
 		}
@@ -195,7 +167,7 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 	}
 	m.To = left
 	if deferred {
-		m.Next = time.Now().Add(c.retry[min(m.Tries, len(c.retry)-1)])
+		m.Next = time.Now().Add(retryAfter[min(m.Tries, len(retryAfter)-1)])
 		m.Tries++
 	}
 	text, err := json.Marshal(m)
@@ -218,10 +190,7 @@ func (p *Process) deliverTo(m message, to, account string, local bool) error {
 	case local:
 		err := p.Store.deliver(account, m.Data)
 		if err == nil {
-			p.count("message_ingest_ham")
-		}
-		if err == nil && p.v16 {
-			p.addTask("IndexDocument")
+			p.addIndexing(account)
 		}
 		return err
 	}
@@ -274,7 +243,6 @@ func (p *Process) relay(m message, to string) error {
 	if err := body.Close(); err != nil {
 		return err
 	}
-	p.count("delivery_delivered")
 	_ = client.Quit() // the message is accepted already
 	return nil
 }

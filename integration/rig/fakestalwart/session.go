@@ -67,8 +67,6 @@ func (p *Process) serve(conn net.Conn, l listener) {
 	if l.implicitTLS && s.startTLS() != nil {
 		return
 	}
-	p.count(l.protocol + "_connection_start")
-	defer p.measure(metricPrefix(l.protocol)+"_request_time", time.Now()) // despite its name, the length of the session
 	switch l.protocol {
 	case "imap":
 		s.imap()
@@ -89,7 +87,6 @@ func addressOf(a net.Addr) netip.Addr {
 func (s *session) startTLS() error {
 	conn := tls.Server(buffered{s.conn, s.in}, s.p.tls)
 	if err := conn.HandshakeContext(s.p.alive); err != nil {
-		s.p.count("tls_handshake_error")
 		return err
 	}
 	s.writing.Lock()

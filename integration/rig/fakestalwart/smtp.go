@@ -79,7 +79,7 @@ func (s *session) smtp() {
 				s.say("503 5.5.1 Polite people say EHLO first.")
 			case started:
 				s.say("503 5.5.1 Multiple MAIL commands not allowed.")
-			case submission && c.requireAuth && user.Name == "":
+			case submission && user.Name == "":
 				s.say("503 5.5.1 You must authenticate first.")
 			case user.Name != "" && !slices.Contains(user.Emails, path(arguments)):
 				s.say("501 5.5.4 You are not allowed to send from this address.")
@@ -98,7 +98,7 @@ func (s *session) smtp() {
 				s.say("503 5.5.1 RCPT is required first.")
 				continue
 			}
-			if s.receive(&m, user) != nil {
+			if s.receive(&m) != nil {
 				return
 			}
 			m, started = message{}, false
@@ -221,7 +221,7 @@ func (s *session) recipient(m *message, to string, user account) bool {
 }
 
 // receive reads a message and puts it into the queue.
-func (s *session) receive(m *message, sender account) error {
+func (s *session) receive(m *message) error {
 	s.say("354 Start mail input; end with <CRLF>.<CRLF>")
 	for {
 		line, err := s.in.ReadString('\n')
@@ -242,19 +242,9 @@ func (s *session) receive(m *message, sender account) error {
 		s.say("451 4.3.5 Unable to accept message at this time.")
 		return nil
 	}
-	if sender.Name == "" {
-		s.p.count("queue_message_queued")
-	} else {
-		s.p.count("queue_authenticated_message_queued")
-	}
-	s.p.count("store_data_write")
-	s.p.queue.notify(s.p.alive, queueEvent{look: true}) // a process whose queue is blocked never answers
-	if s.p.alive.Err() == nil {
-		number, _ := strconv.ParseInt(id, 10, 64)
-		s.say("250 2.0.0 Message queued with id %x.", number)
-	}
-	if s.p.v16 {
-		s.p.Store.publish("queue")
-	}
+	number, _ := strconv.ParseInt(id, 10, 64)
+	s.say("250 2.0.0 Message queued with id %x.", number)
+	s.p.queue.look()
+	s.p.Store.publish("queue")
 	return nil
 }

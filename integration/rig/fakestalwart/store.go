@@ -19,7 +19,7 @@ import (
 // Store is what the processes of one cluster share: the database and the
 // coordinator. It is a folder, also for clusters in memory:
 //
-//	settings, objects   what the management API changes
+//	objects             what the management API changes
 //	rate/               counters of limits and bans
 //	mail/ACCOUNT/       messages, named by their UID
 //	known/              Message-IDs in the mailboxes
@@ -27,9 +27,9 @@ import (
 //	queue/              accepted messages that are not delivered yet
 //	node/               one locked file for each live process
 //	bus                 notices to all processes, one on each line
-//	tasks               the background tasks of 0.16 that wait
+//	tasks               the background tasks that wait
 //	subscriptions       the push subscriptions of JMAP
-//	leases              the node ids of 0.16
+//	leases              the node ids
 //	away, away-NODE     exist while the store is unreachable, for all or for one node; see Fault
 type Store struct {
 	dir string
@@ -49,9 +49,26 @@ func OpenStore(dir string) (*Store, error) {
 }
 
 // SetAway makes the store unreachable, or reachable again, for the process with this
-// node-id (0.15) or hostname (0.16). An empty node means all processes.
+// host name. An empty node means all processes.
 func (s *Store) SetAway(node string, away bool) error {
 	return s.SetFault(DatabaseRefuses, node, away)
+}
+
+// Create stores a setting or an account, with the names of 1.x, and returns its id.
+func (s *Store) Create(kind string, value map[string]any) (id string, err error) {
+	err = edit(s, "objects", func(o *objects) { id = o.create(kind, value) })
+	return id, err
+}
+
+// AddUsers creates a domain, makes it the default, and gives it accounts with one password.
+func (s *Store) AddUsers(domain, password string, names ...string) error {
+	return edit(s, "objects", func(o *objects) {
+		id := o.create("x:Domain", object{"name": domain})
+		o.update("x:SystemSettings", "singleton", object{"defaultDomainId": id})
+		for _, name := range names {
+			o.create("x:Account", object{"name": name, "domainId": id, "credentials": object{"0": object{"secret": password}}})
+		}
+	})
 }
 
 func (s *Store) path(name ...string) string {

@@ -11,7 +11,8 @@ import (
 // taskTypes has, for each type of background task, the task of a role that runs it. Any
 // process with a task runner takes the types that are missing here, such as AcmeRenewal.
 var taskTypes = map[string]string{
-	"IndexDocument": "searchIndexing", "UnindexDocument": "searchIndexing",
+	"IndexDocument": "searchIndexing", "UnindexDocument": "searchIndexing", "IndexTrace": "searchIndexing",
+	"TenantMaintenance": "accountMaintenance", "ShareRevokeCleanup": "accountMaintenance", "BlobRecode": "storeMaintenance",
 	"AccountMaintenance": "accountMaintenance", "DestroyAccount": "accountMaintenance",
 	"StoreMaintenance": "storeMaintenance", "SpamFilterMaintenance": "spamClassifierTraining",
 }
@@ -21,14 +22,28 @@ const (
 	taskLook = time.Minute
 	// taskTime is how long a task takes.
 	taskTime = 10 * time.Millisecond
-	// taskLock is how long no other process takes a task that a process has begun.
-	taskLock = time.Hour
 	// taskLocks is the kind of object that holds the locks. Stalwart has them in its in-memory store.
 	taskLocks = "lock"
 	// purgeEvery is how often each process with the task taskScheduler schedules a purge.
 	// FAKE_PURGE_EVERY replaces it.
 	purgeEvery = 24 * time.Hour
 )
+
+// taskLock returns how long no other process takes a task that this one has begun.
+func (p *Process) taskLock() time.Duration {
+	if p.is016 {
+		return time.Hour
+	}
+	return 5 * time.Minute
+}
+
+// hasTaskType reports whether this version has a type of background task.
+func (p *Process) hasTaskType(name string) bool {
+	if p.is016 {
+		return name != "ShareRevokeCleanup" && name != "BlobRecode"
+	}
+	return taskTypes[name] != "searchIndexing"
+}
 
 // performs reports whether the process's role has a task, such as searchIndexing.
 func (c *config) performs(task string) bool { return selects(c.tasks, "taskTypes", task) }
@@ -38,6 +53,9 @@ func (c *config) performs(task string) bool { return selects(c.tasks, "taskTypes
 func (p *Process) startTasks() {
 	if slices.ContainsFunc([]string{"searchIndexing", "accountMaintenance", "storeMaintenance", "spamClassifierTraining", "taskQueueProcessing"}, p.config().performs) {
 		p.work.Go(p.runTasks)
+	}
+	if !p.is016 && p.config().performs("searchIndexing") {
+		p.work.Go(p.runIndexing)
 	}
 	every, _ := time.ParseDuration(p.Env("FAKE_PURGE_EVERY"))
 	p.work.Go(func() {
@@ -105,7 +123,7 @@ func (p *Process) lockTasks() (locked []string) {
 				if (*o)[taskLocks] == nil {
 					(*o)[taskLocks] = map[string]object{}
 				}
-				(*o)[taskLocks][id] = object{"until": time.Now().Add(taskLock).Format(time.RFC3339)}
+				(*o)[taskLocks][id] = object{"until": time.Now().Add(p.taskLock()).Format(time.RFC3339)}
 				locked = append(locked, id)
 			}
 		}

@@ -17,7 +17,7 @@ import (
 	"roster/internal/host/freeport"
 )
 
-// Settings gives access to the settings of a 0.16 cluster, which all nodes read from
+// Settings gives access to the settings of a cluster, which all nodes read from
 // their database.
 type Settings struct {
 	// Base is the URL of any node's HTTP listener. Password is the password of admin.

@@ -96,7 +96,7 @@ func (s Stores) NewDatabase() (Stores, error) {
 	return s, err
 }
 
-// SetLeaseTimes sets the time of the last renewal in the leases of all node ids of 0.16.
+// SetLeaseTimes sets the time of the last renewal in the leases of all node ids.
 func (s Stores) SetLeaseTimes(to time.Time) error {
 	return s.sql(fmt.Sprintf("UPDATE g SET v = int8send(%d) || substring(v from 9) WHERE length(k) = 6 AND substring(k for 4) = '\\xffffffff'", to.Unix()))
 }

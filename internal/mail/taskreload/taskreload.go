@@ -1,4 +1,4 @@
-// Package taskreload says which changes make Stalwart 0.16 reload its settings. A reload publishes all
+// Package taskreload says which changes make Stalwart reload its settings. A reload publishes all
 // saved settings on all nodes, and fails if one of them is wrong. The package is pure, and must not
 // know who asks.
 package taskreload

@@ -55,7 +55,7 @@ type DaemonReport struct {
 	// Null unless the daemon is a Postfix whose messages the agent can hand to
 	// another agent.
 	Handover *QueueHandover `protobuf:"bytes,13,opt,name=handover,proto3" json:"handover,omitempty"`
-	// Null unless the daemon is a running Stalwart 0.16 with a shared store, and
+	// Null unless the daemon is a running Stalwart with a shared store, and
 	// the agent knows its shards.
 	Push *PushShards `protobuf:"bytes,14,opt,name=push,proto3" json:"push,omitempty"`
 	// The certificates of its endpoints with TLS.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/mailserver/stalwart/hearing"
+	"roster/agent/internal/mailserver/stalwart/v016/hearing"
 	"roster/internal/health/checkpart"
 )
 

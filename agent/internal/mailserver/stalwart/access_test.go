@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
-	"roster/agent/internal/mailserver/stalwart/v016"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
@@ -23,7 +23,7 @@ func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	port := loopback.Ports(t, 1)[0]
-	n := newNode16(t, specOf(t, claim("jmap", port), claim("webdav", port)), func(s settings) {
+	n := newNode(t, specOf(t, claim("jmap", port), claim("webdav", port)), func(s settings) {
 		s.users("boss")
 		s.listener("http", port)
 		s.update("x:SystemSettings", program.Object{"proxyTrustedNetworks": program.Object{"127.0.0.1": true}})
@@ -41,7 +41,7 @@ func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
 	n.set(d, daemon.Set{})
 	n.set(d, both)
 	n.works(d)
-	if !warns(n.observe(d), v016.WarnProxyHeader) {
+	if !warns(n.observe(d), control.WarnProxyHeader) {
 		t.Error("Stalwart trusts a proxy, no endpoint says so, and nothing warns")
 	}
 	if _, err := (program.Settings{Base: n.manage().Base, Password: "wrong"}).List("x:Domain"); err == nil || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
@@ -91,7 +91,7 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 		n.set(d, imapOpen)
 		n.works(d)
 	}
-	if status(web, "admin") != http.StatusOK || !warns(n.observe(d), v016.WarnRecoveryAdmin) {
+	if status(web, "admin") != http.StatusOK || !warns(n.observe(d), control.WarnRecoveryAdmin) {
 		t.Fatalf("the operator is locked out, or not warned: %+v", n.observe(d))
 	}
 	n.manage().account(domain, "admin", "Admin", "the operator's own 7 words")
@@ -99,7 +99,7 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.works(d)
-	if n.variable(d, "STALWART_RECOVERY_ADMIN") != "" || status(web, "admin") == http.StatusOK || warns(n.observe(d), v016.WarnRecoveryAdmin) {
+	if n.variable(d, "STALWART_RECOVERY_ADMIN") != "" || status(web, "admin") == http.StatusOK || warns(n.observe(d), control.WarnRecoveryAdmin) {
 		t.Fatalf("the recovery administrator is still there: %+v", n.observe(d))
 	}
 }
@@ -139,7 +139,7 @@ func TestARuleForJMAPDoesNotLockTheAgentOut(t *testing.T) {
 	for _, e := range spec.Endpoints(nil) {
 		e.Host = netns.Hub
 	}
-	n := newNode16(t, spec, func(s settings) {
+	n := newNode(t, spec, func(s settings) {
 		s.users("boss")
 		s.create("x:NetworkListener", program.Object{"name": "web", "protocol": "http", "bind": program.Object{address: true}})
 	})

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/internal/host/samehost"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
@@ -26,11 +27,8 @@ type Bans struct {
 
 // Bans returns the ban status of this host's addresses. It changes nothing.
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
-	v, a, err := d.reach(ctx, d.local.Current(ctx))
-	var allowed, blocked []netip.Prefix
-	if err == nil {
-		allowed, blocked, err = v.Allowed(ctx, a)
-	}
+	a := d.local.API(d.local.Current(ctx))
+	allowed, blocked, err := control.Allowed(ctx, a)
 	if err != nil {
 		return Bans{}, fmt.Errorf("daemon %s: %w", d.local.Spec.Name, err)
 	}
@@ -45,7 +43,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		}
 	}
 	if len(found.Exposed) > 0 {
-		found.Fix = slice.Map(v.Exempt(found.Exposed), a.Command)
+		found.Fix = slice.Map(control.Exempt(found.Exposed), a.Command)
 	}
 	return found, nil
 }
@@ -58,11 +56,7 @@ func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
 	}
 	c.Banned, c.Bannable = slice.Map(bans.Banned, netip.Addr.String), slice.Map(bans.Exposed, netip.Addr.String)
 	c.Exempt = bans.Fix
-	a, err := d.need016(ctx, d.local.Current(ctx))
-	if err != nil {
-		return
-	}
-	if advice := d.v016.BalancerLimit(ctx, a); advice != nil {
+	if advice := d.control.BalancerLimit(ctx, d.local.API(d.local.Current(ctx))); advice != nil {
 		c.Notices = append(c.Notices, advice)
 	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/mailserver/stalwart/admin"
-	"roster/agent/internal/mailserver/stalwart/local"
 )
 
 // CheckInterval is the usual pause between two calls of Check. A check costs Stalwart two
@@ -55,7 +54,7 @@ func (d *Driver) HealthCheck() check.Config {
 // explain adds the meaning that an error has for package check.
 func explain(err error) error {
 	switch {
-	case errors.Is(err, admin.ErrStore), errors.Is(err, ErrBlocked):
+	case errors.Is(err, admin.ErrStore):
 		return fmt.Errorf("%w: %w", check.ErrUnhealthy, err)
 	case errors.Is(err, admin.ErrRefused):
 		return fmt.Errorf("%w: %w", check.ErrLogin, err)
@@ -63,33 +62,28 @@ func explain(err error) error {
 	return err
 }
 
+// checkWithLogin makes Stalwart read its database, and then its in-memory store.
 func (d *Driver) checkWithLogin(ctx context.Context) error {
-	return d.checkStores(ctx, func(p local.Process) error {
-		v, a, err := d.reach(ctx, p)
-		if err != nil {
-			return err
-		}
-		return v.Check(ctx, a)
-	})
+	p := d.local.Current(ctx)
+	series, err := d.control.Series(ctx, p)
+	if err != nil || series.IsRetired() {
+		return lostIfSilent(err)
+	}
+	a := d.local.API(p)
+	if err = a.ReadStore(ctx); err == nil {
+		err = a.CheckMemory(ctx)
+	}
+	return lostIfSilent(err)
 }
 
 func (d *Driver) checkWithoutLogin(ctx context.Context) error {
-	return d.checkStores(ctx, func(p local.Process) error { return d.local.API(p).CheckDirectory(ctx) })
+	return lostIfSilent(d.local.API(d.local.Current(ctx)).CheckDirectory(ctx))
 }
 
-// checkStores runs a test of the database, and then that of the in-memory store. A Foreign also
-// fails if its process takes no mail, because it cannot replace that process.
-func (d *Driver) checkStores(ctx context.Context, database func(local.Process) error) error {
-	if d.local.IsForeign() && d.v016.IsBlocked(ctx) {
-		return ErrBlocked
-	}
-	p := d.local.Current(ctx)
-	err := database(p)
-	if err == nil {
-		err = d.local.API(p).CheckMemory(ctx)
-	}
+// lostIfSilent turns a timeout into ErrStore. Stalwart's calls hang while a store is silent.
+func lostIfSilent(err error) error {
 	if admin.IsTimeout(err) {
-		err = fmt.Errorf("%w: it does not answer in time: %w", admin.ErrStore, err)
+		return fmt.Errorf("%w: it does not answer in time: %w", admin.ErrStore, err)
 	}
 	return err
 }

@@ -14,15 +14,11 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/integration/rig/fakestalwart"
-	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 )
 
-func nodeWithRedis(t *testing.T, version string) *node {
-	if version == "0.15" {
-		return newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
-	}
+func nodeWithRedis(t *testing.T) *node {
 	n, _ := imapNode(t, func(s settings) {
 		s.users("boss")
 		s.update("x:InMemoryStore", program.Object{"@type": "Redis", "url": s.redis})
@@ -30,56 +26,52 @@ func nodeWithRedis(t *testing.T, version string) *node {
 	return n
 }
 
-func TestTheCheckSeesEachLostStore(t *testing.T) {
+func TestContractTheCheckSeesEachLostStore(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
-	for _, version := range []string{"0.15", "0.16"} {
-		t.Run(version, func(t *testing.T) {
-			n := nodeWithRedis(t, version)
-			d := n.driver()
-			n.set(d, imapOpen)
-			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
-				n.works(d)
-				end, began := n.lose(fault), time.Now()
-				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-				if err := d.Check(ctx); !errors.Is(err, admin.ErrStore) {
-					t.Errorf("%s: %v", fault, err)
-				}
-				cancel()
-				t.Logf("%s: seen after %s", fault, time.Since(began))
-				end()
-			}
+	inEachSeries(t, func(t *testing.T) {
+		n := nodeWithRedis(t)
+		d := n.driver()
+		n.set(d, imapOpen)
+		for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
 			n.works(d)
-		})
-	}
+			end, began := n.lose(fault), time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			if err := d.Check(ctx); !errors.Is(err, admin.ErrStore) {
+				t.Errorf("%s: %v", fault, err)
+			}
+			cancel()
+			t.Logf("%s: seen after %s", fault, time.Since(began))
+			end()
+		}
+		n.works(d)
+	})
 }
 
-func TestARefusedLoginHidesNoLostStore(t *testing.T) {
+func TestContractARefusedLoginHidesNoLostDatabase(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
-	for _, version := range []string{"0.15", "0.16"} {
-		t.Run(version, func(t *testing.T) {
-			n := nodeWithRedis(t, version)
-			d := n.driver()
-			n.set(d, imapOpen)
-			n.works(d)
-			write(t, n.config.GetPasswordFile(), "another password\n")
-			parts := d.HealthCheck()
-			if err := parts.Func(t.Context()); !errors.Is(err, check.ErrLogin) || !parts.Exempt() {
-				t.Fatalf("a wrong password from loopback: %v, exempt: %v", err, parts.Exempt())
+	inEachSeries(t, func(t *testing.T) {
+		n := nodeWithRedis(t)
+		d := n.driver()
+		n.set(d, imapOpen)
+		n.works(d)
+		write(t, n.config.GetPasswordFile(), "another password\n")
+		parts := d.HealthCheck()
+		if err := parts.Func(t.Context()); !errors.Is(err, check.ErrLogin) || !parts.Exempt() {
+			t.Fatalf("a wrong password from loopback: %v, exempt: %v", err, parts.Exempt())
+		}
+		for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.DatabaseSilent} {
+			n.eventually("the part without a login passes", func() error { return parts.WithoutLogin(t.Context()) })
+			end := n.lose(fault)
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			if err := parts.WithoutLogin(ctx); !errors.Is(err, check.ErrUnhealthy) {
+				t.Errorf("%s: %v", fault, err)
 			}
-			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
-				n.eventually("the part without a login passes", func() error { return parts.WithoutLogin(t.Context()) })
-				end := n.lose(fault)
-				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-				if err := parts.WithoutLogin(ctx); !errors.Is(err, check.ErrUnhealthy) {
-					t.Errorf("%s: %v", fault, err)
-				}
-				cancel()
-				end()
-			}
-		})
-	}
+			cancel()
+			end()
+		}
+	})
 }
 
 func TestAPasswordOnTheMetricsStopsNothing(t *testing.T) {

@@ -48,7 +48,7 @@ func TestAnEditedListenerIsReportedWhileStalwartRuns(t *testing.T) {
 		wrong, right  any
 	}{
 		{imap, "bind", program.Object{"[::]:1": true}, program.Object{fmt.Sprint("[::]:", port): true}},
-		{imap, "tlsImplicit", true, false},
+		{imap, n.server.Name("NetworkListener.implicitTls"), true, false},
 		{"roster-management-b", "protocol", "imap", "http"},
 	} {
 		id, err := n.manage().Find("x:NetworkListener", edit.listener)
@@ -76,7 +76,7 @@ func TestTheHostNameOfAnAdoptedStalwartIsTestedBeforeItsNextStart(t *testing.T) 
 	for host, works := range map[string]bool{"mail-1": false, "mail-1.example.test": true} {
 		t.Run(host, func(t *testing.T) {
 			ports := loopback.Ports(t, 2)
-			n := newNode16(t, specOf(t, claim("imap", ports[0]), claim("jmap", ports[1])), func(s settings) {
+			n := newNode(t, specOf(t, claim("imap", ports[0]), claim("jmap", ports[1])), func(s settings) {
 				s.listener("imap", ports[0])
 				s.listener("http", ports[1])
 			})
@@ -98,31 +98,14 @@ func TestTheHostNameOfAnAdoptedStalwartIsTestedBeforeItsNextStart(t *testing.T) 
 
 func TestTheFilesOfAStoppedStalwartAreTested(t *testing.T) {
 	require.Real(t)
-	for name, c := range map[string]struct{ version, old, edited string }{
-		"broken JSON":     {"0.16", "}", ""},
-		"broken TOML":     {"0.15", "[version]", "[version"},
-		"no node id":      {"0.15", "node-id", "node"},
-		"short host name": {"0.15", ".example.test", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			spec := specOf(t, claim("imap", loopback.Ports(t, 1)[0]))
-			var n *node
-			if c.version == "0.16" {
-				n = newNode16(t, spec, func(settings) {})
-			} else {
-				n = newNode(t, spec, "")
-			}
-			d := n.driver()
-			n.expectWarning(d, "at first", false)
-			text, _ := os.ReadFile(n.config.Config)
-			write(t, n.config.Config, strings.ReplaceAll(string(text), c.old, c.edited))
-			if n.expectWarning(d, "after the edit", true); c.version == "0.15" { // the fake of 0.16 reads no JSON
-				n.expectStart(d, "after the edit", false)
-			}
-			write(t, n.config.Config, string(text))
-			n.expectWarning(d, "after the repair", false)
-		})
-	}
+	n, _ := imapNode(t, func(settings) {})
+	d := n.driver()
+	n.expectWarning(d, "at first", false)
+	text, _ := os.ReadFile(n.config.Config)
+	write(t, n.config.Config, strings.ReplaceAll(string(text), "}", ""))
+	n.expectStart(d, "with broken JSON", false)
+	write(t, n.config.Config, string(text))
+	n.expectWarning(d, "after the repair", false)
 }
 
 func TestAMissingProgramIsReportedWhileStalwartRuns(t *testing.T) {

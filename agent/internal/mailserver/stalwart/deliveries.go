@@ -12,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
 	"roster/proto/english"
@@ -35,12 +36,9 @@ const (
 // uses the metrics if there are any.
 func (d *Driver) deliveries(ctx context.Context, p local.Process, metrics map[string]float64) (*uint32, error) {
 	relays := &d.processes.Of(p).relays
-	v, a, err := d.reach(ctx, p)
+	ports, err := control.RelayPorts(ctx, d.local.API(p))
 	if err == nil {
-		var ports []uint16
-		if ports, err = v.RelayPorts(ctx, a); err == nil {
-			relays.Store(&ports)
-		}
+		relays.Store(&ports)
 	}
 	n := 0
 	if ports := relays.Load(); ports != nil { // the last list is good enough while the database is lost
@@ -87,7 +85,7 @@ func (l leftOver) risk() string {
 		all = append(all, "it cut "+english.Count(l.deliveries, "outgoing connection")+", whose mail is sent again after 10 minutes and may arrive twice")
 	}
 	if l.housekeeping > 0 {
-		all = append(all, "it may have cut a task of housekeeping, which runs again after an hour")
+		all = append(all, "it may have cut a task of housekeeping, which runs again within an hour")
 	}
 	return strings.Join(all, "; ")
 }
@@ -96,7 +94,7 @@ func (l leftOver) risk() string {
 // SMTP or HTTP connection, delivery or background task. When Stalwart shuts down, it refuses the
 // messages that it is still receiving.
 func (d *Driver) settle(ctx context.Context, p local.Process) error {
-	d.v016.DropTasks(ctx, p)
+	d.control.DropTasks(ctx, p)
 	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
 		left := d.leftOver(ctx, p)
 		if time.Since(began) >= min(left.limit(), cmp.Or(d.longestStop, deliverWithin)) {
@@ -128,7 +126,7 @@ func (d *Driver) leftOver(ctx context.Context, p local.Process) (l leftOver) {
 	if l.busy = len(open) > 0 && sockets.Held(p.PID, open) || errors.Join(err, unknown) != nil; n != nil {
 		l.deliveries = *n
 	}
-	l.indexing, l.housekeeping, err = d.v016.RunningTasks(ctx, p)
+	l.indexing, l.housekeeping, err = d.control.RunningTasks(ctx, p)
 	l.busy = l.busy || err != nil
 	return l
 }

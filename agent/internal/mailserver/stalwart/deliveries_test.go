@@ -61,12 +61,12 @@ func TestDeliveriesAreCountedWithoutMetricsAndDelayAStop(t *testing.T) {
 			defer release()
 			relay, received := slowRelay(t, confirm)
 			ports := loopback.Ports(t, 2)
-			n := newNode16(t, specOf(t, claim("submission", ports[0]), claim("jmap", ports[1]), claim("smtp-outbound")), func(s settings) {
+			n := newNode(t, specOf(t, claim("submission", ports[0]), claim("jmap", ports[1]), claim("smtp-outbound")), func(s settings) {
 				s.users("ann", "boss")
 				s.listener("smtp", ports[0])
 				s.listener("http", ports[1])
 				s.create("x:MtaRoute", program.Object{"@type": "Local", "name": "local"})
-				s.create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", "address": netns.Hub, "port": relay, "protocol": "smtp"})
+				s.create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", s.server.Name("MtaRoute.host"): netns.Hub, "port": relay, "protocol": "smtp"})
 			})
 			d := n.driverOf(owner)
 			all := daemon.Set{"submission": daemon.Open, "jmap": daemon.Open, "smtp-outbound": daemon.Open}

@@ -16,8 +16,8 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/discover"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
-	"roster/agent/internal/mailserver/stalwart/v016"
 	"roster/internal/health/checkpart"
 	"roster/internal/mail/background"
 	filev1 "roster/proto/roster/file/v1"
@@ -57,7 +57,7 @@ func (server) Discover(_ context.Context, p discover.Process, d *discover.Daemon
 		c.Driver = "stalwart"
 		c.Stalwart, err = ToStart(p)
 		if host, _ := os.Hostname(); !strings.Contains(cmp.Or(c.Stalwart.GetHostname(), host), ".") {
-			d.Note("its host name is not a full name; for Stalwart 0.16, write one such as mail-1.example.org into `stalwart.hostname`")
+			d.Note("its host name is not a full name; write one such as mail-1.example.org into `stalwart.hostname`")
 		}
 	} else {
 		c.Name, c.Driver = "stalwart", cmp.Or(c.GetDriver(), "systemd")
@@ -65,8 +65,7 @@ func (server) Discover(_ context.Context, p discover.Process, d *discover.Daemon
 			c.Stalwart.Program = name
 		}
 		c.Stalwart.ManagementPort = managementPort(d.Listens)
-		if v016.StartRole(local.Process{ID: p.ID}) != "" {
-			d.Service(background.Indexing)
+		if control.StartRole(local.Process{ID: p.ID}) != "" {
 			d.Service(background.Housekeeping)
 		}
 	}
@@ -85,10 +84,24 @@ func addQuestions(d *discover.Daemon) {
 		{Key: "password-file", Text: "Which file has the administrator's password?", Into: &d.Config.Stalwart.PasswordFile},
 	}
 	d.Answered = func(ctx context.Context, services []*v1.ServiceClaim) {
+		if startsOwnRole(d.Config) && movesIndexing(ctx, d.Config.GetStalwart(), services) {
+			d.Service(background.Indexing)
+		}
 		if MarkProxied(ctx, d.Config, services) != nil {
-			d.Note("if it trusts a proxy, its endpoints need `proxy_protocol: v2`; reading that setting needs 0.16 and a working login")
+			d.Note("if it trusts a proxy, its endpoints need `proxy_protocol: v2`; reading that setting needs a working login")
 		}
 	}
+}
+
+// startsOwnRole reports whether Discover has found a process of another driver with a start role.
+func startsOwnRole(c *filev1.DaemonConfig) bool {
+	return slices.ContainsFunc(c.GetServices(), func(s *filev1.ServiceConfig) bool { return s.GetName() == background.Housekeeping })
+}
+
+// movesIndexing reports whether such a process can lose indexing. One of 1.x keeps it for all its life.
+func movesIndexing(ctx context.Context, c *filev1.StalwartConfig, services []*v1.ServiceClaim) bool {
+	server, err := Connect(ctx, c, services)
+	return err == nil && server.Series() == local.V016
 }
 
 // ToStart returns what the agent needs to start a process like p.

@@ -9,9 +9,8 @@
 //
 // Around gives the check and the counts to a Stalwart that another driver runs.
 //
-// The package owns the order of the driver's steps. The packages v015 and v016 have the steps that differ
-// between the two series. It must not know members, assignments or probes. It never sends SIGHUP, which
-// kills Stalwart.
+// The package owns the order of the driver's steps, and package control has the steps. It must not know
+// members, assignments or probes. It drives Stalwart 1.x and 0.16; see retired.go for older ones.
 package stalwart
 
 import (
@@ -31,9 +30,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
-	"roster/agent/internal/mailserver/stalwart/v015"
-	"roster/agent/internal/mailserver/stalwart/v016"
+	v016 "roster/agent/internal/mailserver/stalwart/v016"
 	"roster/internal/health/checkpart"
 	"roster/internal/host/freeport"
 	filev1 "roster/proto/roster/file/v1"
@@ -50,12 +49,10 @@ const runner = "stalwart"
 
 // Driver runs one Stalwart.
 type Driver struct {
-	local *local.Stalwart
-	v015  *v015.Series
-	v016  *v016.Series
-	// series is the one of those that can read the config. It is nil in a Foreign, which asks each process.
-	series series
-	parts  []checkpart.Part
+	local   *local.Stalwart
+	control *control.Control
+	v016    *v016.Hearing
+	parts   []checkpart.Part
 
 	processes local.PerProcess[processState]
 	// opened is when the driver read its config. triedNewPorts is true once it has replaced a process for that.
@@ -69,7 +66,6 @@ type Driver struct {
 
 // processState has the last answers of one process. Each may be nil.
 type processState struct {
-	series       atomic.Pointer[series]
 	relays       atomic.Pointer[[]uint16]
 	refusedPaths atomic.Pointer[[]string]
 }
@@ -81,7 +77,8 @@ var (
 
 // newDriver returns a driver that has no process of its own.
 func newDriver(st *local.Stalwart) *Driver {
-	d := &Driver{local: st, v015: v015.New(st), v016: v016.New(st), opened: time.Now()}
+	d := &Driver{local: st, control: control.New(st), opened: time.Now()}
+	d.v016 = v016.NewHearing(st, d.control.SwitchesTasks)
 	d.parts = d.checkParts()
 	return d
 }
@@ -93,22 +90,18 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	facts, err := ReadFacts(c.GetConfig())
+	facts, err := local.ReadFacts(c.GetConfig())
 	d := newDriver(&local.Stalwart{
 		Config: c, Spec: spec, Facts: facts, UID: os.Getuid(), GID: os.Getgid(),
-		Overlap: facts.SharedStore && !restart, OnePort: local.ShareOnePort(spec.Services) && !facts.OwnPaths,
+		Overlap: facts.SharedStore && !restart, OnePort: local.ShareOnePort(spec.Services),
 	})
-	d.series = d.v015
-	if facts.Is016 {
-		d.series = d.v016
-	}
-	d.local.StartFiles = d.series.FilesOfStart
+	d.local.StartFiles = d.control.FilesOfStart
 	err = errors.Join(err, d.local.FindUser())
 	if err == nil {
 		err = checkConfig(spec, c, facts)
 	}
 	if err == nil {
-		err = d.v016.OpenSenders()
+		err = d.control.OpenExtras()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -130,19 +123,22 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 // Stalwart does not have.
 func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts local.Facts) error {
 	for _, s := range spec.Services {
-		if local.IsBackground(s.GetName()) && (!facts.HasTasks() || len(s.GetEndpoints()) > 0) {
-			return fmt.Errorf("%s needs Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
+		if local.IsBackground(s.GetName()) && (!facts.HasTasks || len(s.GetEndpoints()) > 0) {
+			return fmt.Errorf("%s needs a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
 		}
 	}
 	_, err := admin.ReadPassword(c.GetPasswordFile())
 	if err == nil {
-		_, err = local.MissingListeners(nil, spec.Services, false)
+		_, err = local.MissingListeners(nil, spec.Services)
 	}
 	return err
 }
 
 // Set changes the services of Stalwart.
 func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
+	if d.runsRetired(ctx) {
+		return d.leaveRetired(ctx, want)
+	}
 	if want[daemon.Idle] == daemon.Open {
 		return d.local.Processes.Set(ctx, want)
 	}
@@ -155,31 +151,38 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	}
 	d.local.OpenSharedPort(all)
 	d.local.Started.Store(false)
-	if err := errors.Join(d.takeOver(ctx), d.v016.StopSenders(ctx, want)); err != nil {
+	if err := errors.Join(d.takeOver(ctx), d.control.StopExtras(ctx, want)); err != nil {
 		return err
 	}
 	if err := d.local.Processes.Set(ctx, all); err != nil || !want.Runs() {
 		return err
-	}
-	if slices.Contains(slices.Collect(maps.Values(want)), daemon.Open) && d.v016.IsBlocked(ctx) {
-		if !d.local.Overlap {
-			return fmt.Errorf("daemon %s: %w", d.local.Spec.Name, ErrBlocked)
-		}
-		return d.Replace(ctx)
 	}
 	// One attempt is enough: each one starts processes, and the next would fail in the same way.
 	if d.local.Overlap && d.lacksNewPort(ctx, want) && !d.triedNewPorts.Swap(true) {
 		return d.Replace(ctx)
 	}
 	if p := d.local.Current(ctx); d.v016.RepairIsDue(p) {
-		d.v016.ReplaceDeaf(ctx, p, want)
+		d.v016.Repair(ctx, p, func() error { return d.replaceAll(ctx, want) })
 	}
 	return d.adjust(ctx)
+}
+
+// replaceAll replaces the serving process and the extra ones. The extra ones come first, since the old
+// process may take minutes to finish its tasks.
+func (d *Driver) replaceAll(ctx context.Context, want daemon.Set) error {
+	err := errors.Join(d.control.StopExtras(ctx, nil), d.control.StartExtras(ctx, want), d.local.Processes.Replace(ctx))
+	if err != nil {
+		d.local.Started.Store(false)
+	}
+	return err
 }
 
 // Replace starts a new process that replaces the running one. Use it to load a new
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
+	if d.runsRetired(ctx) {
+		return control.ErrRetired
+	}
 	d.local.Started.Store(false)
 	if err := d.takeOver(ctx); err != nil {
 		return err
@@ -201,7 +204,7 @@ func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env [
 	if err := d.local.PrepareUser(d.local.Current(ctx)); err != nil {
 		return nil, nil, err
 	}
-	argv, env, err = d.series.Arguments(ctx, i)
+	argv, env, err = d.control.Arguments(ctx, i)
 	d.local.Started.Store(err == nil)
 	return argv, slices.Concat(d.local.Environment(), env, []string{local.PortVariable + "=" + port}), err
 }
@@ -213,4 +216,4 @@ func (d *Driver) ClosesAlone(service string) bool { return d.local.ClosesAlone(s
 func (d *Driver) Ended() <-chan struct{} { return d.local.Processes.Ended() }
 
 // Close releases the driver's resources. Stalwart keeps running.
-func (d *Driver) Close() error { return errors.Join(d.v016.Close(), d.local.Processes.Close()) }
+func (d *Driver) Close() error { return errors.Join(d.control.Close(), d.local.Processes.Close()) }

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"roster/agent/daemon/process"
-	"roster/agent/internal/mailserver/stalwart/hearing"
+	"roster/agent/internal/mailserver/stalwart/v016/hearing"
 )
 
 // Prepare prepares a start, and calls start with the variables of the process.
 func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
-	_, env, err := d.series.Arguments(ctx, process.Instance{Name: "a"})
+	_, env, err := d.control.Arguments(ctx, process.Instance{Name: "a"})
 	if err == nil {
 		start(env)
 	}
@@ -22,5 +22,5 @@ func ShortenStop(d *Driver) { d.longestStop = time.Second }
 
 // ShortenHearing lets the part hearing go on without a wait.
 func ShortenHearing(d *Driver) {
-	d.v016.Hearing.Times = hearing.Times{MarkerStays: 200 * time.Millisecond}
+	d.v016.Part.Times = hearing.Times{MarkerStays: 200 * time.Millisecond}
 }

@@ -17,13 +17,10 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// ErrBlocked means that Stalwart no longer accepts mail.
-var ErrBlocked = errors.New("Stalwart takes no mail any more: restart it")
-
 // Foreign is a Stalwart whose process belongs to another driver, such as a unit or a
 // container. Foreign adds the check and the counts to that driver, and waits for deliveries
 // before a stop. If its config lists a background task, it also moves the tasks of a process that has a
-// v016.StartRole. Otherwise it changes none of Stalwart's settings, so outbound SMTP is always on.
+// control.StartRole. Otherwise it changes none of Stalwart's settings, so outbound SMTP is always on.
 type Foreign struct {
 	inner daemon.Driver
 	d     *Driver // has no process of its own
@@ -39,8 +36,7 @@ var (
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
 // nodes can deliver the mail in its queue.
 func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sharedStore bool) (*Foreign, error) {
-	// Only 0.16 has those tasks. Observe names a process of another series, since that has no role.
-	facts := local.Facts{AlwaysSends: true, SharedStore: sharedStore, Is016: slices.ContainsFunc(spec.Names(), local.IsBackground)}
+	facts := local.Facts{SharedStore: sharedStore, HasTasks: sharedStore && slices.ContainsFunc(spec.Names(), local.IsBackground)}
 	if err := cmp.Or(checkForeignTasks(spec.Names()), checkConfig(spec, c, facts)); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -69,7 +65,7 @@ func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
 	if f.d.local.Serves(local.Outbound) {
 		all[local.Outbound] = daemon.Open
 	}
-	if !f.d.local.Facts.HasTasks() || want[daemon.Idle] == daemon.Open {
+	if !f.d.local.Facts.HasTasks || want[daemon.Idle] == daemon.Open {
 		return f.inner.Set(ctx, all)
 	}
 	f.d.local.SetWanted(want)
@@ -79,7 +75,7 @@ func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
 	if _, runs := f.process(ctx); !runs {
 		return nil
 	}
-	return f.d.v016.SwitchTasks(ctx, want)
+	return f.d.control.SwitchTasks(ctx, want)
 }
 
 // stop passes a set without services to the inner driver, after the process has finished its work.
@@ -118,15 +114,18 @@ func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
 	if f.d.addCut(&o); err == nil && (o.Running || o.Adoptable) {
 		p := f.d.local.FindForeign(o.PID)
 		o.PID = cmp.Or(o.PID, int64(p.PID))
+		if f.d.control.IsRetired(ctx, p) {
+			f.d.observeRetired(&o)
+			return o, nil
+		}
 		f.d.observeProcess(ctx, p, &o)
-		f.d.v016.ObserveReload(ctx, p, &o)
-		f.d.v016.ObserveUnusedRole(p, &o)
+		f.d.control.ObserveReload(ctx, p, &o)
+		f.d.control.ObserveUnusedRole(p, &o)
 	}
 	return o, err
 }
 
-// Check is like Driver.Check. It also returns ErrBlocked, because Foreign cannot replace
-// such a process.
+// Check is like Driver.Check.
 func (f *Foreign) Check(ctx context.Context) error { return f.d.Check(ctx) }
 
 // HealthCheck is like Driver.HealthCheck.

@@ -73,47 +73,27 @@ func run(m *testing.M) int {
 // node is one host of a cluster, with the operator's config.
 type node struct {
 	*testing.T
-	version string
-	spec    daemon.Spec
-	config  *filev1.StalwartConfig
-	stores  program.Stores
+	server program.Program
+	spec   daemon.Spec
+	config *filev1.StalwartConfig
+	stores program.Stores
 	// store is the folder with the fake's database.
 	store string
 	// database and redis connect the real program to its stores.
 	database, redis *link
 }
 
-// Stalwart 0.16 refuses weaker passwords.
+// Stalwart refuses weaker passwords.
 const password = "gondola 7 quartz xylem"
 
-// newNode returns a host with Stalwart 0.15. The operator's config has no
-// listener, and more is added at its end.
-func newNode(t *testing.T, spec daemon.Spec, more string) *node {
-	t.Helper()
-	n := newHost(t, spec, "0.15")
-	write(t, n.config.Config, "# The operator's own words."+versions+n.stores.Config(1, password)+more)
-	return n
-}
-
-// With a version of the spam rules in the config, Stalwart does not set its
-// default limit of 5 connections per second from one address. Then the file
-// must also have two of the queue settings.
-const versions = `
-[version]
-spam-filter = "2.0.0"
-[queue.virtual]
-dsn.threads-per-node = 5
-report.threads-per-node = 5
-`
-
+// newHost returns a host with a version of Stalwart, or with the usual one if that is empty.
 func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 	t.Helper()
 	require.Processes(t)
-	server.Need(t, version)
 	dir := loopback.Dir(t)
-	n := &node{T: t, version: version, spec: spec, store: filepath.Join(dir, "store")}
+	n := &node{T: t, server: server.As(t, version), spec: spec, store: filepath.Join(dir, "store")}
 	n.config = &filev1.StalwartConfig{
-		Program: server.Path, Config: filepath.Join(dir, "config.toml"), Admin: "admin", PasswordFile: filepath.Join(dir, "password"),
+		Program: n.server.Path, Config: filepath.Join(dir, "config.json"), Admin: "admin", PasswordFile: filepath.Join(dir, "password"),
 		ManagementPort: twoPorts(t), Env: map[string]string{"FAKE_STORE": n.store},
 	}
 	if stack := os.Getenv("RUST_MIN_STACK"); stack != "" { // a program without optimisation needs it
@@ -136,7 +116,7 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 // byHand runs Stalwart with the operator's config, without the driver.
 func (n *node) byHand(environment ...string) (pid int) {
 	n.Helper()
-	return n.runByHand(exec.Command(server.Path, "--config", n.config.Config), environment...)
+	return n.runByHand(exec.Command(n.server.Path, "--config", n.config.Config), environment...)
 }
 
 // runByHand runs a command that becomes Stalwart. The process ends with the test.

@@ -4,26 +4,19 @@ import (
 	"context"
 	"errors"
 
+	"roster/agent/internal/mailserver/stalwart/control"
 	filev1 "roster/proto/roster/file/v1"
 )
 
 // CertificateFiles returns the files of Stalwart's default certificate. They are empty if its
 // database has the certificate.
 func (d *Driver) CertificateFiles(ctx context.Context) (certificate, key string, err error) {
-	v, a, err := d.reach(ctx, d.local.Current(ctx))
-	if err != nil {
-		return "", "", err
-	}
-	return v.CertificateFiles(ctx, a)
+	return control.CertificateFiles(ctx, d.local.API(d.local.Current(ctx)))
 }
 
 // ReloadCertificate makes all Stalwarts of the store read their certificates again.
 func (d *Driver) ReloadCertificate(ctx context.Context) error {
-	v, a, err := d.reach(ctx, d.local.Current(ctx))
-	if err != nil {
-		return err
-	}
-	return v.ReloadCertificate(ctx, a)
+	return d.local.API(d.local.Current(ctx)).Act(ctx, "ReloadTlsCertificates")
 }
 
 // Sender returns how Stalwart appears to receivers. An unspecified address leaves the choice to the
@@ -33,11 +26,7 @@ func (d *Driver) Sender(ctx context.Context) (*filev1.SenderConfig, error) {
 	if p.PID == 0 { // another program may have the port, and must not get the password
 		return nil, errors.New("Stalwart does not run")
 	}
-	v, a, err := d.reach(ctx, p)
-	if err != nil {
-		return nil, err
-	}
-	return v.Sender(ctx, p, a)
+	return control.Sender(ctx, p, d.local.API(p))
 }
 
 // CertificateFiles is like Driver.CertificateFiles.

@@ -2,12 +2,12 @@ package stalwart
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/registry"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,6 +31,11 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	within, cancel := context.WithTimeout(ctx, local.ObserveWithin)
 	defer cancel()
 	p := local.FindProcess(o.PID)
+	if d.control.IsRetired(ctx, p) {
+		d.observeRetired(&o)
+		o.AddStartFault(control.ErrRetired)
+		return o, nil
+	}
 	if o.PID != 0 {
 		o.Unfinished = o.Unfinished || o.Running && d.local.NeedsTakeOver(p)
 		d.v016.ObserveRepair(p, &o)
@@ -38,8 +43,8 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	}
 	o.AddStartFault(d.startFault(within, p))
 	o.AddAdvice(local.WarnStartsAsRoot, d.local.RecentRights().AsRoot)
-	d.v016.ObserveReload(within, p, &o)
-	d.v016.ObserveSenders(ctx, &o)
+	d.control.ObserveReload(within, p, &o)
+	d.control.ObserveExtras(ctx, p, &o)
 	return o, nil
 }
 
@@ -55,27 +60,18 @@ func (d *Driver) observeProcess(ctx context.Context, p local.Process, o *daemon.
 			o.Services[name] = s
 		}
 	}
-	err := errors.Join(d.observeOutbound(within, p, o, metrics), d.observePaths(within, p, *o))
-	if d.local.Facts.HasTasks() {
-		d.v016.ObserveTasks(within, p, o)
+	d.observeOutbound(within, p, o, metrics)
+	err := d.observePaths(within, p, *o)
+	if d.local.Facts.HasTasks {
+		d.control.ObserveTasks(within, p, o)
 	}
-	v, a, unknown := d.reach(within, p)
-	if unknown == nil {
-		v.AddRisks(within, p, a, o)
-	}
+	d.control.AddRisks(within, p, o)
 	if o.Queued == nil {
-		var n uint32
-		if unknown == nil {
-			n, unknown = v.Queued(within, a)
-		}
-		if unknown == nil {
+		if n, unknown := d.local.API(p).Count(within, registry.QueuedMessage, nil); unknown == nil {
 			o.Queued = &n
 		} else {
 			o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", diagnosis.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
 		}
-	}
-	if v != nil && within.Err() == nil { // this test needs more time
-		err = errors.Join(err, d.observeBlocked(ctx, v, a, o))
 	}
 	if err != nil && o.Detail == "" {
 		why := diagnosis.Of(err)
@@ -89,7 +85,7 @@ func (d *Driver) observePaths(ctx context.Context, p local.Process, o daemon.Obs
 		return nil
 	}
 	known := &d.processes.Of(p).refusedPaths
-	refused, err := d.series.Refused(ctx, d.local.API(p))
+	refused, err := d.control.Refused(ctx, d.local.API(p))
 	if err == nil {
 		known.Store(&refused)
 	} else if last := known.Load(); last != nil {
@@ -104,37 +100,15 @@ func (d *Driver) observePaths(ctx context.Context, p local.Process, o daemon.Obs
 	return err
 }
 
-// observeOutbound finds out whether the process sends mail to other servers, and counts its
-// deliveries. An unknown number stays nil, so that a drain takes its full time.
-func (d *Driver) observeOutbound(ctx context.Context, p local.Process, o *daemon.Observation, metrics map[string]float64) (err error) {
+// observeOutbound counts the deliveries of a process to other servers. An unknown number stays nil, so
+// that a drain takes its full time.
+func (d *Driver) observeOutbound(ctx context.Context, p local.Process, o *daemon.Observation, metrics map[string]float64) {
 	if !d.local.Serves(local.Outbound) {
-		return nil
+		return
 	}
-	on := true
-	if !d.local.Facts.AlwaysSends { // only 0.15 can stop it
-		if on, err = d.v015.IsSending(ctx, d.local.API(p)); err != nil {
-			on = d.local.Sends() // an unreachable store must not start or stop anything
-		}
-	}
-	mode := d.local.Mode(local.Outbound, on)
 	n, unknown := d.deliveries(ctx, p, metrics)
-	o.Services[local.Outbound] = daemon.Service{Mode: mode, Sessions: n}
+	o.Services[local.Outbound] = daemon.Service{Mode: daemon.Open, Sessions: n}
 	o.AddUnknown(v1.Observed_OBSERVED_DELIVERIES, local.Outbound, unknown)
-	return err
-}
-
-// observeBlocked finds out whether the process no longer accepts mail.
-func (d *Driver) observeBlocked(ctx context.Context, v series, a admin.Client, o *daemon.Observation) error {
-	blocked, detail, err := v.Blocked(ctx, a)
-	if blocked && !d.local.IsForeign() { // the check of a Foreign reports it
-		// IMAP still answers, but does not get notifications from other nodes.
-		for name, s := range o.Services {
-			s.Mode = min(s.Mode, daemon.Closed)
-			o.Services[name] = s
-		}
-	}
-	o.Detail = strings.Trim(o.Detail+"; "+detail, "; ")
-	return err
 }
 
 func count(n float64) *uint32 { return new(uint32(max(n, 0))) }
@@ -153,14 +127,10 @@ func (d *Driver) SharesQueue() bool { return d.local.Facts.SharedStore }
 // CountQueue returns the number of messages in Stalwart's queue. With a shared store, they are
 // those of all nodes.
 func (d *Driver) CountQueue(ctx context.Context) (uint32, error) {
-	v, a, err := d.reach(ctx, d.local.Current(ctx))
-	if err != nil {
-		return 0, err
-	}
-	return v.Queued(ctx, a)
+	return d.local.API(d.local.Current(ctx)).Count(ctx, registry.QueuedMessage, nil)
 }
 
 // CountTasks returns the number of tasks that wait for `indexing` or `housekeeping`, on all nodes.
 func (d *Driver) CountTasks(ctx context.Context, service string) (uint32, error) {
-	return d.v016.CountTasks(ctx, service)
+	return d.control.CountTasks(ctx, service)
 }

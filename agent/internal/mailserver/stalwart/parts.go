@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"roster/agent/check"
-	"roster/agent/internal/mailserver/stalwart/admin"
-	"roster/agent/internal/mailserver/stalwart/hearing"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
-	"roster/agent/internal/mailserver/stalwart/v016"
+	"roster/agent/internal/mailserver/stalwart/registry"
+	"roster/agent/internal/mailserver/stalwart/v016/hearing"
 	"roster/internal/health/checkpart"
 )
 
@@ -20,45 +20,36 @@ func (d *Driver) Parts() []checkpart.Part { return d.parts }
 // something behind until it expires has a longer interval.
 func (d *Driver) checkParts() []checkpart.Part {
 	return []checkpart.Part{
-		{Name: checkpart.StoreWrite, Does: "changes an entry in the database", Try: d.writing(d.v016.WriteEntry), Interval: 5 * time.Second},
-		{Name: checkpart.MemoryWrite, Does: "writes to the in-memory store", Try: d.writing(v016.WriteMemory), Interval: 10 * time.Second},
-		{Name: checkpart.BlobWrite, Does: "writes and reads a blob", Try: d.writing(v016.WriteBlob), Interval: 30 * time.Second},
+		{Name: checkpart.StoreWrite, Does: "changes an entry in the database", Try: d.writing(d.control.WriteEntry), Interval: 5 * time.Second},
+		{Name: checkpart.MemoryWrite, Does: "writes to the in-memory store", Try: d.writing(control.WriteMemory), Interval: 10 * time.Second},
+		{Name: checkpart.BlobWrite, Does: "writes and reads a blob", Try: d.writing(control.WriteBlob), Interval: 30 * time.Second},
 		{Name: checkpart.Hearing, Does: "hears of a change by another node", Try: d.tryHearing, Interval: hearing.Interval, MayNotFit: true},
 	}
 }
 
 // writing returns Part.Try for a write.
-func (d *Driver) writing(write func(context.Context, admin.Client) error) func(context.Context, checkpart.Attempt) error {
+func (d *Driver) writing(write func(context.Context, registry.Client) error) func(context.Context, checkpart.Attempt) error {
 	return func(ctx context.Context, attempt checkpart.Attempt) error {
 		if attempt.Observes {
 			return checkpart.NotTried("the agent only observes, so it writes nothing")
 		}
-		a, err := d.need016(ctx, d.local.Current(ctx))
-		if err != nil {
-			return err
+		p := d.local.Current(ctx)
+		if d.control.IsRetired(ctx, p) {
+			return checkpart.NotTried("%v", control.ErrRetired)
 		}
-		return resultOfWrite(write(ctx, a))
+		return resultOfWrite(write(ctx, d.local.API(p)))
 	}
 }
 
 func (d *Driver) tryHearing(ctx context.Context, attempt checkpart.Attempt) error {
 	p := d.local.Current(ctx)
-	if _, err := d.need016(ctx, p); err != nil {
-		return err
+	switch series, err := d.control.Series(ctx, p); {
+	case err != nil:
+		return checkpart.NotTried("%v", err)
+	case series != local.V016:
+		return checkpart.NotTried("only Stalwart 0.16 needs it")
 	}
-	return d.v016.TryHearing(ctx, p, attempt)
-}
-
-// need016 returns the client for a process, or ErrNotTried unless that process is known to be of 0.16.
-func (d *Driver) need016(ctx context.Context, p local.Process) (admin.Client, error) {
-	v, a, err := d.reach(ctx, p)
-	if err != nil {
-		return a, checkpart.NotTried("%v", err)
-	}
-	if v != d.v016 {
-		return a, checkpart.NotTried("it needs Stalwart 0.16")
-	}
-	return a, nil
+	return d.v016.Try(ctx, p, attempt)
 }
 
 // resultOfWrite leaves a part untried if the request did not reach the store. That is so with a refused

@@ -14,7 +14,7 @@ func TestOnlyANewEndpointReplacesTheProcessOfAnEarlierAgent(t *testing.T) {
 	if _, inside := netns.Enter(t); !inside { // there, the ports are free
 		return
 	}
-	n := newNode16(t, specOf(t, claim("imap", 1143)), func(s settings) { s.users("boss") })
+	n := newNode(t, specOf(t, claim("imap", 1143)), func(s settings) { s.users("boss") })
 	restartAgent := func() int64 {
 		d := n.driver()
 		stalwart.ShortenStop(d)

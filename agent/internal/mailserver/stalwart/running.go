@@ -9,10 +9,10 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/mailserver/stalwart/acme"
-	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/registry"
 	"roster/agent/internal/mailserver/stalwart/setup"
-	"roster/agent/internal/mailserver/stalwart/v016"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,8 +20,8 @@ import (
 // Running is a Stalwart that accepts Roster's login. A command asks it, without a driver.
 type Running struct {
 	process local.Process
-	client  admin.Client
-	is016   bool
+	client  registry.Client
+	series  local.Series
 }
 
 // unopened returns a Stalwart that can only find its process and call it.
@@ -33,49 +33,50 @@ func unopened(c *filev1.StalwartConfig, services []*v1.ServiceClaim) *local.Stal
 func Connect(ctx context.Context, c *filev1.StalwartConfig, services []*v1.ServiceClaim) (Running, error) {
 	d := newDriver(unopened(c, services))
 	p := d.local.FindForeign(0)
-	v, a, err := d.reach(ctx, p)
+	series, err := d.control.Series(ctx, p)
 	if err != nil {
 		return Running{}, err
 	}
-	return Running{p, a, v == d.v016}, v.Check(ctx, a)
+	if series.IsRetired() {
+		return Running{}, control.ErrRetired
+	}
+	a := d.local.API(p)
+	return Running{p, a, series}, a.ReadStore(ctx)
 }
 
 // Process is zero if the process is not visible.
 func (s Running) Process() procfs.ID { return s.process.ID }
 
+// Series returns the series of the process.
+func (s Running) Series() local.Series { return s.series }
+
 // WhyNoPush returns why Roster must leave push as it is, or "".
 func (s Running) WhyNoPush(ctx context.Context) (string, error) {
-	return v016.WhyNoPush(ctx, s.process, s.client)
+	return control.WhyNoPush(ctx, s.process, s.client)
 }
 
-// Renewals returns certificates that Stalwart renews itself. For 0.15, it finds none.
+// Renewals returns certificates that Stalwart renews itself.
 func (s Running) Renewals(ctx context.Context) ([]acme.Renewal, error) {
-	if !s.is016 {
-		return nil, nil
-	}
-	return v016.Renewals(ctx, s.client)
+	return control.Renewals(ctx, s.client)
 }
 
 // PlanTrust returns the steps that trust the balancers as proxies, and exempt them and the node.
 func (s Running) PlanTrust(ctx context.Context, balancers, node []netip.Addr) ([]setup.Step, error) {
-	if !s.is016 {
-		return nil, errors.New("--trust needs Stalwart 0.16\n  fix: leave it out, and follow docs/mail-servers/stalwart/0.15.md")
-	}
-	return v016.PlanTrust(ctx, s.client, balancers, node)
+	return control.PlanTrust(ctx, s.client, balancers, node)
 }
 
 // PredatesTrust reports whether the process started before those steps gave Stalwart its first proxy.
 func (s Running) PredatesTrust(ctx context.Context) (bool, error) {
-	if !s.is016 || s.process.PID == 0 {
+	if s.process.PID == 0 {
 		return false, nil
 	}
-	return v016.PredatesTrust(ctx, s.process, s.client)
+	return control.PredatesTrust(ctx, s.process, s.client)
 }
 
-// MarkProxied sets `proxy_protocol` in c at the endpoints where a running Stalwart 0.16 trusts a proxy.
+// MarkProxied sets `proxy_protocol` in c at the endpoints where a running Stalwart trusts a proxy.
 func MarkProxied(ctx context.Context, c *filev1.DaemonConfig, services []*v1.ServiceClaim) error {
 	st := unopened(c.GetStalwart(), services)
-	return v016.MarkProxied(ctx, st.API(st.FindForeign(0)), c.GetServices())
+	return control.MarkProxied(ctx, st.API(st.FindForeign(0)), c.GetServices())
 }
 
 // Leave undoes the settings that would limit a Stalwart under its own unit, and ends the processes that
@@ -88,13 +89,14 @@ func Leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (sto
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	p := d.local.Current(ctx)
-	if d.local.Facts.Is016 {
-		if err := d.v016.LiftLimits(ctx, p); err != nil {
-			return false, fmt.Errorf("undo Roster's settings in Stalwart: %w", err)
-		}
+	if d.control.IsRetired(ctx, p) { // it has none of those settings
+		return p.Ours(), d.endRetired(ctx, p)
+	}
+	if err := d.control.LiftLimits(ctx, p); err != nil {
+		return false, fmt.Errorf("undo Roster's settings in Stalwart: %w", err)
 	}
 	if !p.Ours() {
-		return false, d.v016.EndSenders(ctx)
+		return false, d.control.StopExtras(ctx, nil)
 	}
 	return true, d.Set(ctx, daemon.Set{})
 }

@@ -107,7 +107,7 @@ func TestLeavingOpensThePathThatRosterHadClosed(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	web := loopback.Ports(t, 1)[0]
-	n := newNode16(t, specOf(t, claim("jmap", web), claim("webdav", web)), func(s settings) {
+	n := newNode(t, specOf(t, claim("jmap", web), claim("webdav", web)), func(s settings) {
 		s.users("boss")
 		s.listener("http", web)
 	})

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/agent/internal/host/formerunit"
+	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
-	"roster/agent/internal/mailserver/stalwart/v016"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -43,14 +43,14 @@ func CheckSection(daemon string, d *filev1.DaemonConfig) (f strictyaml.Findings)
 	return f
 }
 
-// AlwaysOn returns the services that run whenever the Stalwart of a daemon runs.
-func AlwaysOn(d *filev1.DaemonConfig) []string {
-	if d.GetDriver() == driverName {
-		if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
-			return nil // the driver reports mistakes in the file
-		}
-	}
-	return []string{local.Outbound}
+// AlwaysOn returns the services that run whenever a Stalwart runs. Without that task, a process still sends
+// what it accepts itself.
+func AlwaysOn() []string { return []string{local.Outbound} }
+
+// SharesStore reports whether several processes can use the store that a config names.
+func SharesStore(config string) bool {
+	facts, err := local.ReadFacts(config)
+	return err == nil && facts.SharedStore
 }
 
 // Tasks returns the services that the Stalwart of a daemon can give up and regain as tasks of its role.
@@ -60,10 +60,10 @@ func Tasks(d *filev1.DaemonConfig) []string {
 		if d.GetStalwart() == nil || !listsOne {
 			return nil
 		}
-		return v016.TaskNames() // Around refuses those that it cannot move
+		return control.TaskNames() // Around refuses those that it cannot move
 	}
-	if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.HasTasks() {
+	if !SharesStore(d.GetStalwart().GetConfig()) {
 		return nil
 	}
-	return v016.TaskNames()
+	return control.TaskNames()
 }

@@ -30,7 +30,7 @@ func userNode(t *testing.T, services ...string) (n *node, starts func() []string
 	for _, name := range services {
 		spec.Services = append(spec.Services, claim(name))
 	}
-	n = newNode16(t, spec, func(s settings) {
+	n = newNode(t, spec, func(s settings) {
 		s.users("boss")
 		s.update("x:Coordinator", program.Object{"@type": "Redis", "url": s.redis})
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
+	"roster/agent/daemon/procfs"
 	"roster/internal/diagnosis"
 )
 
@@ -81,4 +82,17 @@ func (w *Watch) run(ctx context.Context, program string, link bool) (string, err
 			w.c.RunAs(cmd)
 		}
 	})
+}
+
+// Of returns the version of the program that a process runs, or of Config.Program if p is zero. It keeps no
+// record. The result is "" if the version is unknown, such as for a program in a container.
+func Of(ctx context.Context, c Config, p procfs.ID) string {
+	w := Watch{c: c}
+	switch {
+	case p.PID == 0:
+		return w.ask(ctx, lookPath(c.Program), false, "").version
+	case contained(p, p.Program()):
+		return ""
+	}
+	return w.ask(ctx, exeLink(p), true, "").version
 }

@@ -86,7 +86,7 @@ class DaemonReport(google.protobuf.message.Message):
         pass
     @property
     def push(self) -> global___PushShards:
-        """Null unless the daemon is a running Stalwart 0.16 with a shared store, and
+        """Null unless the daemon is a running Stalwart with a shared store, and
         the agent knows its shards.
         """
         pass

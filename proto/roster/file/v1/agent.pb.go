@@ -830,7 +830,7 @@ type StalwartConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The program. Default: stalwart in PATH.
 	Program string `protobuf:"bytes,1,opt,name=program,proto3" json:"program,omitempty"`
-	// Its config file: TOML for 0.15, JSON for 0.16. Required.
+	// Its config file, in JSON. Required.
 	Config string `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
 	// User and group that the program runs as. Default: the agent's.
 	User  string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
@@ -838,7 +838,7 @@ type StalwartConfig struct {
 	// Login for its management API. Required.
 	Admin        string `protobuf:"bytes,5,opt,name=admin,proto3" json:"admin,omitempty"`
 	PasswordFile string `protobuf:"bytes,6,opt,name=password_file,json=passwordFile,proto3" json:"password_file,omitempty"`
-	// The full name of this host, for 0.16. Default: the host name that the
+	// The full name of this host. Default: the host name that the
 	// system returns.
 	Hostname string `protobuf:"bytes,7,opt,name=hostname,proto3" json:"hostname,omitempty"`
 	// Port of its management API on 127.0.0.1; the next port must be free too.

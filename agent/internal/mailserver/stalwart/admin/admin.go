@@ -1,5 +1,5 @@
-// Package admin is the client of Stalwart's management API. It owns what both series have in common: the
-// login, the connection, the metrics, and the tests of the stores. It must not know which process it calls.
+// Package admin is the client of Stalwart's management API. It owns the login, the connection, the
+// metrics, and the tests of the stores that need no settings. It must not know which process it calls.
 package admin
 
 import (
@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -31,6 +30,9 @@ var (
 	ErrRefused = errors.New("Stalwart refuses the login of `stalwart.admin`: correct it or `stalwart.password_file` in this agent's config")
 	// ErrStore means that Stalwart answers but cannot read its store.
 	ErrStore = errors.New("Stalwart cannot read its store")
+	// ErrBusy means that Stalwart asks for a later attempt, for example for lack of memory. That says
+	// nothing about its stores.
+	ErrBusy = errors.New("Stalwart is busy")
 )
 
 // Client calls the management API of one Stalwart process. Its copies share what it has learned.
@@ -75,49 +77,58 @@ func (c Client) Call(ctx context.Context, method, path string, body, answer any)
 // Raw is like Call, and returns the answer as it is.
 func (c Client) Raw(ctx context.Context, method, path string, body any) ([]byte, error) {
 	var sent []byte
-	password, err := c.password()
-	if err == nil && body != nil {
-		sent, err = json.Marshal(body)
+	if body != nil {
+		var err error
+		if sent, err = json.Marshal(body); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	status, text, err := c.Do(ctx, method, path, sent, func(r *http.Request) {
-		r.SetBasicAuth(c.user, password)
-		r.Header.Set("Content-Type", "application/json")
-	})
-	path, _, _ = strings.Cut(path, "?")
-	switch {
-	case err != nil:
-		return nil, err
-	case status == http.StatusUnauthorized:
-		c.refuse(password)
-		return nil, ErrRefused
-	}
-	return text, ErrorOfStatus(method, path, status)
+	got, err := c.withLogin(ctx, method, path, sent, http.Header{"Content-Type": {"application/json"}})
+	return got.Text, err
 }
 
-// ErrorOfStatus returns an error unless a request has succeeded.
-func ErrorOfStatus(method, path string, status int) error {
+// withLogin sends a request with Roster's login. It returns an error unless the request has succeeded.
+func (c Client) withLogin(ctx context.Context, method, path string, body []byte, header http.Header) (Answer, error) {
+	password, err := c.password()
+	if err != nil {
+		return Answer{}, err
+	}
+	got, err := c.Do(ctx, method, path, body, func(r *http.Request) {
+		r.Header = header.Clone()
+		r.SetBasicAuth(c.user, password)
+	})
 	switch {
-	case status >= http.StatusInternalServerError:
-		return fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, StatusError(status))
-	case status != http.StatusOK:
-		return fmt.Errorf("Stalwart answers %s %s with %w", method, path, StatusError(status))
+	case err != nil:
+		return got, err
+	case got.Status == http.StatusUnauthorized:
+		c.refuse(password)
+		return got, ErrRefused
+	}
+	return got, got.failure(method, path)
+}
+
+// Answer is an answer of Stalwart.
+type Answer struct {
+	Status int
+	Header http.Header
+	Text   []byte
+}
+
+// failure returns an error unless a request has succeeded.
+func (a Answer) failure(method, path string) error {
+	switch status := StatusError(a.Status); {
+	case a.Status == http.StatusServiceUnavailable && a.Header.Get("Retry-After") != "":
+		return fmt.Errorf("%w: it answers %s %s with %w", ErrBusy, method, path, status)
+	case a.Status >= http.StatusInternalServerError:
+		return fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, status)
+	case a.Status >= http.StatusMultipleChoices:
+		return fmt.Errorf("Stalwart answers %s %s with %w", method, path, status)
 	}
 	return nil
 }
 
-// PostForm sends a form without a login.
-func (c Client) PostForm(ctx context.Context, path string, form url.Values) (status int, err error) {
-	status, _, err = c.Do(ctx, http.MethodPost, path, []byte(form.Encode()), func(r *http.Request) {
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	})
-	return status, err
-}
-
 // Do sends a request with the headers that prepare adds, and reads the answer.
-func (c Client) Do(ctx context.Context, method, path string, body []byte, prepare func(*http.Request)) (status int, text []byte, err error) {
+func (c Client) Do(ctx context.Context, method, path string, body []byte, prepare func(*http.Request)) (answer Answer, err error) {
 	got, err := c.send(func() (*http.Request, error) {
 		r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
 		if err == nil && prepare != nil {
@@ -127,39 +138,40 @@ func (c Client) Do(ctx context.Context, method, path string, body []byte, prepar
 	})
 	if err == nil {
 		defer func() { _ = got.Body.Close() }()
-		status = got.StatusCode
-		text, err = io.ReadAll(io.LimitReader(got.Body, longestAnswer))
+		answer = Answer{Status: got.StatusCode, Header: got.Header}
+		answer.Text, err = io.ReadAll(io.LimitReader(got.Body, longestAnswer))
 	}
 	if err != nil {
-		return 0, nil, fmt.Errorf("Stalwart's management API: %w", err)
+		return Answer{}, fmt.Errorf("Stalwart's management API: %w", err)
 	}
-	return status, text, nil
+	return answer, nil
 }
 
-// StatusError is an HTTP status other than 200.
+// StatusError is an HTTP status that is not a success.
 type StatusError int
 
 func (s StatusError) Error() string { return fmt.Sprintf("%d %s", int(s), http.StatusText(int(s))) }
 
-// Gauges reads the metrics of one process. It returns nil if they are off, have a password, or
-// cannot be read. It sends no login: the metrics have their own, and refuse the administrator.
+// Gauges reads the metrics of one process, without the prefix that 1.x gives their names. It returns nil if
+// they are off, have a password, or cannot be read.
+// It sends no login: the metrics have their own, and refuse the administrator.
 func (c Client) Gauges(ctx context.Context) map[string]float64 {
 	if locked := c.metricsLocked.Load(); locked != nil && time.Since(*locked) < askAgainAfter {
 		return nil // Stalwart logs each refusal
 	}
-	status, text, _ := c.Do(ctx, http.MethodGet, "/metrics/prometheus", nil, nil)
-	if status == http.StatusUnauthorized {
+	got, _ := c.Do(ctx, http.MethodGet, "/metrics/prometheus", nil, nil)
+	if got.Status == http.StatusUnauthorized {
 		c.metricsLocked.Store(new(time.Now()))
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
-	if status != http.StatusOK || err != nil {
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(got.Text))
+	if got.Status != http.StatusOK || err != nil {
 		return nil
 	}
 	values := make(map[string]float64)
 	for name, family := range families {
 		for _, m := range family.GetMetric() {
-			values[name] += m.GetGauge().GetValue()
+			values[strings.TrimPrefix(name, "stalwart_")] += m.GetGauge().GetValue()
 		}
 	}
 	return values

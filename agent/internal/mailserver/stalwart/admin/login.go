@@ -23,6 +23,7 @@ type login struct {
 
 	// local is true if requests come from loopback. proxied is true if they need a PROXY header.
 	local, proxied atomic.Bool
+	account        atomic.Pointer[Account]
 	// metricsLocked is when the metrics last asked for a password.
 	metricsLocked atomic.Pointer[time.Time]
 

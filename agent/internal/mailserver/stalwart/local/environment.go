@@ -53,7 +53,7 @@ func (st *Stalwart) Environment() []string {
 
 // NeedsTakeOver reports whether the driver has not prepared a process, and has not yet taken it over.
 func (st *Stalwart) NeedsTakeOver(p Process) bool {
-	if p.PID == 0 || p.Ours() && (!st.Facts.Is016 || p.Environment(PreparedVariable) != "") {
+	if p.PID == 0 || p.Ours() {
 		return false
 	}
 	done, _ := os.ReadFile(filepath.Join(st.Spec.Dir, "taken-over"))

@@ -60,9 +60,9 @@ func find(all []Listener, service string, e *v1.Endpoint) (*Listener, error) {
 	return nil, nil
 }
 
-// MissingListeners returns the listeners that must be added for the endpoints. If
-// anyAddress is true, they listen at all addresses of a host.
-func MissingListeners(all []Listener, services []*v1.ServiceClaim, anyAddress bool) ([]Listener, error) {
+// MissingListeners returns the listeners that must be added for the endpoints. They listen at all
+// addresses, since all nodes share them.
+func MissingListeners(all []Listener, services []*v1.ServiceClaim) ([]Listener, error) {
 	all = slices.Clone(all)
 	var made []Listener
 	for _, s := range services {
@@ -77,14 +77,10 @@ func MissingListeners(all []Listener, services []*v1.ServiceClaim, anyAddress bo
 			if l != nil {
 				continue
 			}
-			host := e.GetHost()
-			if _, err := netip.ParseAddr(host); err != nil || anyAddress {
-				host = "::"
-			}
 			created := Listener{
 				Name: fmt.Sprintf("roster-%s-%d", s.GetName(), e.GetPort()), Protocol: Protocols[s.GetName()],
 				ImplicitTLS: e.GetTls() == v1.Tls_TLS_IMPLICIT,
-				Bind:        []string{hostport.Join(host, e.GetPort())},
+				Bind:        []string{hostport.Join("::", e.GetPort())},
 			}
 			all, made = append(all, created), append(made, created)
 		}

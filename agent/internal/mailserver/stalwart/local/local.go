@@ -1,6 +1,6 @@
-// Package local describes the Stalwart on this host as both series have it: its config, its wanted services,
-// its processes, and the way to their API. The driver and the packages v015 and v016 share this state.
-// The package must not know the settings of a series. Begin reading at Stalwart.
+// Package local describes the Stalwart on this host: its config, its wanted services, its processes, and
+// the way to their API. The driver and the packages control and v016 share this state. The package must not
+// know Stalwart's settings. Begin reading at Stalwart.
 package local
 
 import (
@@ -46,8 +46,6 @@ type Stalwart struct {
 	rights  atomic.Pointer[Rights]
 	// foreign is the process of another driver that was found last.
 	foreign atomic.Pointer[Process]
-	// holdsMail is true if the process should deliver no mail to other servers.
-	holdsMail atomic.Bool
 
 	mu      sync.Mutex
 	want    daemon.Set
@@ -65,8 +63,6 @@ func (st *Stalwart) Serves(name string) bool { return Serves(st.Spec.Services, n
 
 // SetWanted notes the set that the driver now works towards.
 func (st *Stalwart) SetWanted(want daemon.Set) {
-	sends := !st.Serves(Outbound) || st.Facts.AlwaysSends || want[Outbound] == daemon.Open
-	st.holdsMail.Store(!sends)
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.want = maps.Clone(want)
@@ -78,9 +74,6 @@ func (st *Stalwart) Wanted() daemon.Set {
 	defer st.mu.Unlock()
 	return st.want
 }
-
-// Sends reports whether the process should deliver mail to other servers.
-func (st *Stalwart) Sends() bool { return !st.holdsMail.Load() }
 
 // Mode returns the mode of a service that the running process can turn on and off. A
 // service that is off is Absent if the wanted set says so, and otherwise Closed.

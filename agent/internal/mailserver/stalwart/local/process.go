@@ -23,8 +23,6 @@ const (
 	PortVariable = "ROSTER_MANAGEMENT_PORT"
 	// LoginVariable has Roster's login, if that is not `stalwart.admin`.
 	LoginVariable = "ROSTER_LOGIN"
-	// PreparedVariable is set if the process started after Stalwart's defaults were complete.
-	PreparedVariable = "ROSTER_PREPARED"
 )
 
 // Process is a process of Stalwart. The zero value means that none runs.

@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/host/progress"
 	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/registry"
 	"roster/proto/hostport"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -21,7 +22,7 @@ import (
 
 // API returns the client for the management API of a process. Each process has its own
 // login, so that a password that one process refused does not affect the next one.
-func (st *Stalwart) API(p Process) admin.Client {
+func (st *Stalwart) API(p Process) registry.Client {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	c := st.clients.Of(p)
@@ -31,7 +32,7 @@ func (st *Stalwart) API(p Process) admin.Client {
 	if !c.IsLocal() {
 		*c = c.At(st.locate(p))
 	}
-	return *c
+	return registry.Client{Client: *c}
 }
 
 // locate returns the URL of a process's management API. local is true if requests can come
@@ -90,7 +91,7 @@ func (st *Stalwart) AwaitAPI(ctx context.Context) bool {
 		if r.PID == 0 {
 			return false
 		}
-		if _, _, err := st.API(r).Do(ctx, http.MethodGet, "/healthz/live", nil, nil); !errors.Is(err, syscall.ECONNREFUSED) {
+		if _, err := st.API(r).Do(ctx, http.MethodGet, "/healthz/live", nil, nil); !errors.Is(err, syscall.ECONNREFUSED) {
 			return true
 		}
 		if !pause.For(ctx, pause.Doubled(10*time.Millisecond, time.Second, tries)) {

@@ -91,12 +91,11 @@ func hasFurtherGroups(process procfs.ID) bool {
 	return false
 }
 
-// completeHostname writes the host's full name into a section, if 0.16 would otherwise get a short one.
+// completeHostname writes the host's full name into a section, if Stalwart would otherwise get a short one.
 func completeHostname(section *filev1.StalwartConfig) error {
-	facts, err := stalwart.ReadFacts(section.GetConfig())
 	system, _ := os.Hostname()
-	if err != nil || facts.Series() == "0.15" || strings.Contains(cmp.Or(section.GetHostname(), system), ".") {
-		return err
+	if strings.Contains(cmp.Or(section.GetHostname(), system), ".") {
+		return nil
 	}
 	full := strings.TrimSpace(hosttool.Output("hostname", "--fqdn"))
 	if !strings.Contains(full, ".") {

@@ -8,13 +8,13 @@ import (
 )
 
 // restartCommand returns what an operator types to replace a process.
-func (v *Series) restartCommand(p local.Process) string {
+func (h *Hearing) restartCommand(p local.Process) string {
 	const maintenance = "roster maintenance run"
-	if !slices.ContainsFunc(v.Spec.Services, func(s *v1.ServiceClaim) bool { return s.GetDriver() == "external" }) {
+	if !slices.ContainsFunc(h.Spec.Services, func(s *v1.ServiceClaim) bool { return s.GetDriver() == "external" }) {
 		return maintenance
 	}
-	flags := " --nodes " + v.NodeName()
-	if !v.switchesTasks(p) {
+	flags := " --nodes " + h.NodeName()
+	if !h.switchesTasks(p) {
 		flags += " --allow-stop" // it goes on sending when it is drained
 	}
 	restart := "COMMAND-THAT-RESTARTS-STALWART"

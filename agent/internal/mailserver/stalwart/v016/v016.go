@@ -1,153 +1,130 @@
-// Package v016 has all that only Stalwart 0.16 needs. That series has listeners and roles in a database that
-// all nodes share. A variable of each process names its role. The package must not know 0.15. Begin reading
-// at Series.Arguments.
-//
-// The driver creates the missing listeners and roles before a process starts, and changes only those that it
-// created. Outbound SMTP is a task of the process's own role, as are indexing and housekeeping. A process
-// starts with all tasks, and loses some by a reload. Push follows no reload, so that service has processes
-// of its own, without listeners. A process of another driver loses its tasks in the same way; see StartRole.
+// Package v016 has the one mechanism that only Stalwart 0.16 needs. A process of that series does not notice
+// when its subscription to the coordinator dies, so the agent tests that, and replaces the process. Package
+// hearing decides, and this one calls Stalwart for it. It must not know how a process starts. Begin reading at
+// Hearing.Try.
 package v016
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
-	"maps"
-	"os"
-	"slices"
-	"sync"
-	"sync/atomic"
-	"time"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
 
-	"roster/agent/daemon/procfs"
+	"roster/agent/internal/jsonfile"
 	"roster/agent/internal/mailserver/stalwart/admin"
-	"roster/agent/internal/mailserver/stalwart/hearing"
 	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/registry"
+	"roster/agent/internal/mailserver/stalwart/v016/hearing"
+	"roster/internal/health/checkpart"
 )
 
-// Series runs and asks a Stalwart 0.16. The driver also calls it for 0.15 to ask for tasks, push and
-// repairs, and then finds none.
-type Series struct {
+// turnRole is hearing.Lock. Stalwart refuses a second role with this name.
+const turnRole = "roster-replacing"
+
+// Hearing finds and replaces a deaf process of one daemon.
+type Hearing struct {
 	*local.Stalwart
-	// Hearing finds and replaces a deaf process.
-	Hearing hearing.Part
-
-	processes local.PerProcess[processState]
-	marker    markerState
-	renewals  renewalWatch
-	entry     ownEntry
-	push      pushSenders
-	lookups   hostLookups
-
-	mu sync.Mutex
-	// tested is the process that was last tested for whether it still accepts mail. takesNoMail is the result.
-	tested      procfs.ID
-	testedAt    time.Time
-	takesNoMail bool
+	Part hearing.Part
+	// switchesTasks reports whether a drain takes sending from a process.
+	switchesTasks func(local.Process) bool
+	marker        markerState
 }
 
-// New returns the series for a Stalwart.
-func New(st *local.Stalwart) *Series {
-	return &Series{
-		Stalwart: st,
-		Hearing:  hearing.Part{Node: st.NodeName(), Times: hearing.UsualTimes},
-		entry:    ownEntry{node: st.NodeName(), listsPush: st.Serves(push)},
+// NewHearing returns the part for a Stalwart.
+func NewHearing(st *local.Stalwart, switchesTasks func(local.Process) bool) *Hearing {
+	return &Hearing{Stalwart: st, Part: hearing.Part{Node: st.NodeName(), Times: hearing.UsualTimes}, switchesTasks: switchesTasks}
+}
+
+// markerState is what Try keeps between its calls. Those never overlap, so it needs no lock.
+type markerState struct {
+	id string
+	// saved is the content of the file, or nil before that was read.
+	saved *hearing.Record
+}
+
+// Try is the part checkpart.Hearing, for the current process p.
+func (h *Hearing) Try(ctx context.Context, p local.Process, attempt checkpart.Attempt) error {
+	if !h.Facts.SharedStore {
+		return checkpart.NotTried("no other node uses this store")
 	}
-}
-
-// FactsOf returns the facts of a config, and reports whether it is one of 0.16. Only those are in JSON.
-func FactsOf(config []byte) (facts local.Facts, is bool) {
-	if !bytes.HasPrefix(bytes.TrimSpace(config), []byte("{")) {
-		return facts, false
+	m, file := &h.marker, filepath.Join(h.Spec.Dir, checkpart.RecordFile)
+	if m.saved == nil {
+		m.saved = new(hearing.Record)
+		_ = jsonfile.Read(file, m.saved) // without it, the next changes show the state
+		h.Part.Recall(*m.saved)
 	}
-	inFiles := bytes.Contains(config, []byte(`"RocksDb"`)) || bytes.Contains(config, []byte(`"Sqlite"`))
-	facts = local.Facts{AlwaysSends: true, SharedStore: !inFiles, Is016: true}
-	var store object
-	if json.Unmarshal(config, &store) == nil && store.text("@type") == "RocksDb" {
-		facts.RocksDB = store.text("path")
+	err := h.Part.Try(ctx, subscriber{h, p}, attempt)
+	if now := h.Part.Record(); now != *m.saved && jsonfile.Write(file, now) == nil {
+		m.saved = &now
 	}
-	return facts, true
-}
-
-// FilesOfStart returns the config, and the files with secrets that it names.
-func (v *Series) FilesOfStart() []string {
-	var store object
-	text, _ := os.ReadFile(v.Config.GetConfig())
-	_ = json.Unmarshal(text, &store) // StartFault reports both errors
-	return append([]string{v.Config.GetConfig()}, store.namedFiles()...)
-}
-
-// namedFiles returns each filePath in an object, at any depth.
-func (o object) namedFiles() (files []string) {
-	if file := o.text("filePath"); file != "" {
-		files = append(files, file)
-	}
-	for _, key := range slices.Sorted(maps.Keys(o)) {
-		files = append(files, o.inner(key).namedFiles()...)
-	}
-	return files
-}
-
-// Close releases the resources of the series. The senders of push keep running.
-func (v *Series) Close() error {
-	v.lookups.close()
-	v.renewals.close()
-	return v.push.close()
-}
-
-// processState is what is known about one process.
-type processState struct {
-	trustsProxies atomic.Pointer[bool]
-	tasks         taskState
-
-	mu        sync.Mutex
-	lease     leaseWatch
-	leaseRisk error
-	// listenerFault is why the listeners that were read last prevent a start.
-	listenerFault error
-}
-
-// processAPI is the API of a process that serves, with what is known about that process.
-type processAPI struct {
-	api
-	*processState
-}
-
-func (v *Series) api(p local.Process) api { return api{v.API(p)} }
-
-func (v *Series) processAPI(p local.Process) processAPI {
-	return processAPI{v.api(p), v.processes.Of(p)}
-}
-
-// Check reads the list of cluster nodes from the database.
-func (v *Series) Check(ctx context.Context, c admin.Client) error { return readStore(ctx, c) }
-
-func readStore(ctx context.Context, c admin.Client) error {
-	_, err := api{c}.leases(ctx)
 	return err
 }
 
-// ClaimNode does nothing, because 0.16 assigns the node ids itself.
-func (v *Series) ClaimNode(context.Context, admin.Client) error { return nil }
-
-// Queued returns the number of messages in the store's queue.
-func (v *Series) Queued(ctx context.Context, c admin.Client) (uint32, error) {
-	a := api{c}
-	var answer struct {
-		Total uint32 `json:"total"`
-	}
-	err := a.objects(ctx, "x:QueuedMessage/query", object{"calculateTotal": true, "limit": 1}, &answer)
-	return answer.Total, err
+// subscriber implements hearing.Process.
+type subscriber struct {
+	h *Hearing
+	p local.Process
 }
 
-// RelayPorts returns the ports of the relay hosts.
-func (v *Series) RelayPorts(ctx context.Context, c admin.Client) (ports []uint16, err error) {
-	a := api{c}
-	routes, err := a.list(ctx, "x:MtaRoute")
-	for _, r := range routes {
-		if port, has := r["port"].(float64); has {
-			ports = append(ports, uint16(port))
-		}
+func (s subscriber) api() registry.Client { return s.h.API(s.p) }
+func (s subscriber) ID() string           { return fmt.Sprint(s.p.ID) }
+func (s subscriber) Kept() string         { return s.h.whyNotOverlap(s.p) }
+
+func (s subscriber) Fix() string {
+	return "once its coordinator works, run `" + s.h.restartCommand(s.p) + "`"
+}
+
+func (s subscriber) View(ctx context.Context, first string) (view hearing.View, err error) {
+	m, a := &s.h.marker, s.api()
+	if m.id == "" {
+		m.id, err = findMarker(ctx, a)
 	}
-	return ports, err
+	if errors.Is(err, errNoMarker) && first != "" {
+		m.id, err = createMarker(ctx, a, first)
+	}
+	// A node without Redis cannot publish, so its changes would make the others seem deaf.
+	if err = cmp.Or(err, a.CheckMemory(ctx)); err == nil {
+		view, err = viewMarker(ctx, a, m.id)
+	}
+	if errors.Is(err, admin.ErrStore) || admin.IsTimeout(err) {
+		return view, fmt.Errorf("%w: %w", hearing.ErrStore, err)
+	}
+	if err != nil {
+		m.id = ""
+	}
+	return view, err
+}
+
+// ConnectsLater is true for each kind of Redis, also for that of the in-memory store. Stalwart connects to
+// NATS only at its start, and no reload tries again.
+func (s subscriber) ConnectsLater(ctx context.Context) bool {
+	coordinator, _ := s.api().Singleton(ctx, registry.Coordinator) // after an error, it has no kind
+	kind := coordinator.Text("@type")
+	return kind == "Default" || strings.HasPrefix(kind, "Redis")
+}
+
+func (s subscriber) Change(ctx context.Context, text string) error {
+	return s.api().Change(ctx, registry.Account, s.h.marker.id, registry.Object{"description": text})
+}
+
+// EmptyCaches also reaches all other processes that hear.
+func (s subscriber) EmptyCaches(ctx context.Context) error {
+	err := s.api().Act(ctx, "InvalidateCaches")
+	return err
+}
+
+func (s subscriber) ReadLock(ctx context.Context) (id, node string, err error) {
+	lock, err := s.api().Role(ctx, turnRole)
+	return lock.Text("id"), lock.Text("description"), err
+}
+
+func (s subscriber) CreateLock(ctx context.Context, node string) (string, error) {
+	none := registry.Object{"@type": "DisableAll"}
+	return s.api().Create(ctx, registry.ClusterRole, registry.Object{"name": turnRole, "description": node, "tasks": none, "listeners": none})
+}
+
+func (s subscriber) DeleteLock(ctx context.Context, id string) error {
+	return s.api().Destroy(ctx, registry.ClusterRole, id)
 }

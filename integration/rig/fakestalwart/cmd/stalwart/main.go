@@ -8,8 +8,8 @@
 // FAKE_ADDRESS, if set, replaces [::] and 0.0.0.0 in listeners, so that several
 // nodes can run on one host.
 //
-// --version prints 0.16.18, unless FAKE_VERSION is set, or a line FAKE_VERSION=0.15.5 was
-// appended to a copy of the program. The config's format decides how the fake behaves.
+// The fake behaves like the version that --version prints. That is the newest one, unless FAKE_VERSION is
+// set, or a line such as FAKE_VERSION=0.16.27 was appended to a copy of the program.
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/signal"
@@ -50,9 +51,14 @@ func main() {
 
 func ownVersion() string {
 	const tail = 64
-	text, _ := os.ReadFile("/proc/self/exe") // without it, the default applies
-	_, appended, _ := strings.Cut(string(text[max(0, len(text)-tail):]), "FAKE_VERSION=")
-	return cmp.Or(strings.TrimSpace(appended), os.Getenv("FAKE_VERSION"), "0.16.18")
+	text := make([]byte, tail)
+	if program, err := os.Open("/proc/self/exe"); err == nil { // without it, the default applies
+		defer program.Close()
+		_, _ = program.Seek(-tail, io.SeekEnd)
+		_, _ = program.Read(text)
+	}
+	_, appended, _ := strings.Cut(string(text), "FAKE_VERSION=")
+	return cmp.Or(strings.TrimSpace(appended), os.Getenv("FAKE_VERSION"), fakestalwart.DefaultVersion)
 }
 
 func run(config string) error {
@@ -66,9 +72,13 @@ func run(config string) error {
 	}
 	go store.Follow(context.Background())
 	end := make(chan os.Signal, 1)
-	signal.Notify(end, syscall.SIGTERM, syscall.SIGINT) // HUP ends the process, as with the real program
+	signal.Notify(end, syscall.SIGTERM, syscall.SIGINT)
+	version, reload := ownVersion(), make(chan os.Signal, 1)
+	if !strings.HasPrefix(version, "0.") { // it ends an older process
+		signal.Notify(reload, syscall.SIGHUP)
+	}
 	process, err := fakestalwart.Start(fakestalwart.Options{
-		Config: config, Store: store, Env: os.Getenv, Listen: listen, Log: os.Stdout,
+		Version: version, Config: config, Store: store, Env: os.Getenv, Listen: listen, Log: os.Stdout,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
@@ -79,9 +89,15 @@ func run(config string) error {
 	if err := changeUser(); err != nil {
 		return fmt.Errorf("change the user: %w", err)
 	}
-	<-end
-	process.Stop()
-	return nil
+	for {
+		select {
+		case <-reload:
+			process.Reload()
+		case <-end:
+			process.Stop()
+			return nil
+		}
+	}
 }
 
 // changeUser follows RUN_AS_USER, which needs root. The config was read before, and the listeners are open.
@@ -99,15 +115,13 @@ func changeUser() error {
 	return errors.Join(syscall.Setgroups([]int{gid}), syscall.Setgid(gid), syscall.Setuid(uid))
 }
 
-func listen(address string, share bool) (net.Listener, error) {
+func listen(address string) (net.Listener, error) {
 	var control net.ListenConfig
 	control.SetMultipathTCP(false) // Stalwart uses plain TCP, and only such a listener can change its owner
-	if share {
-		control.Control = func(_, _ string, c syscall.RawConn) error {
-			var option error
-			err := c.Control(func(fd uintptr) { option = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) })
-			return errors.Join(err, option)
-		}
+	control.Control = func(_, _ string, c syscall.RawConn) error {
+		var option error
+		err := c.Control(func(fd uintptr) { option = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) })
+		return errors.Join(err, option)
 	}
 	return control.Listen(context.Background(), "tcp", fakestalwart.ReplaceUnspecified(address, os.Getenv("FAKE_ADDRESS")))
 }

@@ -1,0 +1,153 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"roster/agent/internal/mailserver/stalwart/admin"
+	"roster/agent/internal/mailserver/stalwart/local"
+	"roster/agent/internal/mailserver/stalwart/registry"
+	"roster/proto/pause"
+)
+
+// managementListener begins the names of the listeners for management.
+const managementListener = "roster-management-"
+
+// prepareRole calls role with retries. Nodes that start at the same time try to create
+// the same objects, and Stalwart refuses a duplicate name. The next attempt finds the
+// objects that the other node created.
+func (ctl *Control) prepareRole(ctx context.Context, a api, next start) (name string, err error) {
+	for tries := range 10 {
+		if name, err = ctl.role(ctx, a, next); err == nil || errors.Is(err, registry.ErrUnknown) || !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
+			break
+		}
+	}
+	return name, err
+}
+
+// role gives a process a role of its own, creates the listeners that it refers to,
+// and returns the role's name.
+func (ctl *Control) role(ctx context.Context, a api, next start) (string, error) {
+	all, err := a.listeners(ctx)
+	if err != nil {
+		return "", err
+	}
+	more, err := ctl.listenersToCreate(all)
+	if err != nil {
+		return "", err
+	}
+	implicitTLS := "implicitTls"
+	if next.series == local.V016 {
+		implicitTLS = registry.Listener.FormerName(implicitTLS)
+	}
+	for _, l := range more {
+		bind := make(object)
+		for _, address := range l.Bind {
+			bind[address] = true
+		}
+		l.ID, err = a.Create(ctx, registry.Listener, object{"name": l.Name, "protocol": l.Protocol, "bind": bind, "useTls": true, implicitTLS: l.ImplicitTLS})
+		if err != nil {
+			return "", err
+		}
+		all = append(all, l)
+	}
+	if err := a.distrustProxies(ctx, all); err != nil {
+		return "", err
+	}
+	if err := ctl.separatePaths(ctx, a, all); err != nil {
+		return "", err
+	}
+
+	ids := make(object)
+	for _, l := range all {
+		if strings.HasPrefix(l.Name, managementListener) && l.Name != managementListener+next.Name {
+			ids[l.ID] = true
+		}
+	}
+	for _, l := range local.ClosedListeners(all, ctl.Spec.Services, next.Services) {
+		ids[l.ID] = true
+	}
+	name := ownRole(next.host)
+	want := object{"description": roleInForce, "tasks": roleTasks(nil, next.leavesIndexing), "listeners": object{"@type": "DisableSome", "listenerIds": ids}}
+	old, err := a.Role(ctx, name)
+	if old != nil {
+		return name, a.Change(ctx, registry.ClusterRole, old.Text("id"), want)
+	}
+	if want["name"] = name; err == nil {
+		_, err = a.Create(ctx, registry.ClusterRole, want)
+	}
+	return name, err
+}
+
+// distrustProxies gives the listeners for management a trusted network that matches nothing, if
+// the cluster trusts loopback as a proxy. Otherwise they would expect a PROXY header.
+func (a api) distrustProxies(ctx context.Context, all []local.Listener) error {
+	system, err := a.Singleton(ctx, registry.System)
+	trusted := false
+	for text := range system.Inner("proxyTrustedNetworks") {
+		trusted = trusted || slices.ContainsFunc(admin.ParseNetwork(text), func(p netip.Prefix) bool { return p.Contains(netip.AddrFrom4([4]byte{127, 0, 0, 1})) })
+	}
+	for _, l := range all {
+		if err == nil && trusted && strings.HasPrefix(l.Name, managementListener) {
+			err = a.Change(ctx, registry.Listener, l.ID, object{"overrideProxyTrustedNetworks": object{noNetwork: true}})
+		}
+	}
+	return err
+}
+
+// separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to the
+// whole cluster. It does nothing if path rules already exist. If both services share a
+// port, it calls SwitchPaths instead.
+func (ctl *Control) separatePaths(ctx context.Context, a api, all []local.Listener) error {
+	if ctl.OnePort {
+		return ctl.SwitchPaths(ctx, a.Client)
+	}
+	wanted := local.Rules(all, ctl.Spec.Services, ctl.Spec.Names())
+	now, err := a.Singleton(ctx, registry.HTTP)
+	if err != nil || len(wanted) == 0 || len(now.Inner("allowedEndpoints").Inner("match")) > 0 {
+		return err
+	}
+	match := make(object)
+	for i, r := range wanted {
+		match[strconv.Itoa(i)] = object{"if": fmt.Sprintf("listener == '%s' && starts_with(path, '%s')", r.Listener, r.Path), "then": r.Status}
+	}
+	if err := a.Change(ctx, registry.HTTP, "singleton", object{"allowedEndpoints": object{"match": match, "else": "200"}}); err != nil {
+		return err
+	}
+	// An error can be ignored, because each process reads the settings when it
+	// starts.
+	_ = a.Reload(ctx)
+	return nil
+}
+
+func (a api) listeners(ctx context.Context) ([]local.Listener, error) {
+	objects, err := a.List(ctx, registry.Listener)
+	var found []local.Listener
+	for _, o := range objects {
+		found = append(found, local.Listener{ID: o.Text("id"), Name: o.Text("name"), Protocol: o.Text("protocol"),
+			ImplicitTLS: o.Has("implicitTls"), Bind: slices.Sorted(maps.Keys(o.Inner("bind")))})
+	}
+	return found, err
+}
+
+// performs reports whether a role has a task.
+func performs(role object, task string) bool {
+	tasks := role.Inner("tasks")
+	named := tasks.Inner("taskTypes").Has(task)
+	switch tasks.Text("@type") {
+	case "EnableAll":
+		return true
+	case "EnableSome":
+		return named
+	case "DisableSome":
+		return !named
+	}
+	return false
+}
