@@ -241,3 +241,25 @@ func publish() error {
 	}
 	return err
 }
+
+func TestDiscoverOffersExchangeOnlyIfItIsOn(t *testing.T) {
+	require.Long(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	password := startStalwart(t, "0.0.0.0", nil)
+	offers := func() bool { return slices.Contains(discover(t, password).endpoints(), "exchange:8080") }
+	if offers() {
+		t.Error("it offers exchange, which is off")
+	}
+	now := program.Settings{Base: "http://127.0.0.1:9000", Password: "secret"}
+	if err := now.Update("x:Exchange", "singleton", program.Object{"enable": true}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := now.Create("x:Action", program.Object{"@type": "ReloadSettings"}); err != nil {
+		t.Fatal(err)
+	}
+	if !offers() {
+		t.Error("it leaves out exchange, which is on")
+	}
+}

@@ -3,6 +3,7 @@ package fakestalwart
 import (
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -37,6 +38,7 @@ type config struct {
 	senderLimit bool   // 25 messages an hour from one domain to one recipient
 
 	endpoints []rule // which HTTP requests are refused
+	exchange  bool   // the Exchange protocols are on
 
 	outbound   bool // this process has a queue runner; read once, at start
 	smarthost  string
@@ -95,13 +97,18 @@ func endpointStatus(rules []rule, variables map[string]string) string {
 }
 
 // holds evaluates the conditions that Roster writes: terms joined by &&, each of the
-// form starts_with(VARIABLE, 'text'), or a comparison of both by == or !=. An empty condition is true.
+// form starts_with(VARIABLE, 'text'), matches('pattern', path), or a comparison by == or !=. An empty
+// condition is true.
 func holds(condition string, variables map[string]string) bool {
 	for term := range strings.SplitSeq(condition, "&&") {
 		term = strings.TrimSpace(term)
 		if inner, ok := strings.CutPrefix(term, "starts_with("); ok {
 			name, text, _ := strings.Cut(strings.TrimSuffix(inner, ")"), ",")
 			if !strings.HasPrefix(variables[strings.TrimSpace(name)], unquote(text)) {
+				return false
+			}
+		} else if inner, ok := strings.CutPrefix(term, "matches("); ok {
+			if !regexp.MustCompile(unquote(strings.TrimSuffix(inner, ", path)"))).MatchString(variables["path"]) {
 				return false
 			}
 		} else if name, text, ok := strings.Cut(term, "!="); ok {

@@ -80,6 +80,7 @@ type Process struct {
 	queue       queue
 	known       sync.Map // recipients that were found in the store; they are not looked up again
 	logins      sync.Map // a lastLogin for each name and password
+	subscribed  sync.Map // the ids of EWS subscriptions, which no other process knows
 	newTask     broadcast
 	newIndexing broadcast
 	push        pushTargets

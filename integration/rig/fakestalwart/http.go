@@ -75,6 +75,10 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 		s.jmap(w, r)
 	case top == "dav":
 		s.dav(w, r)
+	case s.p.isExchange(top):
+		s.exchange(w, r)
+	case r.URL.Path == "/autodiscover/autodiscover.json":
+		writeJSON(w, object{"Protocol": "AutodiscoverV1"})
 	case top == "healthz":
 		if !hasLogin && !s.remote.IsLoopback() && !s.p.Store.within("http "+s.remote.String(), 100, time.Minute) {
 			problem(w, http.StatusTooManyRequests)

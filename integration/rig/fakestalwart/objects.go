@@ -183,6 +183,7 @@ func (o objects) config(env func(string) string) (*config, problems) {
 			c.senderLimit = c.senderLimit || limit.inner("key")["senderDomain"] == true
 		}
 	}
+	c.exchange = o["x:Exchange"]["singleton"]["enable"] == true
 	match := http.inner("allowedEndpoints").inner("match")
 	for _, index := range slices.SortedFunc(maps.Keys(match), byNumber) {
 		entry := match.inner(index)

@@ -53,7 +53,7 @@ func mustParse(text string) (all map[string]object) {
 }
 
 func isSingleton(kind string) bool {
-	return slices.Contains(strings.Fields("x:BlobStore x:Coordinator x:Http x:Imap x:InMemoryStore x:Jmap x:MtaOutboundStrategy x:SpamPyzor x:SystemSettings"), kind)
+	return slices.Contains(strings.Fields("x:BlobStore x:Coordinator x:Exchange x:Http x:Imap x:InMemoryStore x:Jmap x:MtaOutboundStrategy x:SpamPyzor x:SystemSettings"), kind)
 }
 
 // names returns the names that this process has for the properties of a kind, where they differ from 1.x.

@@ -26,6 +26,8 @@ type Listener struct {
 	Host            string
 	Port            uint16
 	Secure, Proxied bool
+	// MayHaveExchange makes Ask look for Exchange. Many other web servers ask for a login at any path.
+	MayHaveExchange bool
 }
 
 // ListenerAt dials loopback if the daemon listens there too. Stalwart never bans loopback.
@@ -104,6 +106,11 @@ func (l Listener) AskOnce(davPaths []string) (found []Offer, refused bool) {
 	if strings.Contains(head, "location: ") && strings.Contains(head, "/jmap") && !strings.Contains(head, "/.well-known/jmap") {
 		if session, _ := l.request("GET /jmap/session"); !strings.Contains(session[:min(13, len(session))], " 404") {
 			found = append(found, Offer{Service: "jmap"})
+		}
+	}
+	if l.MayHaveExchange {
+		if head, _ := l.request("OPTIONS " + service.ActiveSyncPath); strings.Contains(head[:min(13, len(head))], " 401") {
+			found = append(found, Offer{Service: service.Exchange, Path: service.ActiveSyncPath})
 		}
 	}
 	for _, path := range davPaths {

@@ -12,13 +12,13 @@ func (d *Driver) adjust(ctx context.Context) error {
 	return errors.Join(d.control.SwitchTasks(ctx, want), d.switchPaths(ctx), d.control.StartExtras(ctx, want))
 }
 
-// switchPaths applies the wanted modes of JMAP and WebDAV if they share a port.
+// switchPaths applies the wanted modes of the web services that share a port.
 func (d *Driver) switchPaths(ctx context.Context) error {
-	if !d.local.OnePort || d.local.Started.Load() || !d.local.AwaitAPI(ctx) {
+	if len(d.local.OnePort) == 0 || d.local.Started.Load() || !d.local.AwaitAPI(ctx) {
 		return nil
 	}
 	if err := d.control.SwitchPaths(ctx, d.local.API(d.local.Current(ctx))); err != nil {
-		return fmt.Errorf("daemon %s: keep JMAP and WebDAV apart: %w", d.local.Spec.Name, err)
+		return fmt.Errorf("daemon %s: keep the web services apart: %w", d.local.Spec.Name, err)
 	}
 	return nil
 }

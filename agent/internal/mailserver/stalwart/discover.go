@@ -131,6 +131,7 @@ func ToStart(p discover.Process) (*filev1.StalwartConfig, error) {
 // from the addresses that it trusts.
 func offersAt(address netip.AddrPort) []discover.Offer {
 	l := discover.ListenerAt(address)
+	l.MayHaveExchange = true
 	if found := l.Ask(davPath); len(found) > 0 {
 		return found
 	}
@@ -157,7 +158,7 @@ func (server) TryEndpoints(d *discover.Daemon) {
 	for _, s := range d.Config.GetServices() {
 		for _, e := range s.GetEndpoints() {
 			asking.Go(func() {
-				l := discover.Listener{Host: e.GetHost(), Port: uint16(e.GetPort()), Secure: e.GetTls() == v1.Tls_TLS_IMPLICIT}
+				l := discover.Listener{Host: e.GetHost(), Port: uint16(e.GetPort()), Secure: e.GetTls() == v1.Tls_TLS_IMPLICIT, MayHaveExchange: true}
 				found, _ := l.AskOnce([]string{davPath})
 				if l.Proxied = true; len(found) == 0 {
 					if found, _ = l.AskOnce([]string{davPath}); len(found) > 0 {

@@ -93,7 +93,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	facts, err := local.ReadFacts(c.GetConfig())
 	d := newDriver(&local.Stalwart{
 		Config: c, Spec: spec, Facts: facts, UID: os.Getuid(), GID: os.Getgid(),
-		Overlap: facts.SharedStore && !restart, OnePort: local.ShareOnePort(spec.Services),
+		Overlap: facts.SharedStore && !restart, OnePort: local.OnOnePort(spec.Services),
 	})
 	d.local.StartFiles = d.control.FilesOfStart
 	err = errors.Join(err, d.local.FindUser())
@@ -110,7 +110,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	// The placeholder service (see runner) keeps the process running if only tasks are wanted.
 	all := spec
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
-	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return local.IsTask(s.GetName()) })
+	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return d.local.NeedsNoProcess(s.GetName()) })
 	d.local.Processes, err = process.New(all, process.Command{
 		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.local.Overlap, Arguments: d.arguments,
 		RunAs:  d.local.RunAsUser,
@@ -145,11 +145,11 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	d.local.SetWanted(want)
 
 	all := maps.Clone(want)
-	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool { return local.IsTask(name) && d.local.Serves(name) })
+	d.local.OpenSharedPort(all)
+	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool { return d.local.NeedsNoProcess(name) && d.local.Serves(name) })
 	if want.Runs() {
 		all[runner] = daemon.Open
 	}
-	d.local.OpenSharedPort(all)
 	d.local.Started.Store(false)
 	if err := errors.Join(d.takeOver(ctx), d.control.StopExtras(ctx, want)); err != nil {
 		return err

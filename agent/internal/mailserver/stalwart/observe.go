@@ -2,6 +2,7 @@ package stalwart
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"roster/agent/daemon"
@@ -19,6 +20,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		return o, err
 	}
 	delete(o.Services, runner)
+	d.local.ObserveSharedPort(o)
 	for _, name := range d.local.Spec.Names() {
 		if local.IsTask(name) {
 			o.Services[name] = daemon.Service{}
@@ -79,9 +81,9 @@ func (d *Driver) observeProcess(ctx context.Context, p local.Process, o *daemon.
 	}
 }
 
-// observePaths finds out whether the process refuses JMAP or WebDAV on their shared port.
+// observePaths finds out which web services are off on their shared port.
 func (d *Driver) observePaths(ctx context.Context, p local.Process, o daemon.Observation) error {
-	if !d.local.OnePort {
+	if len(d.local.OnePort) == 0 {
 		return nil
 	}
 	known := &d.processes.Of(p).refusedPaths
@@ -91,10 +93,10 @@ func (d *Driver) observePaths(ctx context.Context, p local.Process, o daemon.Obs
 	} else if last := known.Load(); last != nil {
 		refused = *last
 	}
-	for _, name := range refused {
+	for _, name := range slices.Concat(refused, d.local.OffWithOpenPaths()) {
 		if o.Services[name].Mode == daemon.Open {
 			mode := d.local.Mode(name, false)
-			o.Services[name] = daemon.Service{Mode: mode, Sessions: new(uint32)} // HTTP requests are short
+			o.Services[name] = daemon.Service{Mode: mode, Sessions: new(uint32)} // a refusal cuts no request
 		}
 	}
 	return err
@@ -114,8 +116,8 @@ func (d *Driver) observeOutbound(ctx context.Context, p local.Process, o *daemon
 func count(n float64) *uint32 { return new(uint32(max(n, 0))) }
 
 // gauges are Stalwart's session counts for services that have their own
-// protocol. Inbound SMTP and submission share a count, and so do JMAP and
-// WebDAV. For those, the connections on their ports are counted.
+// protocol. Inbound SMTP and submission share a count, and so do the web
+// services. For those, the connections on their ports are counted.
 var gauges = map[string]string{
 	"imap": "imap_active_connections", "pop3": "pop3_active_connections", "managesieve": "sieve_active_connections",
 }

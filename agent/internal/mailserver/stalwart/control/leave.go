@@ -29,8 +29,10 @@ func (ctl *Control) withAPI(ctx context.Context, p local.Process, do func(api) e
 }
 
 func (ctl *Control) liftLimits(ctx context.Context, a api) error {
-	if ctl.OnePort {
-		ctl.SetWanted(daemon.Set{"jmap": daemon.Open, "webdav": daemon.Open})
+	if len(ctl.OnePort) > 0 {
+		open := daemon.Set{ctl.OnePort[0]: daemon.Open}
+		ctl.OpenSharedPort(open)
+		ctl.SetWanted(open)
 		if err := ctl.SwitchPaths(ctx, a.Client); err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -14,12 +13,15 @@ import (
 	"roster/agent/internal/mailserver/stalwart/registry"
 )
 
-// refusal returns the condition that makes one process refuse a path.
-func refusal(host, path string) string {
-	return fmt.Sprintf("system('node_hostname') == '%s' && starts_with(path, '%s')", host, path)
+// ofOneHost is how each rule begins that applies to one process.
+const ofOneHost = "system('node_hostname') == "
+
+// refusal returns the condition that makes one process refuse the paths of a service.
+func refusal(host, service string) string {
+	return fmt.Sprintf("%s'%s' && %s", ofOneHost, host, local.PathConditions[service])
 }
 
-// Refused returns the services that a process refuses on the port of JMAP and WebDAV.
+// Refused returns the services of the shared port that a process refuses.
 func (ctl *Control) Refused(ctx context.Context, c registry.Client) ([]string, error) {
 	a := api{c}
 	host := hostnameOf(ctl.Current(ctx))
@@ -29,9 +31,9 @@ func (ctl *Control) Refused(ctx context.Context, c registry.Client) ([]string, e
 	}
 	var refused []string
 	match := now.Inner("allowedEndpoints").Inner("match")
-	for service, path := range local.Paths {
+	for _, service := range ctl.OnePort {
 		for index := range match {
-			if match.Inner(index).Text("if") == refusal(host, path) {
+			if match.Inner(index).Text("if") == refusal(host, service) {
 				refused = append(refused, service)
 			}
 		}
@@ -44,7 +46,7 @@ func (ctl *Control) Refused(ctx context.Context, c registry.Client) ([]string, e
 // later, and writes the rules again.
 func (ctl *Control) SwitchPaths(ctx context.Context, c registry.Client) error {
 	a := api{c}
-	open := ctl.Opened(ctl.Spec.Names())
+	refused := ctl.ToRefuse()
 	// An adopted process may have another name than the processes that the driver starts.
 	var hosts []string
 	if host, err := ctl.hostname(); err == nil {
@@ -63,10 +65,10 @@ func (ctl *Control) SwitchPaths(ctx context.Context, c registry.Client) error {
 	before := now.Inner("allowedEndpoints")
 	var ours, others []any
 	mine := make(map[string]bool)
-	for _, service := range slices.Sorted(maps.Keys(local.Paths)) {
+	for _, service := range local.WebServices() { // also those that the config no longer lists
 		for _, name := range hosts {
-			condition := refusal(name, local.Paths[service])
-			if mine[condition] = true; !slices.Contains(open, service) {
+			condition := refusal(name, service)
+			if mine[condition] = true; slices.Contains(refused, service) {
 				ours = append(ours, map[string]any{"if": condition, "then": "404"})
 			}
 		}
@@ -95,4 +97,43 @@ func (ctl *Control) SwitchPaths(ctx context.Context, c registry.Client) error {
 		return err
 	}
 	return a.Reload(ctx)
+}
+
+// separatePaths writes the rules for a new process: those of the listeners, and its own for a shared port.
+func (ctl *Control) separatePaths(ctx context.Context, a api, all []local.Listener) error {
+	if err := a.separateListeners(ctx, local.Refusals(all, ctl.Spec.Services)); err != nil || len(ctl.OnePort) == 0 {
+		return err
+	}
+	return ctl.SwitchPaths(ctx, a.Client)
+}
+
+// separateListeners makes listeners refuse services, in the whole cluster. It does nothing if there are
+// other rules than those of single processes. These may be the operator's.
+func (a api) separateListeners(ctx context.Context, refusals []local.Refusal) error {
+	if len(refusals) == 0 {
+		return nil
+	}
+	now, err := a.Singleton(ctx, registry.HTTP)
+	if err != nil {
+		return err
+	}
+	before, match := now.Inner("allowedEndpoints"), make(object)
+	for i := range len(before.Inner("match")) {
+		rule := before.Inner("match").Inner(strconv.Itoa(i))
+		if !strings.HasPrefix(rule.Text("if"), ofOneHost) {
+			return nil
+		}
+		match[strconv.Itoa(i)] = rule
+	}
+	for _, r := range refusals {
+		condition := fmt.Sprintf("listener == '%s' && %s", r.Listener, local.PathConditions[r.Service])
+		match[strconv.Itoa(len(match))] = object{"if": condition, "then": "404"}
+	}
+	rules := object{"match": match, "else": cmp.Or(before.Text("else"), "200")}
+	if err := a.Change(ctx, registry.HTTP, "singleton", object{"allowedEndpoints": rules}); err != nil {
+		return err
+	}
+	// An error can be ignored, because each process reads the settings when it starts.
+	_ = a.Reload(ctx)
+	return nil
 }

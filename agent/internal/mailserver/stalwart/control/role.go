@@ -3,11 +3,9 @@ package control
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -100,31 +98,6 @@ func (a api) distrustProxies(ctx context.Context, all []local.Listener) error {
 		}
 	}
 	return err
-}
-
-// separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to the
-// whole cluster. It does nothing if path rules already exist. If both services share a
-// port, it calls SwitchPaths instead.
-func (ctl *Control) separatePaths(ctx context.Context, a api, all []local.Listener) error {
-	if ctl.OnePort {
-		return ctl.SwitchPaths(ctx, a.Client)
-	}
-	wanted := local.Rules(all, ctl.Spec.Services, ctl.Spec.Names())
-	now, err := a.Singleton(ctx, registry.HTTP)
-	if err != nil || len(wanted) == 0 || len(now.Inner("allowedEndpoints").Inner("match")) > 0 {
-		return err
-	}
-	match := make(object)
-	for i, r := range wanted {
-		match[strconv.Itoa(i)] = object{"if": fmt.Sprintf("listener == '%s' && starts_with(path, '%s')", r.Listener, r.Path), "then": r.Status}
-	}
-	if err := a.Change(ctx, registry.HTTP, "singleton", object{"allowedEndpoints": object{"match": match, "else": "200"}}); err != nil {
-		return err
-	}
-	// An error can be ignored, because each process reads the settings when it
-	// starts.
-	_ = a.Reload(ctx)
-	return nil
 }
 
 func (a api) listeners(ctx context.Context) ([]local.Listener, error) {

@@ -30,9 +30,9 @@ type Stalwart struct {
 	Facts  Facts
 	// Overlap is true if a new process can take over from the old one without an interruption.
 	Overlap bool
-	// OnePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
+	// OnePort has the web services that have the same endpoints. The driver opens
 	// and closes them with rules for their URL paths.
-	OnePort  bool
+	OnePort  []string
 	UID, GID int
 	// StartFiles returns the files that Stalwart reads before it could change its user itself.
 	StartFiles func() []string

@@ -39,7 +39,7 @@ func (st *Stalwart) API(p Process) registry.Client {
 // from loopback. Stalwart exempts those from its rules for paths, and from bans.
 //
 // If the driver did not start the process, the API is at the configured management port, at
-// the ports for JMAP and WebDAV, or at 8080, the default port of a new Stalwart.
+// the ports of the web services, or at 8080, the default port of a new Stalwart.
 func (st *Stalwart) locate(p Process) (base string, local bool) {
 	if port := p.Environment(PortVariable); port != "" {
 		return "http://127.0.0.1:" + port, true
@@ -48,7 +48,7 @@ func (st *Stalwart) locate(p Process) (base string, local bool) {
 	if st.IsForeign() && st.Config.GetManagementPort() != 0 {
 		places = append(places, &v1.Endpoint{Host: "127.0.0.1", Port: st.Config.GetManagementPort()})
 	} else {
-		places = append(st.Spec.Endpoints([]string{"jmap", "webdav"}), &v1.Endpoint{Host: "127.0.0.1", Port: 8080})
+		places = append(st.Spec.Endpoints([]string{"jmap", "webdav", "exchange"}), &v1.Endpoint{Host: "127.0.0.1", Port: 8080})
 	}
 	url := func(e *v1.Endpoint, host string) string {
 		scheme := "http://"

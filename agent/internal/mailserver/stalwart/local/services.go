@@ -11,7 +11,7 @@ import (
 var Protocols = map[string]string{
 	"imap": "imap", "pop3": "pop3", "managesieve": "managesieve", "lmtp": "lmtp",
 	"smtp-inbound": "smtp", "submission": "smtp",
-	"jmap": "http", "webdav": "http",
+	"jmap": "http", "webdav": "http", "exchange": "http",
 }
 
 // Outbound is the service that delivers queued mail to other servers. It has no
