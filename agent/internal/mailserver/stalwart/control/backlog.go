@@ -50,8 +50,8 @@ func (a api) countTasks(ctx context.Context, types []string, due time.Time) (sum
 		filter["dueIsLessThanOrEqual"] = due.UTC().Format(time.RFC3339)
 		return a.Count(ctx, registry.Task, filter)
 	}
-	if all, err := count(object{}); err != nil || all == 0 || len(types) == 0 {
-		return all, err
+	if len(types) == 0 {
+		return count(object{})
 	}
 	for _, one := range types {
 		n, err := count(object{"@type": one})
@@ -78,7 +78,7 @@ const (
 	overdueEvery = 20 * time.Second
 )
 
-// backlog is the last count of the tasks that had waited for overdueAfter.
+// backlog is the last count of the tasks that had waited for overdueAfter. Two counts never overlap.
 type backlog struct {
 	overdue uint32
 	// stalls is the last look at the queue of indexing of 1.x, which has no times.
@@ -94,18 +94,16 @@ var (
 	errUncounted = errors.New("it is unknown whether Stalwart's background tasks run")
 )
 
-// warning counts again if that is due. A count that fails is not a warning at first, since the check
-// reports a lost store.
-func (b *backlog) warning(now time.Time, count func() (uint32, error)) error {
-	if now.Sub(b.at) > overdueEvery {
-		switch n, err := count(); {
-		case err == nil:
-			b.overdue, b.at = n, now
-		case b.at.IsZero():
-			b.at = now
-		case now.Sub(b.at) > overdueAfter:
-			return fmt.Errorf("%w: %w", errUncounted, err)
-		}
+// warning takes the result of a count. One that fails is not a warning at first, since the check reports a
+// lost store.
+func (b *backlog) warning(now time.Time, overdue uint32, err error) error {
+	switch {
+	case err == nil:
+		b.overdue, b.at = overdue, now
+	case b.at.IsZero():
+		b.at = now
+	case now.Sub(b.at) > overdueAfter:
+		return fmt.Errorf("%w: %w", errUncounted, err)
 	}
 	if b.overdue > 0 {
 		return errOverdue
@@ -113,23 +111,27 @@ func (b *backlog) warning(now time.Time, count func() (uint32, error)) error {
 	return nil
 }
 
-// overdueTasks returns an error if a background task has waited for overdueAfter, or may have.
-func (a processAPI) overdueTasks(ctx context.Context) error {
-	a.tasks.Lock()
-	defer a.tasks.Unlock()
-	now := time.Now()
-	b, longAgo := &a.tasks.backlog, now.Add(-overdueAfter)
-	return b.warning(now, func() (uint32, error) {
-		tasks, err := a.countTasks(ctx, nil, longAgo)
-		if err != nil || a.series == local.V016 {
-			return tasks, err
-		}
-		queue, err := a.indexQueue(ctx)
-		if err == nil {
-			b.stalls = b.stalls.after(queue, now)
-		}
-		return tasks + b.stalls.before(longAgo), err
+// overdueTasks returns an error if a background task has waited for overdueAfter, or may have. A count of all
+// tasks takes 1.x one round trip to the database for each type, so it runs beside the observations.
+func (ctl *Control) overdueTasks(ctx context.Context, a processAPI) error {
+	return ctl.overdue.latest(ctx, "", func(ctx context.Context) (time.Duration, error) {
+		now := time.Now()
+		n, err := ctl.backlog.countOverdue(ctx, a, now)
+		return overdueEvery, ctl.backlog.warning(now, n, err)
 	})
+}
+
+func (b *backlog) countOverdue(ctx context.Context, a processAPI, now time.Time) (uint32, error) {
+	longAgo := now.Add(-overdueAfter)
+	tasks, err := a.countTasks(ctx, nil, longAgo)
+	if err != nil || a.series == local.V016 {
+		return tasks, err
+	}
+	queue, err := a.indexQueue(ctx)
+	if err == nil {
+		b.stalls = b.stalls.after(queue, now)
+	}
+	return tasks + b.stalls.before(longAgo), err
 }
 
 // RunningTasks counts the background tasks that a process may still run, of those that it has lost.

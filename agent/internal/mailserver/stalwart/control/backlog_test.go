@@ -22,7 +22,7 @@ func TestTasksThatCannotBeCountedAreNotShownAsFine(t *testing.T) {
 		{19 * time.Minute, 0, refused, errOverdue},
 		{34 * time.Minute, 0, refused, errUncounted},
 	} {
-		got := b.warning(began.Add(step.after), func() (uint32, error) { return step.overdue, step.err })
+		got := b.warning(began.Add(step.after), step.overdue, step.err)
 		if !errors.Is(got, step.want) {
 			t.Errorf("after %s: got %v, want %v", step.after, got, step.want)
 		}

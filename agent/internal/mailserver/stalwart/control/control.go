@@ -28,6 +28,8 @@ type Control struct {
 	processes local.PerProcess[processState]
 	renewals  occasional[error]
 	verified  occasional[verification]
+	overdue   occasional[error]
+	backlog   backlog
 	entry     ownEntry
 	extras    []extra
 	lookups   occasional[error]
@@ -64,6 +66,7 @@ func (ctl *Control) Close() error {
 	ctl.lookups.close()
 	ctl.renewals.close()
 	ctl.verified.close()
+	ctl.overdue.close()
 	return ctl.closeExtras()
 }
 

@@ -47,7 +47,7 @@ func (ctl *Control) warnings(ctx context.Context, p local.Process, a processAPI)
 	if err := ctl.headerMismatch(ctx, a); err != nil {
 		found[WarnProxyHeader] = err
 	}
-	found[WarnTasksWait] = a.overdueTasks(ctx)
+	found[WarnTasksWait] = ctl.overdueTasks(ctx, a)
 	if !ctl.Facts.SharedStore || p.Program() == "" { // without access to the process, its host name is unknown
 		return found
 	}

@@ -106,7 +106,6 @@ type taskState struct {
 	// failure is why the last change failed, at failedAt. That is zero if it was interrupted.
 	failure  error
 	failedAt time.Time
-	backlog  backlog
 }
 
 // roleByID returns a process's role. It searches all roles for the name only if the id finds none.
