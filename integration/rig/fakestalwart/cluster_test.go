@@ -18,7 +18,7 @@ func TestMailReachesClientsOfAnotherNode(t *testing.T) {
 		s.start(2)
 		client := s.node(2).Talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
 		s.send(1, "news")
-		client.Say(t, "< * STATUS \"INBOX\" (MESSAGES 1 …)\n> DONE\n< b OK …\n> c FETCH 1 BODY[]\n< * 1 FETCH …\n< Subject: news\n< \n< )\n< c OK …")
+		client.Say(t, "< * STATUS \"INBOX\" (MESSAGES 1 …)\n> DONE\n< b OK …\n> c FETCH 1 BODY[]\n< * 1 FETCH …\n< From: zoe@example.net\n< Subject: news\n< \n< )\n< c OK …")
 		_, body := s.node(2).Request(t, 8080, "POST /jmap/", "ann:pw", `{"methodCalls":[["Email/query",{"calculateTotal":true},"0"]]}`)
 		if !strings.Contains(body, `"total":1`) {
 			t.Error(body)

@@ -103,6 +103,7 @@ func (s *fixture) send(node int, subject string) {
 		< 250 …
 		> DATA
 		< 354 …
+		> From: zoe@example.net
 		> Subject: `+subject+`
 		>
 		> .

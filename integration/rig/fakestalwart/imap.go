@@ -119,6 +119,9 @@ func (s *session) admit(user account) bool {
 
 func (s *session) imapCapabilities() string {
 	capabilities := "IMAP4rev2 IMAP4rev1 ENABLE SASL-IR LITERAL+ ID UTF8=ACCEPT AUTH=PLAIN AUTH=OAUTHBEARER AUTH=XOAUTH2"
+	if !s.p.is016 && !s.secure && !s.p.config().clearLogin {
+		capabilities = strings.Replace(capabilities, "AUTH=PLAIN AUTH=OAUTHBEARER AUTH=XOAUTH2", "LOGINDISABLED", 1)
+	}
 	if !s.secure {
 		capabilities += " STARTTLS"
 	}

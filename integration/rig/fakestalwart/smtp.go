@@ -1,9 +1,11 @@
 package fakestalwart
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
+	"net/mail"
 	"slices"
 	"strconv"
 	"strings"
@@ -98,7 +100,7 @@ func (s *session) smtp() {
 				s.say("503 5.5.1 RCPT is required first.")
 				continue
 			}
-			if s.receive(&m) != nil {
+			if s.receive(&m, user) != nil {
 				return
 			}
 			m, started = message{}, false
@@ -221,7 +223,7 @@ func (s *session) recipient(m *message, to string, user account) bool {
 }
 
 // receive reads a message and puts it into the queue.
-func (s *session) receive(m *message) error {
+func (s *session) receive(m *message, sender account) error {
 	s.say("354 Start mail input; end with <CRLF>.<CRLF>")
 	for {
 		line, err := s.in.ReadString('\n')
@@ -232,6 +234,10 @@ func (s *session) receive(m *message) error {
 			break
 		}
 		m.Data = append(m.Data, strings.TrimPrefix(line, ".")...)
+	}
+	if parsed, err := mail.ReadMessage(bytes.NewReader(m.Data)); !s.p.is016 && sender.Name == "" && (err != nil || parsed.Header.Get("From") == "") {
+		s.say("550 5.7.1 Missing author address in From header.")
+		return nil
 	}
 	if s.p.takesNoWrites() {
 		s.say("451 4.3.5 Unable to accept message at this time.")

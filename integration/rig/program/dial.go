@@ -36,6 +36,7 @@ type Conversation struct {
 }
 
 // Say sends the lines after >, and expects the lines after <. TLS starts a handshake, and … matches any text.
+// "MORE 250" skips the other lines of an SMTP reply with that code.
 func (c *Conversation) Say(t *testing.T, script string) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(script)) {
@@ -45,6 +46,8 @@ func (c *Conversation) Say(t *testing.T, script string) {
 		case line == "TLS":
 			c.Conn = tls.Client(c.Conn, &tls.Config{InsecureSkipVerify: true})
 			c.In = bufio.NewReader(c.Conn)
+		case strings.HasPrefix(line, "MORE "):
+			c.skipReply(t, strings.TrimPrefix(line, "MORE "))
 		case line[0] == '>':
 			if _, err := fmt.Fprintf(c.Conn, "%s\r\n", text); err != nil {
 				t.Fatalf("send %q: %v", text, err)
@@ -89,4 +92,17 @@ func (dial Dial) Request(t *testing.T, port int, request, login, body string) (*
 		t.Fatal(err)
 	}
 	return response, text.String()
+}
+
+func (c *Conversation) skipReply(t *testing.T, code string) {
+	t.Helper()
+	for {
+		line, err := c.In.ReadString('\n')
+		if strings.HasPrefix(line, code+" ") {
+			return
+		}
+		if err != nil || !strings.HasPrefix(line, code+"-") {
+			t.Fatalf("got %q (%v), want the code %s", line, err, code)
+		}
+	}
 }

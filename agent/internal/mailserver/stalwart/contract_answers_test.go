@@ -16,7 +16,7 @@ var exchanges = []struct {
 	talk string
 }{
 	{"IMAP in clear text", 143, `
-		< * OK [CAPABILITY IMAP4rev2 IMAP4rev1 ENABLE SASL-IR LITERAL+ ID UTF8=ACCEPT …AUTH=PLAIN AUTH=OAUTHBEARER AUTH=XOAUTH2 STARTTLS] Stalwart IMAP4rev2 at your service.
+		< * OK [CAPABILITY IMAP4rev2 IMAP4rev1 ENABLE SASL-IR LITERAL+ ID UTF8=ACCEPT …STARTTLS] Stalwart IMAP4rev2 at your service.
 		> a2 FOO
 		< a2 BAD [PARSE] Unrecognized command 'FOO'.
 		> a3 LOGIN u p
@@ -34,7 +34,7 @@ var exchanges = []struct {
 		TLS
 		> b LOGIN $ANN wrong
 		< b NO [AUTHENTICATIONFAILED] Authentication failed
-		> c LOGIN $ANN $PASSWORD
+		> c LOGIN $ANN "$PASSWORD"
 		< c OK [CAPABILITY …] Authentication successful
 		> d STATUS INBOX (MESSAGES)
 		< * STATUS "INBOX" (MESSAGES …)
@@ -51,7 +51,7 @@ var exchanges = []struct {
 		< EOF`},
 	{"IMAP over TLS", 993, `
 		TLS
-		< * OK [CAPABILITY … AUTH=XOAUTH2] Stalwart IMAP4rev2 at your service.
+		< * OK [CAPABILITY … AUTH=PLAIN …] Stalwart IMAP4rev2 at your service.
 		> a AUTHENTICATE PLAIN $PLAIN
 		< a OK [CAPABILITY …] Authentication successful`},
 	{"SMTP", 25, `
@@ -65,25 +65,18 @@ var exchanges = []struct {
 		> EHLO x.y
 		< 250-mail-1.example.test you had me at EHLO
 		< 250-STARTTLS
-		< 250-SMTPUTF8
-		< 250-SIZE 104857600
-		< 250-REQUIRETLS
-		< 250-PIPELINING
-		< 250-NO-SOLICITING
-		< 250-ENHANCEDSTATUSCODES
-		< 250-CHUNKING
-		< 250-BINARYMIME
-		< 250 8BITMIME
+		MORE 250
 		> MAIL FROM:<a@b.test>
 		< 250 2.1.0 OK
 		> RCPT TO:<x@elsewhere.test>
-		< 550 5.1.2 Relay not allowed.
+		< 550 … Relay not allowed.
 		> RCPT TO:<nobody@example.test>
-		< 550 5.1.2 Mailbox does not exist.
+		< 550 … Mailbox does not exist.
 		> RCPT TO:<ann@example.test>
 		< 250 2.1.5 OK
 		> DATA
 		< 354 Start mail input; end with <CRLF>.<CRLF>
+		> From: a@b.test
 		> Subject: one
 		>
 		> ..text
@@ -131,7 +124,7 @@ var requests = []struct {
 	{8080, "/jmap/session", "$ANN:wrong", 401, "", ""},
 	{8080, "/dav/cal", "", 404, "", ""},
 	{8081, "/jmap/session", "", 404, "", ""},
-	{8081, "OPTIONS /dav/cal", "", 200, "Dav: 1, 2, 3, access-control, extended-mkcol, calendar-access, calendar-auto-schedule, calendar-no-timezone, addressbook", ""},
+	{8081, "OPTIONS /dav/cal", "", 200, "Dav: 1, 2, 3, ", ""},
 	{8081, "OPTIONS /dav", "", 404, "", ""},
 	{8081, "PROPFIND /dav/cal", "", 401, `Www-Authenticate: Basic realm="Stalwart Server"`, ""},
 	{8081, "PROPFIND /dav/cal", "$ANN:$PASSWORD", 207, "", "multistatus"},

@@ -87,7 +87,7 @@ func (h *contractHost) setTasks(tasks program.Object) {
 // send delivers a message to ann.
 func (h *contractHost) send() {
 	h.dial.Talk(h.T, 25, "< 220 …\n> HELO x.y\n< 250 …\n> MAIL FROM:<>\n< 250 …\n> RCPT TO:<ann@example.test>\n< 250 …\n"+
-		"> DATA\n< 354 …\n> Subject: "+rand.Text()+"\n>\n> .\n< 250 …\n> QUIT\n< 221 …")
+		"> DATA\n< 354 …\n> From: zoe@example.net\n> Subject: "+rand.Text()+"\n>\n> .\n< 250 …\n> QUIT\n< 221 …")
 }
 
 func (h *contractHost) awaitCount(kind registry.Kind, filter registry.Object, want uint32) {

@@ -30,6 +30,8 @@ func newNode(t *testing.T, spec daemon.Spec, operator func(settings)) *node {
 		// This is the default limit of connections. The test's clients are exempt, like a balancer.
 		s.create("x:MtaInboundThrottle", program.Object{"description": "Sender IP throttle", "enable": true, "key": program.Object{"remoteIp": true},
 			"match": program.Object{"else": "remote_ip != '" + loopback.Host + "'"}, "rate": program.Object{"count": 5, "period": 1000}})
+		// Without a way out, the task that fetches the spam rules would always wait.
+		s.update("x:SpamSettings", program.Object{"spamFilterRulesUrl": nil})
 		// Without a name server, Stalwart cannot resolve Pyzor's host, and then
 		// applies no settings.
 		if err := s.Update("x:SpamPyzor", "singleton", program.Object{"enable": false}); err != nil {
@@ -156,7 +158,7 @@ func (n *node) submitTo(port, messages int, to string) {
 			w, err = c.Data()
 		}
 		if err == nil {
-			_, err = io.WriteString(w, "Subject: one of many\r\n\r\n.\r\n")
+			_, err = io.WriteString(w, "From: ann@example.test\r\nSubject: one of many\r\n\r\n.\r\n")
 			err = errors.Join(err, w.Close())
 		}
 	}

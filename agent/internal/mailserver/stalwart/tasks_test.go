@@ -132,9 +132,9 @@ func TestContractANewProcessOf016BeginsWithAllTasks(t *testing.T) {
 	})
 }
 
-// addTask stores a purge that was due some time ago.
-func (s settings) addTask(ago time.Duration) (id string) {
-	return s.create("x:Task", program.Object{"@type": "StoreMaintenance", "maintenanceType": "purgeData",
+// addTask stores a purge that was due some time ago. 1.x keeps one of each kind.
+func (s settings) addTask(kind string, ago time.Duration) (id string) {
+	return s.create("x:Task", program.Object{"@type": "StoreMaintenance", "maintenanceType": kind,
 		"status": program.Object{"@type": "Pending", "due": time.Now().Add(-ago).UTC().Format(time.RFC3339)}})
 }
 
@@ -152,15 +152,13 @@ func TestContractADrainCountsTheTasksThatMayRunAndAnOldOneIsAWarning(t *testing.
 			stalwart.ShortenStop(d)
 			n.set(d, daemon.Set{})
 		}()
-		n.manage().addTask(14 * time.Minute)
-		n.manage().addTask(-time.Hour)
+		n.manage().addTask("purgeData", 14 * time.Minute)
+		n.manage().addTask("purgeBlob", -time.Hour)
 		if o := n.observe(d); *o.Services["housekeeping"].Sessions != 1 || notice(o, control.WarnTasksWait) != nil {
-			t.Errorf("observed %+v", o)
+			t.Errorf("%d tasks may run of %v; observed %+v", *o.Services["housekeeping"].Sessions, n.objects("x:Task"), o)
 		}
-		n.manage().addTask(16 * time.Minute)
-		if o := n.observe(n.open()); notice(o, control.WarnTasksWait) == nil {
-			t.Errorf("observed %+v", o)
-		}
+		n.manage().addTask("purgeAccounts", 16 * time.Minute)
+		n.awaitNotice(n.open(), control.WarnTasksWait)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		if err := d.Set(ctx, daemon.Set{}); err == nil || !n.observe(d).Running {
