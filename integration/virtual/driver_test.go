@@ -116,6 +116,8 @@ func (d *mailDaemon) open() error {
 func (d *mailDaemon) run() error {
 	switch {
 	case d.running:
+	case d.suffers(exitsSoon):
+		d.told, d.crashed = true, true // the process has ended before the agent looks
 	case d.suffers(exits):
 		d.told = true
 		return errExits
@@ -215,6 +217,9 @@ func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
 		}
 		if d.idle {
 			one.Mode = daemon.Absent
+		}
+		if d.suffers(foreseen) {
+			o.AddStartFault(errExits)
 		}
 		o.Services = map[string]daemon.Service{d.service: one}
 		return nil

@@ -31,6 +31,12 @@ func (w *world) breakStarts(s story.Step) {
 		f = mute(s.Options["service"])
 	}
 	w.during(func() { w.lasts(s) }, func(n int) {
+		switch s.How() {
+		case "exit-soon":
+			w.addFault(s.Targets, exitsSoon(s.Options["service"]), n)
+		case "foreseen":
+			w.addFault(s.Targets, foreseen(s.Options["service"]), n)
+		}
 		if w.addFault(s.Targets, f, n); n > 0 && strings.HasPrefix(s.How(), "crash") {
 			w.crashNow(s)
 		} else if n < 0 {

@@ -88,9 +88,13 @@ const (
 	noAttempts fault = "the queue manager hangs"
 )
 
-func cutOff(direction string) fault    { return fault("cut off: " + direction) }
-func noResult(command string) fault    { return fault("no result of its " + command) }
-func cutFrom(member string) fault      { return fault("cut from " + member) }
+func cutOff(direction string) fault { return fault("cut off: " + direction) }
+func noResult(command string) fault { return fault("no result of its " + command) }
+func cutFrom(member string) fault   { return fault("cut from " + member) }
+func exitsSoon(service string) fault {
+	return fault(service + " exits after its driver has started it")
+}
+func foreseen(service string) fault    { return fault(service + " is known not to start") }
 func exits(service string) fault       { return fault(service + " exits at its start") }
 func mute(service string) fault        { return fault(service + " starts and never answers") }
 func hung(service string) fault        { return fault(service + " hangs") }

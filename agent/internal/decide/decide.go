@@ -62,6 +62,7 @@ type Service struct {
 	// State is that of its last report.
 	State v1.ServiceState
 	Drain Drain
+	Start FailedStart
 }
 
 // Attempt is the last call of the driver's Set.

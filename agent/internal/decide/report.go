@@ -3,7 +3,6 @@ package decide
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -31,8 +30,6 @@ var ErrNotServed = errors.New("its daemon does not serve it")
 func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 	restarts := d.ChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART && d.changesProcess(all)
 	switch want, is := all[s.Name].Mode, s.Is.Mode; {
-	case want == daemon.Open && d.repeatsFailedStart(all):
-		return d.failedChange(s, all[s.Name]) // an attempt may need minutes to fail again
 	case want == daemon.Open && (is != daemon.Open || restarts):
 		return newReport(starting, Detail(d.Seen))
 	case want == daemon.Absent && is != daemon.Absent:
@@ -43,11 +40,6 @@ func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 		return newReport(stopped, Detail(d.Seen))
 	}
 	return nil
-}
-
-// repeatsFailedStart reports whether the driver could not start the daemon, and is now asked for the same again.
-func (d Daemon) repeatsFailedStart(all Choices) bool {
-	return !d.Seen.Running && d.Last.Why != "" && maps.Equal(d.Last.Want, all.Set())
 }
 
 // Report returns the report of a service whose state the driver shows, or nil if only a probe can
@@ -170,6 +162,9 @@ func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Durati
 	case observes:
 		return newReport(stopped, diagnosis.Of(p.Err)), usual
 	case d.Seen.Running:
+		if s.Start.fails() {
+			p.Was = starting // the last report was about an earlier attempt
+		}
 		return noAnswer(c.Kept, why, p, h)
 	case why.Cause == detailNotAdoptable:
 		return &v1.ServiceReport{State: stopped}, slowProbe // the next step starts it

@@ -18,6 +18,7 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/measure"
 	"roster/agent/internal/watch"
+	"roster/agent/internal/worker"
 	"roster/agent/probe"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
@@ -51,6 +52,7 @@ func (d Daemon) Inspect(ctx context.Context) (*filev1.DaemonCheck, error) {
 	if err != nil {
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
+	seen.AddWarning(decide.WarnStartFailed, worker.ReadStartFailure(spec.Dir))
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, decide.Detail(seen).String()
 	in := watch.Inspection{Daemon: d.Daemon, MixesUsers: config.MixesUsers(d.Config)}
 	prober := d.Prober

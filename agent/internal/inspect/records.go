@@ -10,6 +10,7 @@ import (
 	"roster/agent/internal/config"
 	"roster/agent/internal/mailserver/known"
 	"roster/agent/internal/watch/mailcert"
+	"roster/agent/internal/worker"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -26,6 +27,7 @@ func CopyRecords(d *filev1.DaemonConfig, from, to daemon.Spec) {
 	copyFile(from, to, mailcert.TrustFile)
 	copyFile(from, to, checkpart.RecordFile)
 	copyFile(from, to, checkpart.ServersFile)
+	copyFile(from, to, worker.StartFailureFile)
 }
 
 // copyRecord copies the record of a daemon, if it can be read. Without it, the driver does not

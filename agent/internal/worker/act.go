@@ -13,7 +13,6 @@ import (
 	"roster/agent/internal/mailserver"
 	"roster/agent/internal/mailserver/wrapped"
 	"roster/internal/diagnosis"
-	"roster/proto/enum"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -91,7 +90,7 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 			if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
 				s.resetProbes(false)
 			}
-			s.health.PutProbe(goal.Serial, s.count(r, d.Seen))
+			s.put(goal, r, d.Seen)
 		}
 	}
 	w.gate.Update(ctx) // a service that starts gets no clients yet
@@ -102,10 +101,12 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		w.idle.Update(decide.IdleRuns.WithoutRuns) // so that the next agent does not blame the check for this start
 	}
 	w.retry.tried(want)
+	w.beginAttempt(want)
 	ctx = w.allowQueuedMail(ctx, goal.KeepsQueue)
 	var err error
 	w.watchers.WrapChange(func() { err = w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {
+		w.dropAttempt()
 		return
 	}
 	if err != nil {
@@ -113,9 +114,6 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 		w.retry.Why, w.retry.Fix, w.retry.portTaken = why.Cause, why.Fix, errors.Is(err, daemon.ErrPortTaken)
 		w.host.Log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
 		return
-	}
-	if w.retry.Why != "" && !d.Seen.Running && want.Runs() {
-		w.health.StartAdvanced() // its services were reported as failing
 	}
 	w.retry.Why = ""
 	w.host.Log.Info("daemon changed", "daemon", w.name, "want", want, "set", goal.Set)
@@ -162,10 +160,7 @@ func (w *Worker) report(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 			r.Unplaced = d.Services[i].Asked.Unplaced
 			r.DaemonStopped = goal.StopsDaemon && !d.Seen.Running
 			r.Detail, r.Diagnosis = diagnosis.Join(decide.Detail(d.Seen), diagnosis.Detail(r)).Fields()
-			if s.health.State() != r.GetState() {
-				w.host.Log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
-			}
-			s.health.PutProbe(goal.Serial, s.count(r, d.Seen))
+			s.put(goal, r, d.Seen)
 		})
 	}
 	wait.Wait()

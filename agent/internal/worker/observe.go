@@ -60,8 +60,10 @@ func (w *Worker) observe(ctx context.Context, goal decide.Goal) decide.Daemon {
 		Emptied: w.emptied, Need: w.state.need(), Unsafe: w.state.unsafe(), Last: w.retry.Attempt,
 	}
 	for _, s := range w.services {
+		s.start = s.start.After(d, goal.Services[s.name])
 		d.Services = append(d.Services, decide.Service{
 			Name: s.name, Claim: s.claim, Asked: goal.Services[s.name], Is: seen.Services[s.name], State: s.health.State(), Drain: s.drain.Drain,
+			Start: s.start,
 		})
 	}
 	d.Need.CannotStop = w.services[0].claim.GetDriver() == config.DriverExternal

@@ -15,6 +15,7 @@ import (
 	"roster/agent/internal/watch"
 	"roster/agent/probe"
 	"roster/internal/diagnosis"
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,6 +42,7 @@ type service struct {
 	// early is the probe that began during this step's observation, or nil.
 	early *attempt
 	drain drain
+	start decide.FailedStart
 }
 
 // resetProbes discards the results of an earlier process. If answered is false, the service starts now.
@@ -67,6 +69,15 @@ func probeNow(services []*service) {
 // serves reports whether the service passes its probes.
 func (s *service) serves() bool {
 	return s.health.State() == v1.ServiceState_SERVICE_STATE_SERVING
+}
+
+// put gives a report to the monitor.
+func (s *service) put(goal decide.Goal, r *v1.ServiceReport, seen daemon.Observation) {
+	s.start = s.start.Amend(r, time.Now())
+	if s.health.State() != r.GetState() {
+		s.host.Log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
+	}
+	s.health.PutProbe(goal.Serial, s.count(r, seen))
 }
 
 // count adds the service's process, its sessions, its queue and its notices to a report, and returns it.

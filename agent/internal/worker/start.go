@@ -2,12 +2,32 @@ package worker
 
 import (
 	"slices"
+	"time"
 
+	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/decide"
 	"roster/agent/internal/host/progress"
 	"roster/agent/internal/mailserver"
 	v1 "roster/proto/roster/v1"
 )
+
+// beginAttempt notes that the driver is about to start the daemon, if it is.
+func (w *Worker) beginAttempt(want daemon.Set) {
+	for _, s := range w.services {
+		if !w.process.runs && want[s.name] == daemon.Open {
+			s.start.Present = decide.StartAttempt{Began: time.Now()}
+			s.health.KeepFailure(s.start.OutlastedAt())
+		}
+	}
+}
+
+// dropAttempt forgets an attempt that a newer set has interrupted. It has not failed.
+func (w *Worker) dropAttempt() {
+	for _, s := range w.services {
+		s.start.Present = decide.StartAttempt{}
+	}
+}
 
 // trackStart gives more time to a process that does not listen yet, while it makes progress.
 func (w *Worker) trackStart() {

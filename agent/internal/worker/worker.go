@@ -27,6 +27,7 @@ import (
 	"roster/agent/internal/watch"
 	"roster/agent/internal/worker/stray"
 	"roster/agent/probe"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -83,6 +84,8 @@ type Worker struct {
 	goal  decide.Goal
 	retry retry
 	signs hangSigns
+	// savedFailure is the content of the StartFailureFile, or nil before the first step.
+	savedFailure *diagnosis.Text
 	// progress follows the process while it starts.
 	progress progress.Meter
 	// process is the daemon's process at the last step. queued is the last count of its messages.
@@ -201,6 +204,7 @@ func (w *Worker) Step(ctx context.Context, goal decide.Goal) time.Duration {
 	facts.Seen.AddWarning(warnFormerUnit, unitFault)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))
+	w.saveStartFailure()
 	return w.act(ctx, goal, facts, plan)
 }
 

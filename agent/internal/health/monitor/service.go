@@ -37,6 +37,8 @@ type Service struct {
 	stale uint64
 	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
 	answered time.Time
+	// failsUntil is the time of the last KeepFailure.
+	failsUntil time.Time
 	// These four are those of report.Facts.
 	checkFailedSince time.Time
 	certificate      v1.Validity

@@ -3,6 +3,10 @@ package monitor
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/agent/internal/decide"
+	"roster/internal/diagnosis"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -40,20 +44,28 @@ func (t startTimes) reported() time.Duration {
 	return min(known, node.LongestStart)
 }
 
-// StartAdvanced takes the news that the daemon's start makes progress. That gives it more time. After a
-// failed attempt, it makes the services start again.
+// StartAdvanced takes the news that the daemon's start makes progress. That gives it more time. It also
+// makes the services start again whose attempt has outlasted the failed ones; see decide.FailedStart.
 func (d *Daemon) StartAdvanced() {
 	d.m.mu.Lock()
 	defer d.m.mu.Unlock()
 	for _, s := range d.services {
-		if s.state() == failing && s.probed.GetGone() && !d.activity.Runs {
-			s.probed = &v1.ServiceReport{Service: s.name(), State: starting, Notices: s.probed.GetNotices(), QueuedMessages: s.probed.QueuedMessages}
+		if s.state() == failing && s.probed.GetGone() && !d.activity.Runs && !time.Now().Before(s.failsUntil) {
+			s.probed = proto.CloneOf(s.probed)
+			decide.StartAgain(s.probed, diagnosis.Detail(s.probed))
 		}
 		if s.report.GetState() == starting && s.report.GetChangeTime() != nil {
 			d.starts.advancedFor = max(d.starts.advancedFor, time.Since(s.report.GetChangeTime().AsTime()))
 		}
 	}
 	d.m.update(d.services...)
+}
+
+// KeepFailure makes the service stay failed until a time, whatever progress the next attempt makes.
+func (s *Service) KeepFailure(until time.Time) {
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	s.failsUntil = until
 }
 
 // followStart learns from a service whose start ends with a new probe. A port that opens in a running daemon

@@ -68,6 +68,11 @@ func TestAFailedStartStartsAgainOnlyWithProgress(t *testing.T) {
 		t.Error("the progress of a second process has hidden the failure of the running one")
 	}
 	m.Daemon("mail").PutActivity(Activity{})
+	imap.KeepFailure(time.Now().Add(time.Hour))
+	if m.Daemon("mail").StartAdvanced(); imap.State() != failing {
+		t.Error("progress has hidden the failure, although the failed attempts took as long")
+	}
+	imap.KeepFailure(time.Now())
 	if m.Daemon("mail").StartAdvanced(); imap.State() != starting {
 		t.Errorf("after progress, it is %s", imap.State())
 	}

@@ -116,9 +116,9 @@ func (s *Story) checkOptions(step Step, k kind) error {
 		return fmt.Errorf("%s lacks options; fix: add them, as in `%s`", step.Verb, join("…", nil, missing))
 	}
 	keys := slices.Concat([]string{"for"}, k.needs, k.may)
-	if len(k.ways) > 0 {
-		if keys = append(keys, "how"); !slices.Contains(k.ways, step.How()) {
-			return fmt.Errorf("how=%s is not one of %v", step.How(), k.ways)
+	if ways := slices.Concat(k.ways, k.storyWays); len(ways) > 0 {
+		if keys = append(keys, "how"); !slices.Contains(ways, step.How()) {
+			return fmt.Errorf("how=%s is not one of %v", step.How(), ways)
 		}
 	}
 	return s.check(step.Options, keys...)

@@ -127,6 +127,8 @@ type kind struct {
 	may []string
 	// ways are the values of `how`. The first one is the default.
 	ways []string
+	// storyWays are further values, which no schedule draws.
+	storyWays []string
 }
 
 var (
@@ -143,7 +145,7 @@ var (
 		CutHost:     {targets: hosts, most: 5, ways: directions},
 		CutLink:     {targets: hosts, needs: []string{"member"}},
 		Crash:       {targets: hosts, most: 2, needs: service},
-		BreakStarts: {targets: hosts, most: 6, needs: service, ways: []string{"exit", "mute", "crash-and-exit", "crash-and-mute"}},
+		BreakStarts: {targets: hosts, most: 6, needs: service, ways: []string{"exit", "mute", "crash-and-exit", "crash-and-mute"}, storyWays: []string{"exit-soon", "foreseen"}},
 		Hang:        {targets: hosts, most: 2, needs: service},
 		IgnoreStop:  {targets: hosts, needs: service},
 		LoseStore:   {targets: hosts, most: 4},
