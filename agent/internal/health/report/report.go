@@ -23,6 +23,7 @@ import (
 )
 
 const (
+	stopped  = v1.ServiceState_SERVICE_STATE_STOPPED
 	starting = v1.ServiceState_SERVICE_STATE_STARTING
 	serving  = v1.ServiceState_SERVICE_STATE_SERVING
 	failing  = v1.ServiceState_SERVICE_STATE_FAILING

@@ -45,13 +45,13 @@ func finishTexts(r *v1.ServiceReport) {
 	if r.GetState() != serving && r.GetState() != draining {
 		r.Notices = slices.DeleteFunc(r.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
-	// The fix of a mere advice must not become the next step for a failure.
-	fails := r.GetCheckFailed() || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+	// Status quotes the detail as the cause of a failure, and of a start that is late. An advice is no such cause.
+	mayBeQuoted := r.GetCheckFailed() || r.GetState() == failing || r.GetState() == starting || r.GetState() == stopped
 	for _, n := range r.GetNotices() {
 		n.Text, n.Diagnosis = diagnosis.OfNotice(n).Stored()
 		// The count of a check's failures would make each of them look like another cause.
 		countsFailures := n.GetCode() == health.WarnFlaps
-		if fails && n.GetAdvice() || countsFailures {
+		if mayBeQuoted && n.GetAdvice() || countsFailures {
 			continue
 		}
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {

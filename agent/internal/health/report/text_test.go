@@ -12,7 +12,7 @@ import (
 
 func TestTheFixOfAnAdviceIsNotThatOfAFailure(t *testing.T) {
 	advice := diagnosis.Text{Cause: "its check is slow", Fix: "speed it up"}
-	for state, want := range map[v1.ServiceState]string{serving: advice.Fix, v1.ServiceState_SERVICE_STATE_FAILING: ""} {
+	for state, want := range map[v1.ServiceState]string{serving: advice.Fix, failing: "", starting: "", stopped: ""} {
 		r := &v1.ServiceReport{State: state, Detail: "it does not answer", Notices: []*v1.Notice{advice.Advice(WarnSlow)}}
 		finishTexts(r)
 		if got := diagnosis.Detail(r).Fix; got != want || len(r.GetNotices()) != 1 {
