@@ -12,7 +12,8 @@ import (
 const maxReasons = 20
 
 // waiting lists why the rollout is not done, most important reason first. The
-// list is empty if the rollout waits for nothing.
+// list is empty if the rollout waits for nothing. A move that only waits for its turn comes last, since
+// a command may show only the first reason.
 func (w *wave) waiting() []*v1.Reason {
 	list, more := w.refusals, 0
 	// A reason is built only if it is listed, because a large rollout has thousands.
@@ -24,11 +25,15 @@ func (w *wave) waiting() []*v1.Reason {
 		}
 	}
 	listHeld(w.held, add)
+	var inTurn []func() *v1.Reason
 	for _, h := range w.hosts {
-		w.listHost(h, add)
+		w.listHost(h, add, func(reason func() *v1.Reason) { inTurn = append(inTurn, reason) })
 	}
 	for _, why := range w.summaries {
 		add(func() *v1.Reason { return why })
+	}
+	for _, reason := range inTurn {
+		add(reason)
 	}
 	if more > 0 {
 		return append(list, reasons.New(reasons.MoreReasons, "more", reasons.Number(more)))
@@ -56,8 +61,8 @@ func listHeld(held []Held, add func(func() *v1.Reason)) {
 	}
 }
 
-// listHost adds what the rollout waits for on one node.
-func (w *wave) listHost(h *host, add func(func() *v1.Reason)) {
+// listHost adds what the rollout waits for on one node. addInTurn gets the moves that wait for other moves.
+func (w *wave) listHost(h *host, add, addInTurn func(func() *v1.Reason)) {
 	var changes, starts, drains []string
 	for _, t := range h.tasks {
 		if _, worse := w.madeWorse(t); worse {
@@ -65,15 +70,17 @@ func (w *wave) listHost(h *host, add func(func() *v1.Reason)) {
 		}
 		switch wanted := t.wantedHere(); {
 		case w.hasMove(t), w.of(t).held && t.phase != stuck:
-		case t.phase == starting, t.phase == stuck && wanted, t.phase == draining, t.phase == queued, t.phase == drained && !wanted:
+		case t.phase == starting, t.phase == stuck && wanted, t.phase == draining, t.phase == queued:
 			add(func() *v1.Reason { return phaseReason(t, w.Now) })
+		case t.phase == drained && !wanted:
+			addInTurn(func() *v1.Reason { return phaseReason(t, w.Now) })
 		case t.phase == absent:
 			changes, starts = append(changes, t.service), append(starts, t.service)
 		case !wanted, t.phase == nodeDown && (!t.serves() || !t.matchesTarget()):
 			changes, drains = append(changes, t.service), append(drains, t.service)
 		}
 	}
-	addServices := func(code, state string, services []string, why ...*v1.Reason) {
+	addServices := func(add func(func() *v1.Reason), code, state string, services []string, why ...*v1.Reason) {
 		if len(services) > 0 {
 			add(func() *v1.Reason {
 				return reasons.With(reasons.New(code, "node", h.GetId(), "state", state, "services", reasons.List(services)), why...)
@@ -82,12 +89,12 @@ func (w *wave) listHost(h *host, add func(func() *v1.Reason)) {
 	}
 	switch {
 	case h.GetState() != v1.NodeState_NODE_STATE_UP:
-		addServices(reasons.ChangesWaitForNode, enum.Word(h.GetState()), changes)
+		addServices(add, reasons.ChangesWaitForNode, enum.Word(h.GetState()), changes)
 		return
 	case h.startsBlocked != eligible.Yes:
-		addServices(reasons.StartsWaitForNode, "", starts, eligible.NodeReason(h.startsBlocked, h.Node))
+		addServices(add, reasons.StartsWaitForNode, "", starts, eligible.NodeReason(h.startsBlocked, h.Node))
 	default:
-		addServices(reasons.StartsPending, "", starts)
+		addServices(addInTurn, reasons.StartsPending, "", starts)
 	}
-	addServices(reasons.DrainsPending, "", drains)
+	addServices(addInTurn, reasons.DrainsPending, "", drains)
 }

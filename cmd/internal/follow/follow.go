@@ -53,6 +53,9 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			now := s.GetTopology().GetRevision()
 			if now > revision {
 				replaced := fmt.Errorf("revision %d is applied now, and the rollout of revision %d never finished: %w", now, revision, ErrReplaced)
+				if why := s.GetRollout().GetReverted(); why != nil {
+					replaced = fmt.Errorf("%w\n  %s", replaced, reasons.Text(why))
+				}
 				return s, exit.Replaced(replaced, map[string]string{"revision": reasons.Number(now), "expected": reasons.Number(revision)})
 			}
 			if now == revision && s.GetSettled() && !s.GetStale() {

@@ -95,6 +95,17 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 	})
 }
 
+func TestARevertEndsItWithTheCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reverted := at(5, true)
+		reverted.Rollout = &v1.Rollout{Reverted: reasons.Quote("exit status 1")}
+		_, err := follow.Settled(t.Context(), 4, steps(step{status: reverted}), ignoreProgress)
+		if !errors.Is(err, follow.ErrReplaced) || !strings.Contains(err.Error(), "exit status 1") {
+			t.Errorf("it ended with %v", err)
+		}
+	})
+}
+
 func TestAnotherRevisionEndsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, err := follow.Settled(t.Context(), 4, steps(step{status: at(5, true)}), ignoreProgress)
