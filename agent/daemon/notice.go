@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"roster/internal/diagnosis"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -38,7 +39,7 @@ func (o *Observation) AddAdvice(code string, err error) {
 }
 
 // WarnCannotStart is the code of the warning that a condition of the daemon's start is not met.
-const WarnCannotStart = "CANNOT_START"
+const WarnCannotStart = health.WarnCannotStart
 
 // AddStartFault records why a new process would not start. A driver calls it whether or not the
 // daemon runs, so that the fault is known before a crash or a failover needs that process. It

@@ -70,6 +70,7 @@ var sampleDetails = map[string]*v1.Reason{
 	IncidentEffect:            New(EffectMayFail, "services", "imap"),
 	IncidentNoticed:           New(NodeDown, "node", "mail-3"),
 	LossNotSurvived:           New(ServiceLost, "services", "imap"),
+	NodeWouldNotStart:         With(New(AgentWarns), Quote("its program is missing")),
 	RepairHeld:                New(PolicyNeedsApproval, "policy", "repair"),
 	StandInForMember:          New(NodeDown, "node", "mail-1"),
 }

@@ -18,6 +18,7 @@ const (
 	SenderUnknown          = "SENDER_UNKNOWN"
 	SenderUnchecked        = "SENDER_UNCHECKED"
 	NodeMayNotSend         = "NODE_MAY_NOT_SEND"
+	NodeWouldNotStart      = "NODE_WOULD_NOT_START"
 	NodeWouldNotReturn     = "NODE_WOULD_NOT_RETURN"
 	DomainsUnchecked       = "DOMAINS_UNCHECKED"
 	SendingMayMove         = "SENDING_MAY_MOVE"
@@ -40,9 +41,11 @@ var identityTexts = map[string]string{
 	SenderFault: `{{if eq .check "helo"}}receivers may distrust{{else}}receivers refuse{{end}} mail from {{.node}}, because ` +
 		`{{if eq .check "ptr"}}there is no matching PTR record for{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
 		`{{else}}its HELO name{{with .name}} {{.}}{{end}} does not resolve to{{end}} {{.address}}; fix: {{.fix}}`,
-	SenderUnknown:      `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
-	SenderUnchecked:    `{{.service}} starts on {{.node}} once the agent there has checked the PTR and SPF records`,
-	NodeMayNotSend:     `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
+	SenderUnknown:   `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
+	SenderUnchecked: `{{.service}} starts on {{.node}} once the agent there has checked the PTR and SPF records`,
+	NodeMayNotSend:  `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
+	NodeWouldNotStart: `a daemon of {{.node}} would not work again after a stop{{with .details}}: {{join . "; "}}{{end}}` +
+		"; fix: repair that first; if the repair needs the stop, first run `roster node drain {{.node}} --wait`",
 	NodeWouldNotReturn: `{{.node}} would not get its services back after a drain`,
 	DomainsUnchecked:   "agents check new `domains` only after you apply the topology, so the nodes that send may differ from this plan",
 	SendingMayMove:     "after a failure, smtp-outbound can move to any node, even to one without PTR or SPF records; to prevent that, set `domains` for smtp-outbound",

@@ -128,7 +128,7 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 		response.Notices = slices.Insert(response.GetNotices(), 1, reasons.New(reasons.MembersOnDrained))
 	}
 	sends := stop.Only(answer.Against, reasons.GoesOnSending) // it holds the stop, and not the drain
-	response.Warnings = slices.Concat(response.GetWarnings(), sends, taskreload.NoticesOfDrains(host))
+	response.Warnings = slices.Concat(response.GetWarnings(), sends, stop.Only(answer.Against, reasons.NodeWouldNotStart), taskreload.NoticesOfDrains(host))
 	holds := func(why *v1.Reason) bool { return !slices.Contains(sends, why) }
 	if waits := append(floors, slice.Filter(stop.Outages(answer.Against), holds)...); len(waits) > 0 {
 		response.Warnings = append(response.Warnings, reasons.With(reasons.New(reasons.DrainWaits), waits...))

@@ -159,7 +159,7 @@ func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 // obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop or
 // the topology accepts.
 func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
-	if why := cmp.Or(unreachable(n), v.unsuited(n), harmfulRestart(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
+	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
 		return []*v1.Reason{why}, nil
 	}
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: v.hostsStay(), AllowStop: allowStop}) // n is registered
@@ -184,17 +184,6 @@ func unreachable(n *v1.Node) *v1.Reason {
 	return eligible.NodeReason(code, n)
 }
 
-// harmfulRestart returns the warning of an agent that Dovecot must not read its config again, or nil.
-// Each drain stops Dovecot, whatever the work is.
-func harmfulRestart(n *v1.Node) *v1.Reason {
-	for _, notice := range node.Notices(n) {
-		if usergroup.WarnsOfReload(notice.Notice) {
-			return notice.Reason()
-		}
-	}
-	return nil
-}
-
 // externalDriver is the driver of a daemon that its agent never starts or stops.
 const externalDriver = "external"
 
@@ -208,6 +197,10 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 	case work == maintenance.Restart:
 		if c := slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetDriver, externalDriver); c != nil {
 			return reasons.New(reasons.DaemonIsExternal, "service", c.GetName())
+		}
+		// A command may repair a daemon that has failed already. A mere restart cannot.
+		if why := stop.NotStarting(n, func(service string) bool { return node.Assignment(n, service) != nil }); why != nil {
+			return why
 		}
 	}
 	for _, a := range n.GetAssignments() {

@@ -80,7 +80,7 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	goesOn := maintenance.Connected(v.m, v.now) && v.hold(n) == nil && v.unhealthyDone() == nil
 	allowStop := e.GetAllowStop() && goesOn
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
-	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
+	why := slices.Concat(stop.Floors(answer.Against), stop.Outages(answer.Against), stop.Only(answer.Against, reasons.NodeWouldNotStart))
 	// A replacement of unknown health gets no backoff, so to give n back would only repeat its drain.
 	why = slices.DeleteFunc(why, func(r *v1.Reason) bool { return r.GetCode() == reasons.OthersUnproven })
 	if !goesOn {

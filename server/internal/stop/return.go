@@ -24,6 +24,21 @@ func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
 	return reasons.With(reasons.New(reasons.NodeWouldNotReturn, "node", n.GetId()), why[0])
 }
 
+// WouldNotStart says why a daemon that runs on a node would not work again after a stop, or returns nil.
+// A sick one counts, since it may heal. A stopped one has nothing to lose, and the work may be its repair.
+func WouldNotStart(n *v1.Node) *v1.Reason {
+	return NotStarting(n, func(service string) bool { return node.StillRuns(n, service) || node.Exists(node.Report(n, service)) })
+}
+
+// NotStarting is like WouldNotStart, for the daemons of the services for which matters is true.
+func NotStarting(n *v1.Node, matters func(service string) bool) *v1.Reason {
+	fault := health.StartFault(n, matters)
+	if fault == nil {
+		return nil
+	}
+	return reasons.With(reasons.New(reasons.NodeWouldNotStart, "node", n.GetId()), fault)
+}
+
 // Unfit returns the fault for which a node gets no services after a drain, or nil. A node that receivers
 // refuse may never have sent, so that counts only while a pool lacks it.
 func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {

@@ -1,6 +1,7 @@
 // Package stop answers "may these nodes stop?". ok-to-stop, drain, the page, and the plan and the
 // grants of a maintenance all ask it. The answer covers floors, the last node of each store, the
-// nodes that keep clients from sick ones, the members' quorum, queued mail and load.
+// nodes that keep clients from sick ones, the members' quorum, queued mail, load, and daemons that
+// would not start again.
 //
 // The package must not know who asks, or what follows from the answer. It changes no message.
 // Begin reading at [Site.Check].
@@ -119,6 +120,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 		a.add(q.Drain || awaited.None(), used.Reason(n.GetId()))
 	}
 	s.checkUsers(a, n, q)
+	a.add(false, WouldNotStart(n))
 	if record.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
