@@ -1,11 +1,16 @@
 package stalwart_test
 
 import (
+	"errors"
 	"net"
 	"net/http"
+	"slices"
 	"testing"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/mailserver/discover"
+	"roster/agent/probe"
+	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
@@ -68,5 +73,30 @@ func TestExchangeJoinsThePortOfJMAPWithoutANewProcess(t *testing.T) {
 	n.modes(d, daemon.Set{"jmap": daemon.Absent, "webdav": daemon.Open, "exchange": daemon.Absent})
 	if answersAt(t, "8081", "exchange") || answersAt(t, "8081", "jmap") || !answersAt(t, "8081", "webdav") {
 		t.Error("a node with only WebDAV answers other paths")
+	}
+}
+
+func TestTheProbeAndDiscoverySeeWhetherExchangeIsOn(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	port := loopback.Ports(t, 1)[0]
+	n := newNode(t, specOf(t, claim("exchange", port)), func(s settings) {
+		s.server.As(t, "1.4.0") // it skips the test for a real 0.16
+		s.listener("http", port)
+	})
+	d, open := n.driver(), daemon.Set{"exchange": daemon.Open}
+	n.set(d, open)
+	n.modes(d, open)
+	n.works(d)
+	for _, on := range []bool{false, true} {
+		n.manage().update("x:Exchange", program.Object{"enable": on})
+		n.manage().create("x:Action", program.Object{"@type": "ReloadSettings"})
+		if err := probe.Check(t.Context(), n.spec.Endpoints(nil)[0]); (err == nil) != on || err != nil && !errors.Is(err, probe.ErrAnswer) {
+			t.Errorf("with enable %v, the probe returns %v", on, err)
+		}
+		offers := discover.Listener{Host: loopback.Host, Port: uint16(port), MayHaveExchange: true}.Ask()
+		if slices.ContainsFunc(offers, func(o discover.Offer) bool { return o.Service == "exchange" }) != on {
+			t.Errorf("with enable %v, discovery finds %v", on, offers)
+		}
 	}
 }
