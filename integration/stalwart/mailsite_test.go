@@ -60,6 +60,8 @@ type scenario struct {
 	model string
 	// as is the version of Stalwart that the test needs. Empty: any, and the fake is the newest.
 	as string
+	// upgradesStalwart runs a copy of the program, which the test may replace.
+	upgradesStalwart bool
 	// users are the users who wait for mail in IDLE.
 	users []string
 	// proxied makes Stalwart expect the PROXY header from HAProxy.

@@ -35,7 +35,11 @@ func newMailServers(t *testing.T, dir string, o scenario) *mailServers {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Program = found.As(t, o.as); s.Real() {
+	s.Program = found.As(t, o.as)
+	if o.upgradesStalwart {
+		s.Program = s.Install(t, filepath.Join(dir, "installed-stalwart"))
+	}
+	if s.Real() {
 		var stop func()
 		if s.stores, stop, err = program.StartStores(netns.Hub); err == nil {
 			t.Cleanup(stop)

@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
@@ -38,7 +41,10 @@ func useRelease(t *testing.T, version string) {
 }
 
 // upgrade installs this build over the release, and restarts the members and then the agents.
+// Status must stay OK.
 func (s *mailSite) upgrade() {
+	stop := s.staysOK(whileRestarting...)
+	defer stop()
 	installed := cluster.Binary(s.t)
 	if err := errors.Join(os.Symlink(thisBuild, installed+".new"), os.Rename(installed+".new", installed)); err != nil {
 		s.t.Fatal(err)
@@ -53,6 +59,12 @@ func (s *mailSite) upgrade() {
 		a.Start()
 		s.AwaitAgents(bound, a)
 	}
+	s.Until(bound, "all new agents have connected", func(now *cluster.Status) error {
+		if now.State != "ok" || now.Sentences.Include(reasons.AgentVersions) {
+			return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
+		}
+		return nil
+	})
 }
 
 // whileRestarting are the causes that any restart of a member or an agent gives for a moment.
@@ -122,17 +134,10 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	processes := s.processes()
 	sessions := newIdlers(t, s.proxy)
 	sessions.join(users(4)...)
-	work, stop := use(t, 0), s.staysOK(whileRestarting...)
+	work := use(t, 0)
 	s.upgrade()
-	s.Until(bound, "all new agents have connected", func(now *cluster.Status) error {
-		if now.State != "ok" || now.Sentences.Include(reasons.AgentVersions) {
-			return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
-		}
-		return nil
-	})
-	stop()
 
-	stop = s.staysOK()
+	stop := s.staysOK()
 	for node := range s.Hosts {
 		for _, part := range []string{checkpart.Hearing, checkpart.MemoryWrite, checkpart.StoreWrite} {
 			mayPass := node != onlyReads || part != checkpart.StoreWrite
@@ -155,5 +160,65 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	}
 	if now := s.processes(); !reflect.DeepEqual(now, processes) || len(now) != len(s.Hosts) {
 		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
+	}
+}
+
+// nextProgram returns the last Stalwart of 0.16. ROSTER_TEST_STALWART_NEXT names the real one.
+func nextProgram(t *testing.T) program.Program {
+	next, err := program.Find(t.TempDir())
+	if file := os.Getenv("ROSTER_TEST_STALWART_NEXT"); file != "" {
+		next, err = program.At(file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if next = next.As(t, program.V016); next.Version != program.V016 {
+		t.Skipf("set ROSTER_TEST_STALWART_NEXT to a Stalwart %s", program.V016)
+	}
+	return next
+}
+
+func TestAClusterOf050UpgradesRosterAndThenStalwart(t *testing.T) {
+	require.Long(t)
+	const oldVersion = "STALWART_OLD_VERSION"
+	s, _ := scenario{
+		nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: program.PinnedBy050, upgradesStalwart: true,
+		release: "0.5.0", users: users(4), noRetries: true,
+	}.start(t)
+	if s == nil {
+		return
+	}
+	next, before := nextProgram(t), s.processes()
+	sessions := newIdlers(t, s.proxy)
+	sessions.join(users(4)...)
+	work := use(t, 0)
+	s.upgrade()
+	s.awaitWarning("ok", oldVersion, len(s.like))
+	work.stop()
+	if ended := sessions.endings(); len(ended) > 0 {
+		t.Errorf("sessions have ended: %v", ended)
+	}
+	if now := s.processes(); !reflect.DeepEqual(now, before) || len(now) != len(s.like) {
+		t.Fatalf("mail servers were restarted: %v, before %v", now, before)
+	}
+
+	crashed := before["node-2"][0]
+	if err := syscall.Kill(crashed, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	await.True(t, bound, "the old version starts again", func() bool {
+		now := s.processes()["node-2"]
+		return len(now) == 1 && now[0] != crashed
+	})
+	s.awaitWarning("ok", oldVersion, len(s.like))
+	s.proxy.AwaitFullWeight("imap", slices.Collect(maps.Keys(s.Hosts))...)
+
+	next.Install(t, s.servers.Path)
+	work = use(t, 0)
+	s.maintain()
+	work.stop()
+	s.awaitWarning("ok", oldVersion, 0)
+	if now := s.processes(); len(now) != len(s.like) { // it leaves out those of a replaced file
+		t.Errorf("the processes of %s are %v", next.Version, now)
 	}
 }

@@ -10,7 +10,7 @@ func TestARelayHostGetsMailUntilItAcceptsIt(t *testing.T) {
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.create("x:MtaRoute", object{"@type": "Relay", "host": address(2), "port": 25})
 		s.start(1)
-		if _, err := s.Store.enqueue(message{From: "ann@example.test", To: []string{"ann@elsewhere.test"}, Data: []byte("Subject: x\r\n\r\n")}); err != nil {
+		if _, err := s.Store.enqueue(message{From: "ann@example.test", To: []string{"ann@elsewhere.test"}, Data: []byte("From: ann@example.test\r\nSubject: x\r\n\r\n")}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)

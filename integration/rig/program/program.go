@@ -90,6 +90,16 @@ func (p Program) As(t testing.TB, version string) Program {
 	return copied
 }
 
+// Install replaces a file with a copy of the program, as a package does. Processes of the old file continue.
+func (p Program) Install(t testing.TB, file string) Program {
+	t.Helper()
+	if out, err := exec.Command("install", p.Path, file).CombinedOutput(); err != nil {
+		t.Fatalf("install %s: %v\n%s", file, err, out)
+	}
+	p.Path = file
+	return p
+}
+
 // Name returns this program's name for a property of 1.x, such as "MtaRoute.host".
 func (p Program) Name(property string) string {
 	_, name, _ := strings.Cut(property, ".")
