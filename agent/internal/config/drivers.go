@@ -73,8 +73,8 @@ var driverKinds = map[string]driverKind{
 		open: func(d *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) {
 			return stalwart.New(spec, d.GetStalwart(), d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART)
 		},
-		check: func(d *filev1.DaemonConfig) strictyaml.Findings { return stalwart.CheckSection(NameOf(d), d) },
-		need:  "`config`, `admin` and `password_file`",
+		check:    func(d *filev1.DaemonConfig) strictyaml.Findings { return stalwart.CheckSection(NameOf(d), d) },
+		need:     "`config`, `admin` and `password_file`",
 		overlaps: func(d *filev1.DaemonConfig) bool { return stalwart.SharesStore(d.GetStalwart().GetConfig()) },
 	},
 	DriverBuiltin: {

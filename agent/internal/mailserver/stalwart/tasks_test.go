@@ -152,12 +152,12 @@ func TestContractADrainCountsTheTasksThatMayRunAndAnOldOneIsAWarning(t *testing.
 			stalwart.ShortenStop(d)
 			n.set(d, daemon.Set{})
 		}()
-		n.manage().addTask("purgeData", 14 * time.Minute)
+		n.manage().addTask("purgeData", 14*time.Minute)
 		n.manage().addTask("purgeBlob", -time.Hour)
 		if o := n.observe(d); *o.Services["housekeeping"].Sessions != 1 || notice(o, control.WarnTasksWait) != nil {
 			t.Errorf("%d tasks may run of %v; observed %+v", *o.Services["housekeeping"].Sessions, n.objects("x:Task"), o)
 		}
-		n.manage().addTask("purgeAccounts", 16 * time.Minute)
+		n.manage().addTask("purgeAccounts", 16*time.Minute)
 		n.awaitNotice(n.open(), control.WarnTasksWait)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
