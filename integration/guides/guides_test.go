@@ -36,7 +36,8 @@ var notFollowed = map[string][]string{
 	// Package packages follows the first two. The page says that the others are not tested.
 	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
 	// Package stalwart follows these.
-	daily: {"Test messages", "Place the tasks", "Let only some nodes send"},
+	daily:                                {"Test messages", "Place the tasks", "Let only some nodes send"},
+	"mail-servers/stalwart/migration.md": {"The steps"},
 }
 
 // blocks returns the blocks of a page that the guides must follow.

@@ -163,8 +163,8 @@ func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	}
 }
 
-// nextProgram returns the last Stalwart of 0.16. ROSTER_TEST_STALWART_NEXT names the real one.
-func nextProgram(t *testing.T) program.Program {
+// nextProgram returns the Stalwart to which a test upgrades. ROSTER_TEST_STALWART_NEXT names a real one.
+func nextProgram(t *testing.T, version string) program.Program {
 	next, err := program.Find(t.TempDir())
 	if file := os.Getenv("ROSTER_TEST_STALWART_NEXT"); file != "" {
 		next, err = program.At(file)
@@ -172,8 +172,8 @@ func nextProgram(t *testing.T) program.Program {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if next = next.As(t, program.V016); next.Version != program.V016 {
-		t.Skipf("set ROSTER_TEST_STALWART_NEXT to a Stalwart %s", program.V016)
+	if next = next.As(t, version); next.Version == program.PinnedBy050 {
+		t.Skipf("set ROSTER_TEST_STALWART_NEXT to a Stalwart %s", version)
 	}
 	return next
 }
@@ -188,7 +188,7 @@ func TestAClusterOf050UpgradesRosterAndThenStalwart(t *testing.T) {
 	if s == nil {
 		return
 	}
-	next, before := nextProgram(t), s.processes()
+	next, before := nextProgram(t, program.V016), s.processes()
 	sessions := newIdlers(t, s.proxy)
 	sessions.join(users(4)...)
 	work := use(t, 0)
