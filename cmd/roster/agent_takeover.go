@@ -95,6 +95,9 @@ func runSetup(ctx context.Context, sh *shell, plan agent.SetupPlan) error {
 		}
 		sh.printLine("Step %d of %d is done.", i+1, len(plan.Steps))
 	}
+	if plan.Undone != nil && plan.Undone() != nil {
+		sh.printProse("Warning: %s", plan.Undone())
+	}
 	for _, advice := range plan.Advice {
 		sh.printProse("Note: %s", advice)
 	}

@@ -10,6 +10,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/program"
+	"roster/integration/rig/systemd"
 	"roster/integration/rig/testmail"
 )
 
@@ -59,7 +60,7 @@ func takeover() guide {
 			}
 			s.giveBackAdopted("mail-3")
 			s.repeatJoin("mail-3")
-			s.until("mail-4", "systemctl show --property=Restart stalwart", "=no", 1)
+			s.blocked("mail-4", "yes")
 			s.crash("mail-4", `^0`)
 			s.healthy()
 		}},
@@ -67,6 +68,7 @@ func takeover() guide {
 			s.healthy()
 			s.balancerServes(5)
 			s.until("mail-1", "roster status -o json", `"model":\s*"unified"`, 1)
+			s.keeps("mail-2", "pgrep -x stalwart", "systemctl reload stalwart; systemctl status 'roster-stalwart-*'")
 			s.reboot("mail-4", `^0`)
 			s.healthy()
 			s.t.Logf("the guide has %d commands", commandsOf(s.t))
@@ -134,10 +136,11 @@ func (s *site) startUnderUnits() {
 			ExecStart=/usr/local/bin/stalwart --config=/etc/stalwart/config.json
 			EnvironmentFile=/etc/stalwart/stalwart.env
 			User=`+user+`
-			AmbientCapabilities=CAP_NET_BIND_SERVICE
+			ExecReload=/bin/kill -HUP \$MAINPID
+			ReadWritePaths=/shared
 			KillMode=process
 			Restart=on-failure
-			[Install]
+			`+systemd.Sandbox+`[Install]
 			WantedBy=test.target
 			END
 			systemctl enable --now stalwart`, stalwartVariable()+"\n")
@@ -174,11 +177,16 @@ func (s *site) repeatJoin(node string) {
 
 // giveBackAdopted gives back a process that the unit has started. It must continue.
 func (s *site) giveBackAdopted(node string) {
-	s.until(node, "systemctl show --property=Restart stalwart", "=no", 1)
+	s.blocked(node, "yes")
 	s.sh(node, "systemctl stop roster-agent", "") // as an attempt that was killed leaves it
 	s.keeps(node, mainPID, "roster agent give-back --yes\n")
-	s.until(node, "systemctl show --property=Restart stalwart", "=on-failure", 1)
+	s.blocked(node, "no")
 	s.healthy()
+}
+
+// blocked waits until systemd knows whether a node's unit is blocked: yes or no.
+func (s *site) blocked(node, answer string) {
+	s.until(node, "systemctl show --property=RemainAfterExit stalwart", "="+answer, 1)
 }
 
 // keeps runs commands, which must not change the output of question.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon/supervisor"
+	"roster/agent/internal/host/formerunit"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -43,6 +44,8 @@ type Command struct {
 	Arguments func(context.Context, Instance) (argv, env []string, err error)
 	// RunAs, if set, may give the daemon's command another user before it starts. SysProcAttr is not nil.
 	RunAs func(*exec.Cmd)
+	// InUnit, if set, lets systemd start each process, instead of this driver. RunAs is not called then.
+	InUnit func(context.Context, formerunit.Process) (pid int, err error)
 	// Settle, if set, is called before a process is asked to end. It waits, for
 	// a limited time, until deliveries, incoming messages and uploads are
 	// finished. If it returns an error, the process is not ended, and the next

@@ -7,11 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/host/formerunit"
 )
 
 // startScript is a shell script that starts the daemon's program only after the record
@@ -56,12 +58,12 @@ func (r *runner) Start(ctx context.Context, i Instance, save func(Instance) erro
 		return context.Cause(ctx)
 	}
 	i.Argv = r.command.Argv
-	return r.launch(argv, env, i, save)
+	return r.launch(ctx, argv, env, i, save)
 }
 
 // launch starts a process, writes its record to disk, and then lets it run the
 // daemon's program.
-func (r *runner) launch(argv, env []string, i Instance, save func(Instance) error) error {
+func (r *runner) launch(ctx context.Context, argv, env []string, i Instance, save func(Instance) error) error {
 	out, err := r.commands.OpenLog()
 	if err != nil {
 		return err
@@ -78,22 +80,19 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 	// If "go" was not written, closing the pipe ends the new process.
 	defer func() { _ = wait.Close(); _ = word.Close() }()
 
-	cmd := &exec.Cmd{
-		Path: "/bin/sh", Args: append([]string{"sh", "-c", startScript, "sh"}, argv...),
-		Dir: r.commands.Spec.Dir, Env: r.commands.Environment(env...),
-		Stdout: out, Stderr: out, ExtraFiles: []*os.File{wait},
-		// In its own Unix session, the process does not receive signals that are sent to the
-		// agent's process group.
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
+	p := formerunit.Process{
+		Name: r.commands.Spec.Name + "-" + i.Name, Script: startScript, Args: argv, Env: r.commands.Environment(env...), Pipe: wait, Output: out,
 	}
-	if r.command.RunAs != nil {
-		r.command.RunAs(cmd)
+	var pid int
+	if r.command.InUnit != nil {
+		p.Env = slices.DeleteFunc(p.Env, r.isInherited)
+		pid, err = r.command.InUnit(ctx, p)
+	} else {
+		pid, err = r.startChild(p)
 	}
-	if err := cmd.Start(); err != nil {
+	if err != nil {
 		return err
 	}
-	pid := cmd.Process.Pid
-	_ = cmd.Process.Release() // watch reads its exit status
 	if i.ID, err = procfs.Find(pid); err != nil {
 		return fmt.Errorf("start time of the new process: %w", err)
 	}
@@ -106,4 +105,32 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 		return fmt.Errorf("let the new process run: %w", err)
 	}
 	return nil
+}
+
+// isInherited reports whether a variable comes from the agent's own environment. A unit has its own values.
+func (r *runner) isInherited(pair string) bool {
+	key, _, _ := strings.Cut(pair, "=")
+	_, isConfigured := r.command.Env[key]
+	return !isConfigured && slices.Contains([]string{"PATH", "HOME", "LANG", "TZ"}, key)
+}
+
+// startChild starts a process as a child of the agent.
+func (r *runner) startChild(p formerunit.Process) (pid int, err error) {
+	cmd := &exec.Cmd{
+		Path: "/bin/sh", Args: append([]string{"sh", "-c", p.Script, "sh"}, p.Args...),
+		Dir: r.commands.Spec.Dir, Env: p.Env,
+		Stdout: p.Output, Stderr: p.Output, ExtraFiles: []*os.File{p.Pipe},
+		// In its own Unix session, the process does not receive signals that are sent to the
+		// agent's process group.
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
+	}
+	if r.command.RunAs != nil {
+		r.command.RunAs(cmd)
+	}
+	if err := cmd.Start(); err != nil {
+		return 0, err
+	}
+	pid = cmd.Process.Pid
+	_ = cmd.Process.Release() // watch reads its exit status
+	return pid, nil
 }

@@ -55,6 +55,13 @@ type Starter interface {
 	StartHasAdvanced() bool
 }
 
+// StartTrier can find out whether the agent could start it, while a process of its former unit runs.
+type StartTrier interface {
+	// TryStart does not disturb that process or its clients. It may repeat a recent error. It returns
+	// os.ErrProcessDone if the process has ended, so that nothing is known.
+	TryStart(context.Context) error
+}
+
 // Daemon is what a server is made from. While a config is read, it has only Config.
 type Daemon struct {
 	Config *filev1.DaemonConfig

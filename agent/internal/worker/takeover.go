@@ -2,9 +2,12 @@ package worker
 
 import (
 	"context"
+	"errors"
+	"os"
 
 	"roster/agent/daemon"
 	"roster/agent/internal/config"
+	"roster/agent/internal/decide"
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/mailserver"
 	"roster/internal/diagnosis"
@@ -23,19 +26,36 @@ func (w *Worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 	w.claimHeader()
 }
 
-// followOwner lets either the daemon's former unit or the agent restart it, never both and never none.
-func (w *Worker) followOwner(ctx context.Context, takesOver, letsGo bool) (err error) {
+// followOwner lets either the daemon's former unit or the agent restart it, never both and never none. The
+// agent blocks the unit only once it knows that its own start works. followOwner adds its warnings to facts.
+func (w *Worker) followOwner(ctx context.Context, facts *decide.Daemon) {
+	var err error
 	switch {
 	case w.formerUnit == nil:
-	case takesOver:
-		err = w.formerUnit.Block(ctx)
-	case letsGo:
+	case facts.NeedsUnitBlocked():
+		if w.formerUnit.IsBlocked() || w.canStart(ctx, facts) {
+			err = w.formerUnit.Block(ctx)
+		}
+	case facts.Goal.LetsGo():
 		err = w.formerUnit.Unblock(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
-		return diagnosis.Errorf("the agent cannot tell the former unit of %s who restarts it: %w; fix: let root write to /etc/systemd/system", w.name, err)
+		facts.Seen.AddWarning(warnFormerUnit, diagnosis.Errorf("the agent cannot tell the former unit of %s who restarts it: %w; "+
+			"fix: restore that unit, and let root write to /etc/systemd/system", w.name, err))
 	}
-	return nil
+}
+
+// canStart reports whether the agent could start the daemon in the place of its unit.
+func (w *Worker) canStart(ctx context.Context, facts *decide.Daemon) bool {
+	if trier, is := mailserver.As[mailserver.StartTrier](w.server); is && facts.MayBlockUnit() {
+		defer w.warnIfSlow("try a start")()
+		err := trier.TryStart(ctx)
+		if ctx.Err() != nil || errors.Is(err, os.ErrProcessDone) {
+			return false
+		}
+		facts.Seen.AddStartFault(err)
+	}
+	return facts.MayBlockUnit()
 }
 
 // claimHeader keeps balancers from sending a PROXY header to a process that started before it was to expect one.

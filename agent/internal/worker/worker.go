@@ -195,13 +195,9 @@ func (w *Worker) Step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
-	unitFault := w.followOwner(ctx, goal.TakesOver(), goal.LetsGo())
 	w.claimHeader()
 	facts := w.observe(ctx, goal)
-	if facts.StopsStray() { // its former unit would start it again
-		unitFault = w.followOwner(ctx, true, false)
-	}
-	facts.Seen.AddWarning(warnFormerUnit, unitFault)
+	w.followOwner(ctx, &facts)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))
 	w.saveStartFailure()

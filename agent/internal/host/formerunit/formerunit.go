@@ -1,5 +1,8 @@
-// Package formerunit keeps a systemd unit from starting a daemon that the agent runs instead. It adds one
-// drop-in and leaves the unit enabled, so the removal of that file undoes all. It must not know daemons.
+// Package formerunit lets the agent run a daemon in the place of its systemd unit. It must not know daemons.
+//
+// Unit.Start runs each process in a copy of the unit, so systemd applies the unit's user, environment and
+// limits. Unit.Block adds one drop-in, with which the unit itself starts nothing. The unit stays enabled and
+// active, and passes `systemctl reload` on to its copies. The removal of the drop-in undoes that.
 package formerunit
 
 import (
@@ -15,74 +18,87 @@ import (
 
 	"github.com/google/renameio/v2"
 
+	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/jsonfile"
 )
 
-// dropInText has the drop-in's own path as its argument, so the condition is never met.
-const dropInText = `# Roster's agent runs this daemon. To undo that: roster agent give-back
-[Unit]
-ConditionPathExists=!%s
+// blockFile is the name of the drop-in. Drop-ins apply in the order of their names, and the operator's
+// must not override this one.
+const blockFile = "zz-roster-taken-over.conf"
 
-[Service]
-Restart=no
-`
+// aloneJob keeps a start or a stop from reaching other units, such as those that the unit conflicts with.
+const aloneJob = "--job-mode=ignore-dependencies"
 
 var validName = regexp.MustCompile(`^\w[\w:.@\\-]*\.service$`)
 
 // IsName reports whether text is the full name of a service.
 func IsName(text string) bool { return validName.MatchString(text) }
 
-// Unit is not safe for concurrent use.
+// Unit is one service. Block and Unblock are for one goroutine, and the other methods for any.
 type Unit struct {
-	dropIn string
+	name string
 	// loaded is whether systemd was last told to block the unit, or nil if that is unknown.
 	loaded *bool
 }
 
 // Named returns the unit with this name.
-func Named(name string) *Unit {
-	// Drop-ins apply in the order of their names, and the operator's must not override this one.
-	return &Unit{dropIn: filepath.Join("/etc/systemd/system", name+".d", "zz-roster-taken-over.conf")}
+func Named(name string) *Unit { return &Unit{name: name} }
+
+func (u *Unit) dropIn() string { return filepath.Join("/etc/systemd/system", u.name+".d", blockFile) }
+
+// IsBlocked reports whether the unit has the drop-in of Block.
+func (u *Unit) IsBlocked() bool {
+	_, err := os.Lstat(u.dropIn())
+	return err == nil
 }
 
-// Block keeps the unit from starting, and from restarting. A process that it runs continues.
+// Block keeps the unit from starting its daemon, and from restarting it. A process that it runs continues.
 func (u *Unit) Block(ctx context.Context) error {
-	if u.hasDropIn() && u.loaded != nil && *u.loaded {
+	if u.IsBlocked() && u.loaded != nil && *u.loaded {
 		return nil
 	}
 	u.loaded = nil
-	text := fmt.Sprintf(dropInText, u.dropIn)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(u.dropIn), 0o755), renameio.WriteFile(u.dropIn, []byte(text), 0o644)); err != nil {
+	own, err := u.settings()
+	if err != nil {
 		return err
 	}
-	return u.reload(ctx, true)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(u.dropIn()), 0o755), renameio.WriteFile(u.dropIn(), []byte(own.blocked()), 0o644)); err != nil {
+		return err
+	}
+	if err := Systemctl(ctx, "daemon-reload"); err != nil {
+		return err
+	}
+	if err := Systemctl(ctx, "start", aloneJob, "--no-block", "--", u.name); err != nil { // only an active unit reloads
+		return err
+	}
+	u.loaded = new(true)
+	return nil
 }
 
 // Unblock undoes Block. It starts nothing, and needs no rights for a unit that is not blocked.
 func (u *Unit) Unblock(ctx context.Context) error {
-	if u.hasDropIn() {
+	if u.IsBlocked() {
 		u.loaded = new(true)
 	}
-	if u.loaded == nil || !*u.loaded {
+	if u.loaded != nil && !*u.loaded {
 		return nil
 	}
-	if err := jsonfile.Remove(u.dropIn); err != nil {
-		return err
+	if u.loaded != nil {
+		if err := jsonfile.Remove(u.dropIn()); err != nil {
+			return err
+		}
+		_ = os.Remove(filepath.Dir(u.dropIn())) // it stays if it has the operator's drop-ins
+		if err := Systemctl(ctx, "daemon-reload"); err != nil {
+			return err
+		}
 	}
-	_ = os.Remove(filepath.Dir(u.dropIn)) // it stays if it has the operator's drop-ins
-	return u.reload(ctx, false)
-}
-
-func (u *Unit) hasDropIn() bool {
-	_, err := os.Lstat(u.dropIn)
-	return err == nil
-}
-
-func (u *Unit) reload(ctx context.Context, blocked bool) error {
-	if err := Systemctl(ctx, "daemon-reload"); err != nil {
-		return err
+	// A unit that is still active without a process would ignore its next start.
+	if hosttool.Unit(u.name, "SubState")["SubState"] == "exited" {
+		if err := Systemctl(ctx, "stop", aloneJob, "--", u.name); err != nil {
+			return err
+		}
 	}
-	u.loaded = &blocked
+	u.loaded = new(false)
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/host/formerunit"
 )
 
 // Process is the first process of a daemon.
@@ -109,7 +110,8 @@ func (p Process) unit() string {
 	for line := range strings.Lines(string(text)) {
 		name := filepath.Base(strings.TrimSpace(line))
 		if (parent.PID == 1 || strings.Contains(name, p.kind)) && strings.Contains(line, "/system.slice/") && strings.HasSuffix(name, ".service") &&
-			!slices.Contains([]string{"roster-agent.service", "ssh.service", "sshd.service", "cron.service", "rc-local.service"}, name) {
+			!slices.Contains([]string{"roster-agent.service", "ssh.service", "sshd.service", "cron.service", "rc-local.service"}, name) &&
+			!formerunit.IsCopy(name) {
 			return name
 		}
 	}

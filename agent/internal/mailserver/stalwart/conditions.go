@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"maps"
 
@@ -13,7 +14,7 @@ import (
 // startFault returns why a new process would not start, or nil. p is the current process. Without
 // one, the conditions in the database are not tested.
 func (d *Driver) startFault(ctx context.Context, p local.Process) error {
-	if err := d.local.RecentRights().Fault; err != nil {
+	if err := cmp.Or(d.local.RecentRights().Fault, d.unitFault(ctx)); err != nil {
 		return err
 	}
 	variables := d.local.Variables()

@@ -29,6 +29,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
+	"roster/agent/internal/host/memo"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
@@ -53,6 +54,7 @@ type Driver struct {
 	control *control.Control
 	v016    *v016.Hearing
 	parts   []checkpart.Part
+	unit    unitState
 
 	processes local.PerProcess[processState]
 	// opened is when the driver read its config. triedNewPorts is true once it has replaced a process for that.
@@ -79,7 +81,7 @@ var (
 func newDriver(st *local.Stalwart) *Driver {
 	d := &Driver{local: st, control: control.New(st), opened: time.Now()}
 	d.v016 = v016.NewHearing(st, d.control.SwitchesTasks)
-	d.parts = d.checkParts()
+	d.parts, d.unit.checks = d.checkParts(), memo.New[struct{}]()
 	return d
 }
 
@@ -90,6 +92,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
+	spec.MayStart = leavingToUnit(c.GetUnit(), spec.MayStart)
 	facts, err := local.ReadFacts(c.GetConfig())
 	d := newDriver(&local.Stalwart{
 		Config: c, Spec: spec, Facts: facts, UID: os.Getuid(), GID: os.Getgid(),
@@ -113,7 +116,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return d.local.NeedsNoProcess(s.GetName()) })
 	d.local.Processes, err = process.New(all, process.Command{
 		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.local.Overlap, Arguments: d.arguments,
-		RunAs:  d.local.RunAsUser,
+		RunAs: d.local.RunAsUser, InUnit: d.local.InUnit(),
 		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, local.Process{ID: i.ID}) },
 	})
 	return d, err

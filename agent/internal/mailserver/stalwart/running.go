@@ -9,10 +9,12 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/mailserver/stalwart/acme"
+	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/control"
 	"roster/agent/internal/mailserver/stalwart/local"
 	"roster/agent/internal/mailserver/stalwart/registry"
 	"roster/agent/internal/mailserver/stalwart/setup"
+	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -79,9 +81,13 @@ func MarkProxied(ctx context.Context, c *filev1.DaemonConfig, services []*v1.Ser
 	return control.MarkProxied(ctx, st.API(st.FindForeign(0)), c.GetServices())
 }
 
+// ErrSettingsLeft means that Leave has ended Roster's processes, but could not undo its settings.
+var ErrSettingsLeft = errors.New("Roster could not undo its settings in Stalwart")
+
 // Leave undoes the settings that would limit a Stalwart under its own unit, and ends the processes that
 // Roster started. stopped is true if one of them served. No agent may use the daemon's folder meanwhile.
-// The settings come first, so that their failure ends no session.
+// The settings come first, so that a lost store or a wrong password ends no session. Other faults of the
+// API give ErrSettingsLeft, since they may be the reason to leave.
 func Leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (stopped bool, err error) {
 	d, err := New(spec, c, false)
 	if err != nil {
@@ -92,11 +98,18 @@ func Leave(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) (sto
 	if d.control.IsRetired(ctx, p) { // it has none of those settings
 		return p.Ours(), d.endRetired(ctx, p)
 	}
-	if err := d.control.LiftLimits(ctx, p); err != nil {
-		return false, fmt.Errorf("undo Roster's settings in Stalwart: %w", err)
+	left := d.control.LiftLimits(ctx, p)
+	canBeRepeated := p.PID != 0 && (errors.Is(left, admin.ErrStore) || errors.Is(left, admin.ErrRefused))
+	if left != nil && (canBeRepeated || ctx.Err() != nil) {
+		return false, fmt.Errorf("undo Roster's settings in Stalwart: %w", left)
 	}
-	if !p.Ours() {
-		return false, d.control.StopExtras(ctx, nil)
+	if stopped = p.Ours(); stopped {
+		err = d.Set(ctx, daemon.Set{})
+	} else {
+		err = d.control.StopExtras(ctx, nil)
 	}
-	return true, d.Set(ctx, daemon.Set{})
+	if err == nil && left != nil {
+		err = fmt.Errorf("%w: %s", ErrSettingsLeft, diagnosis.Of(left).Cause)
+	}
+	return stopped, err
 }

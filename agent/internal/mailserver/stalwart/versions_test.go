@@ -93,14 +93,13 @@ func TestARenamedPropertyIsNamedBeforeAStartNeedsIt(t *testing.T) {
 	onlyFake(t)
 	t.Parallel()
 	n, _ := imapNode(t, func(settings) {})
-	n.config.Unit = "stalwart.service"
 	n.set(n.driver(), imapOpen)
 	defer n.lose(fakestalwart.RenamedListeners)()
 	d := n.open()
 	defer func() { _ = d.Close() }()
 	for _, code := range []string{daemon.WarnCannotStart, control.WarnUnknownAPI} {
 		said := protojson.Format(n.awaitNotice(d, code))
-		for _, want := range []string{"x:NetworkListener/get", "implicitTls", "give-back"} {
+		for _, want := range []string{"x:NetworkListener/get", "implicitTls"} {
 			if !strings.Contains(said, want) {
 				t.Errorf("%s is missing in %s", want, said)
 			}

@@ -65,6 +65,7 @@ func (ctl *Control) OpenExtras() error {
 		c := process.Command{
 			ProcessConfig: &filev1.ProcessConfig{Argv: []string{ctl.Config.GetProgram()}, Env: ctl.Config.GetEnv()},
 			RunAs:         ctl.RunAsUser,
+			InUnit:        ctl.InUnit(),
 			Arguments: func(ctx context.Context, _ process.Instance) (argv, env []string, err error) {
 				return ctl.extraArguments(ctx, e)
 			},

@@ -41,17 +41,8 @@ func (ctl *Control) role(ctx context.Context, a api, next start) (string, error)
 	if err != nil {
 		return "", err
 	}
-	implicitTLS := "implicitTls"
-	if next.series == local.V016 {
-		implicitTLS = registry.Listener.FormerName(implicitTLS)
-	}
 	for _, l := range more {
-		bind := make(object)
-		for _, address := range l.Bind {
-			bind[address] = true
-		}
-		l.ID, err = a.Create(ctx, registry.Listener, object{"name": l.Name, "protocol": l.Protocol, "bind": bind, "useTls": true, implicitTLS: l.ImplicitTLS})
-		if err != nil {
+		if l.ID, err = a.createListener(ctx, next.series, l); err != nil {
 			return "", err
 		}
 		all = append(all, l)
@@ -73,7 +64,7 @@ func (ctl *Control) role(ctx context.Context, a api, next start) (string, error)
 		ids[l.ID] = true
 	}
 	name := ownRole(next.host)
-	want := object{"description": roleInForce, "tasks": roleTasks(nil, next.leavesIndexing), "listeners": object{"@type": "DisableSome", "listenerIds": ids}}
+	want := servingRole(ids, next.leavesIndexing)
 	old, err := a.Role(ctx, name)
 	if old != nil {
 		return name, a.Change(ctx, registry.ClusterRole, old.Text("id"), want)
@@ -82,6 +73,24 @@ func (ctl *Control) role(ctx context.Context, a api, next start) (string, error)
 		_, err = a.Create(ctx, registry.ClusterRole, want)
 	}
 	return name, err
+}
+
+// servingRole returns the role of a serving process that leaves some listeners closed.
+func servingRole(closed object, leavesIndexing bool) object {
+	return object{"description": roleInForce, "tasks": roleTasks(nil, leavesIndexing), "listeners": object{"@type": "DisableSome", "listenerIds": closed}}
+}
+
+// createListener creates a listener, and returns its id.
+func (a api) createListener(ctx context.Context, series local.Series, l local.Listener) (string, error) {
+	implicitTLS := "implicitTls"
+	if series == local.V016 {
+		implicitTLS = registry.Listener.FormerName(implicitTLS)
+	}
+	bind := make(object)
+	for _, address := range l.Bind {
+		bind[address] = true
+	}
+	return a.Create(ctx, registry.Listener, object{"name": l.Name, "protocol": l.Protocol, "bind": bind, "useTls": true, implicitTLS: l.ImplicitTLS})
 }
 
 // distrustProxies gives the listeners for management a trusted network that matches nothing, if

@@ -58,11 +58,19 @@ func (a api) verify(ctx context.Context, series local.Series) error {
 
 // Undrivable adds the fix to an error that is a registry.ErrUnknown. It returns others as they are.
 func (ctl *Control) Undrivable(err error) error {
-	switch {
-	case !errors.Is(err, registry.ErrUnknown):
+	if !errors.Is(err, registry.ErrUnknown) {
 		return err
-	case ctl.Config.GetUnit() != "":
-		return diagnosis.Errorf("%w; fix: upgrade Roster, or give Stalwart back to its unit with `roster agent give-back`", err)
 	}
-	return diagnosis.Errorf("%w; fix: upgrade Roster, or install a version of Stalwart that it knows", err)
+	return diagnosis.Errorf("%w; fix: upgrade Roster, or %s", err, ctl.wayBack())
+}
+
+// wayBack says what an operator can do with a Stalwart that Roster cannot drive.
+func (ctl *Control) wayBack() string {
+	if ctl.Unit() != nil && ctl.Spec.Owner != "" { // without an owner, no agent has it yet
+		return "give Stalwart back to its unit with `roster agent give-back`"
+	}
+	if ctl.Unit() != nil {
+		return "leave out --take-over"
+	}
+	return "install a version of Stalwart that it knows"
 }

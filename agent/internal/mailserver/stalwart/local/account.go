@@ -75,9 +75,10 @@ type Rights struct {
 }
 
 // Rights asks what Stalwart's account may do with the files of a start. A setup whose files only root can
-// read still starts as root, unless the account could make root read or run another file.
+// read still starts as root, unless the account could make root read or run another file. A unit gives its
+// own rights, so Rights finds nothing then.
 func (st *Stalwart) Rights() Rights {
-	if st.account == nil {
+	if st.account == nil || st.Unit() != nil {
 		return Rights{}
 	}
 	program, _ := exec.LookPath(st.Config.GetProgram()) // the start reports a missing one

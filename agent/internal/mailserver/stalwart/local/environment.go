@@ -38,11 +38,15 @@ func (st *Stalwart) Variables() map[string]string {
 
 // Environment returns the variables for a new process.
 func (st *Stalwart) Environment() []string {
+	variables := st.Variables()
+	if st.Unit() != nil { // StartInUnit lets its present variables override the saved ones
+		variables = st.Config.GetEnv()
+	}
 	var env []string
-	for key, value := range st.Variables() {
+	for key, value := range variables {
 		env = append(env, key+"="+value)
 	}
-	if st.Config.GetUser() != "" {
+	if st.Config.GetUser() != "" && st.Unit() == nil {
 		env = append(env, "RUN_AS_USER="+st.Config.GetUser())
 		if st.Config.GetGroup() != "" {
 			env = append(env, "RUN_AS_GROUP="+st.Config.GetGroup())

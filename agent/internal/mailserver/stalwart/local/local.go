@@ -44,6 +44,8 @@ type Stalwart struct {
 	// account is nil unless the agent is root, and Stalwart has another user.
 	account *syscall.Credential
 	rights  atomic.Pointer[Rights]
+	// emptyStore is the folder that WithEmptyStore has made, or "".
+	emptyStore string
 	// foreign is the process of another driver that was found last.
 	foreign atomic.Pointer[Process]
 

@@ -54,17 +54,21 @@ func handOverLock(store string, uid, gid int) {
 // PrepareUser returns why the next process cannot start as Stalwart's user. Otherwise it gives that process
 // what an earlier one has opened as another user. current may be zero.
 func (st *Stalwart) PrepareUser(current Process) error {
-	if st.account == nil {
-		return nil
-	}
-	rights, uid := st.Rights(), st.UID
+	rights := st.Rights()
 	if rights.Fault != nil {
 		return rights.Fault
 	}
-	if rights.AsRoot != nil {
+	uid, known := st.UID, st.account != nil
+	if st.Unit() != nil {
+		uid, known = st.userOfUnit()
+	} else if rights.AsRoot != nil {
 		uid = os.Geteuid()
-	} else if st.Facts.RocksDB != "" {
-		handOverLock(st.Facts.RocksDB, st.UID, st.GID)
+	}
+	if !known {
+		return nil
+	}
+	if uid != 0 && st.Facts.RocksDB != "" {
+		handOverLock(st.Facts.RocksDB, uid, st.GID)
 	}
 	if current.PID != 0 {
 		current.shareListeners(uid)

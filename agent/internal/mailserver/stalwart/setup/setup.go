@@ -12,6 +12,8 @@ type Plan struct {
 	Notes []string
 	// Advice says what the operator should do afterwards.
 	Advice []string
+	// Undone returns what the steps could not do, although they have succeeded. It may be nil.
+	Undone func() error
 }
 
 // Step is one change. Its text begins with a verb.

@@ -70,6 +70,11 @@ func (f file) claims(d *filev1.DaemonConfig) []*v1.ServiceClaim {
 	return config.Claims(config.Config{Daemons: []*filev1.DaemonConfig{f.resolved(d)}}, nil).GetServices()
 }
 
+// spec describes an entry to its driver. instance is the id of the agent's data folder.
+func (f file) spec(d *filev1.DaemonConfig, instance string) daemon.Spec {
+	return daemon.Spec{Name: config.NameOf(d), Node: f.Content.GetNode(), Dir: f.daemonDir(), Owner: instance, Services: f.claims(d)}
+}
+
 func (f file) dataDir() string { return f.Resolve(f.Content).Dir }
 
 func (f file) daemonDir() string {

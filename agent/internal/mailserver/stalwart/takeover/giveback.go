@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"strings"
 
-	"roster/agent/daemon"
 	"roster/agent/internal/config"
 	"roster/agent/internal/host/formerunit"
 	"roster/agent/internal/host/hosttool"
 	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/mailserver/stalwart/setup"
 )
+
+// undoByHand names the settings that stalwart.Leave undoes.
+const undoByHand = "in Stalwart, delete each rule of `allowedEndpoints` that closes a service which you need. " +
+	"On the last node that you give back, also set `pushShardsTotal` to 1"
 
 // PlanGiveBack implements agent.PlanGiveBack. The plan is empty if the agent does not run Stalwart itself.
 func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
@@ -29,8 +32,18 @@ func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
 		return plan, fmt.Errorf("systemd cannot load %s\n  fix: see `systemctl status %[1]s`", unit)
 	}
 	changes := strings.Join(describe(f.daemon, givenBack(f.daemon)), "; ")
+	var left error
+	plan.Undone = func() error { return left }
 	plan.Add(fmt.Sprintf("Let %s run Stalwart again, and write into %s: %s.", unit, path, changes), func(ctx context.Context) error {
-		return h.withoutAgent(ctx, f, func(instance string) error { return f.giveBack(ctx, instance) })
+		return h.withoutAgent(ctx, f, func(instance string) error {
+			stopped, err := stalwart.Leave(ctx, f.spec(f.daemon, instance), f.resolved(f.daemon).GetStalwart())
+			if errors.Is(err, stalwart.ErrSettingsLeft) {
+				left = fmt.Errorf("%w\n  fix: %s", err, undoByHand)
+			} else if err != nil {
+				return err
+			}
+			return f.handToUnit(context.WithoutCancel(ctx), stopped) // Stalwart may be down now
+		})
 	})
 	plan.Notes = []string{
 		"If Roster has started the running process, the unit replaces it, and its sessions end. Push pauses if this node sends it. " +
@@ -43,18 +56,12 @@ func (h Host) PlanGiveBack(path string) (plan setup.Plan, err error) {
 	return plan, nil
 }
 
-// giveBack writes the config last. So after a failure, the agent runs Stalwart as before.
-func (f file) giveBack(ctx context.Context, instance string) error {
-	section := f.resolved(f.daemon).GetStalwart()
-	spec := daemon.Spec{Name: config.NameOf(f.daemon), Node: f.Content.GetNode(), Dir: f.daemonDir(), Owner: instance, Services: f.claims(f.daemon)}
-	stopped, err := stalwart.Leave(ctx, spec, section)
-	if err != nil {
-		return err
-	}
-	ctx = context.WithoutCancel(ctx) // Stalwart may be down now
-	err = formerunit.Named(section.GetUnit()).Unblock(ctx)
+// handToUnit writes the config last. So after a failure, the agent runs Stalwart as before.
+func (f file) handToUnit(ctx context.Context, stopped bool) error {
+	unit := f.daemon.GetStalwart().GetUnit()
+	err := formerunit.Named(unit).Unblock(ctx)
 	if stopped {
-		err = errors.Join(err, formerunit.Systemctl(ctx, "start", section.GetUnit()))
+		err = errors.Join(err, formerunit.Systemctl(ctx, "start", unit))
 	}
 	if err != nil {
 		return err

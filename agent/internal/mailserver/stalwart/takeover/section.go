@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"roster/agent/daemon/procfs"
@@ -17,56 +17,35 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// onlyUnderSystemd are the settings of a unit that give its process a user or files that a process
-// of the agent would lack.
-var onlyUnderSystemd = []string{"DynamicUser", "RootDirectory", "RootImage", "RuntimeDirectory", "BindPaths", "BindReadOnlyPaths"}
-
 // sectionFor returns the section with which the agent starts a process like the one that the unit of d runs.
 func sectionFor(process procfs.ID, d *filev1.DaemonConfig) (section *filev1.StalwartConfig, notes []string, err error) {
 	if process.PID == 0 {
 		return nil, nil, errors.New("the process of Stalwart was not found\n  fix: start its unit, and run this command as root")
 	}
 	unit := strings.TrimSuffix(d.GetSystemd().GetUnit(), ".service") + ".service"
-	if setting := needsSystemd(process, d); setting != "" {
-		return nil, nil, fmt.Errorf("%s uses %s, so only systemd can start this Stalwart\n  fix: leave out --take-over, or remove that setting", unit, setting)
+	if d.GetSystemd().GetOtherUnit() != "" {
+		return nil, nil, errors.New("the agent can take Stalwart over from only one unit\n  fix: leave out --take-over, or remove `other_unit` from its config")
 	}
 	if section, err = stalwart.ToStart(discover.Process{ID: process}); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", unit, err)
 	}
 	section.Admin, section.PasswordFile, section.Unit = d.GetStalwart().GetAdmin(), d.GetStalwart().GetPasswordFile(), unit
 	section.Program = asStarted(process)
+	if _, err := user.Lookup(section.GetUser()); err != nil { // systemd makes a dynamic user at each start
+		section.User, section.Group = "", ""
+	}
 	if err := config.CheckProgram(section.GetProgram()); err != nil {
 		return nil, nil, err
 	}
 	notes = []string{
-		fmt.Sprintf("Stalwart does not restart now. %s restarts it until the node is activated. Then the agent blocks that unit, "+
-			"and runs `%s --config %s` as %s.", unit, section.GetProgram(), section.GetConfig(), cmp.Or(section.GetUser(), "root")),
-		"Those processes get today's environment, but no other setting of the unit. `roster agent give-back` undoes the takeover.",
+		fmt.Sprintf("Stalwart does not restart now. %s restarts it until the node is activated. Then the agent runs `%s --config %s` "+
+			"in copies of that unit.", unit, section.GetProgram(), section.GetConfig()),
+		"Those processes get the unit's user, environment and limits. `roster agent give-back` undoes the takeover.",
 	}
 	if process.Environment("STALWART_ROLE") != "" {
 		notes = append(notes, "They get a role of their own instead of your STALWART_ROLE, and open all listeners.")
 	}
-	if hasFurtherGroups(process) {
-		notes = append(notes, "They get no group from the unit's SupplementaryGroups. Check that they can still read the certificate's key.")
-	}
 	return section, notes, nil
-}
-
-// needsSystemd returns a setting without which the process would not work, or "".
-func needsSystemd(process procfs.ID, d *filev1.DaemonConfig) string {
-	if d.GetSystemd().GetOtherUnit() != "" {
-		return "`other_unit`"
-	}
-	if process.Environment("CREDENTIALS_DIRECTORY") != "" {
-		return "credentials"
-	}
-	values := hosttool.Unit(d.GetSystemd().GetUnit(), onlyUnderSystemd...)
-	for _, name := range onlyUnderSystemd {
-		if values[name] != "" && values[name] != "no" {
-			return name
-		}
-	}
-	return ""
 }
 
 // asStarted returns the program of a process. If that was started through a link, it returns the link,
@@ -78,17 +57,6 @@ func asStarted(process procfs.ID) string {
 		return first
 	}
 	return process.Program()
-}
-
-func hasFurtherGroups(process procfs.ID) bool {
-	_, gid := discover.Process{ID: process}.Owner()
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.PID)) // it only causes a note
-	for line := range strings.Lines(string(status)) {
-		if groups, is := strings.CutPrefix(line, "Groups:"); is {
-			return slices.ContainsFunc(strings.Fields(groups), func(group string) bool { return group != fmt.Sprint(gid) })
-		}
-	}
-	return false
 }
 
 // completeHostname writes the host's full name into a section, if Stalwart would otherwise get a short one.

@@ -1,8 +1,8 @@
 // Package takeover plans how a running Stalwart passes from its systemd unit to the agent, and back. It owns
 // the changes to the agent's config, and must not know members or workers. Begin reading at Host.PlanJoin.
 //
-// A takeover changes only the config. The agent blocks the unit when it begins to manage the node; see
-// package formerunit.
+// A takeover tries a start, and then changes only the config. The agent tries again when it begins to manage
+// the node, and then blocks the unit; see package formerunit.
 package takeover
 
 import (
@@ -21,6 +21,7 @@ import (
 	"roster/agent/internal/mailserver/stalwart"
 	"roster/agent/internal/mailserver/stalwart/admin"
 	"roster/agent/internal/mailserver/stalwart/setup"
+	"roster/internal/diagnosis"
 	"roster/internal/host/samehost"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -60,6 +61,9 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 		if _, err := f.connect(ctx, next); err != nil { // the other driver looks for the API at other ports
 			return plan, err
 		}
+		if err := f.tryStart(ctx, next); err != nil {
+			return plan, err
+		}
 	}
 	changes = append(changes, describe(f.daemon, next)...)
 	if asked.Trust && f.balancer != nil && lacksHeader(next) {
@@ -77,6 +81,20 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 	}
 	plan.Advice = append(storeAdvice(server.Process()), renewalAdvice(ctx, server, f.claims(next))...)
 	return plan, nil
+}
+
+// tryStart returns an error unless the agent could start Stalwart with a new entry. An agent that has the
+// driver already makes that test itself.
+func (f file) tryStart(ctx context.Context, next *filev1.DaemonConfig) error {
+	if f.daemon.GetDriver() == config.DriverStalwart {
+		return nil
+	}
+	err := stalwart.TryStart(ctx, f.spec(next, ""), f.resolved(next).GetStalwart())
+	if err == nil {
+		return nil
+	}
+	why := diagnosis.Of(err).OrFix("correct that, or leave out --take-over")
+	return fmt.Errorf("the agent could not start this Stalwart, so nothing was changed: %s\n  fix: %s", why.Cause, why.Fix)
 }
 
 // withFlags returns a copy of an entry with the values that the operator has given.

@@ -66,6 +66,9 @@ func run(config string) error {
 		return errors.New("FAKE_STORE is not set; fix: name a folder that all processes of the cluster share")
 	}
 	syscall.Umask(0) // like a database, the store is open to processes of any user
+	if err := lockFiles(config); err != nil {
+		return err
+	}
 	store, err := fakestalwart.OpenStore(os.Getenv("FAKE_STORE"))
 	if err != nil {
 		return err
