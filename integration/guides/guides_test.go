@@ -35,8 +35,8 @@ const (
 var notFollowed = map[string][]string{
 	// Package packages follows the first two. The page says that the others are not tested.
 	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
-	// Package stalwart follows these.
-	daily:                                {"Test messages", "Place the tasks", "Let only some nodes send"},
+	// Package stalwart follows these, except for the entry of exchange, which is only a part of a config.
+	daily:                                {"Test messages", "Place the tasks", "Let only some nodes send", "Outlook and phones"},
 	"mail-servers/stalwart/migration.md": {"The steps"},
 }
 
