@@ -18,6 +18,17 @@ func (h *host) processes() []string {
 	return strings.Fields(h.sh("pgrep -x stalwart"))
 }
 
+// hasAllExtras waits until a new process has its two senders of push, and in 1.x its indexer. Right after a
+// crash or a boot, status may still be that of before.
+func (h *host) hasAllExtras() {
+	h.Helper()
+	count := "4"
+	if h.stalwart.Is016() {
+		count = "3"
+	}
+	h.until("[ $(systemctl list-units --no-legend --state=running 'roster-stalwart-*' | grep -vc helper) = " + count + " ]")
+}
+
 // confined checks that each Stalwart has these limits, and that a reload of the unit reaches it and ends none.
 func (h *host) confined(want string) (pids []string) {
 	h.Helper()
@@ -52,6 +63,7 @@ func TestEachProcessKeepsTheLimitsAndTheReloadOfTheUnit(t *testing.T) {
 	h.must(session.Do("NOOP"))
 
 	h.crash()
+	h.hasAllExtras()
 	pids := h.confined(want)
 	h.sh("systemctl restart roster-agent; systemctl restart stalwart")
 	if after := h.confined(want); !slices.Equal(after, pids) {
@@ -62,10 +74,12 @@ func TestEachProcessKeepsTheLimitsAndTheReloadOfTheUnit(t *testing.T) {
 	old := h.sh(servingPID)
 	h.sh(`sed -i -zE 's/( *- host: \S+\n *port: )993(\n *tls: implicit\n)/&\11993\2/' /etc/roster/agent.yaml; systemctl restart roster-agent`)
 	h.until("test ! -e /proc/" + old + "; grep -qz ROSTER_INSTANCE=b /proc/$(" + servingPID + ")/environ")
+	h.hasAllExtras()
 	h.confined(want)
 
 	h.system.Reboot()
 	_ = h.logIn().Close()
+	h.hasAllExtras()
 	h.confined(want)
 
 	h.sh("roster agent give-back --yes")
@@ -99,5 +113,6 @@ func TestAProcessOfTheLastReleaseContinuesAndTheNextOneHasTheLimits(t *testing.T
 		t.Errorf("process %s was replaced", child)
 	}
 	h.crash()
+	h.hasAllExtras()
 	h.confined(want)
 }
