@@ -29,15 +29,16 @@ const (
 	otherDaemon = "mail-servers/other.md"
 	stalwart    = "mail-servers/stalwart/new.md"
 	daily       = "mail-servers/stalwart/daily-work.md"
+	migration   = "mail-servers/stalwart/migration.md"
 )
 
 // notFollowed has the sections with blocks that no guide here follows.
 var notFollowed = map[string][]string{
 	// Package packages follows the first two. The page says that the others are not tested.
 	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
-	// Package stalwart follows these, except for the entry of exchange, which is only a part of a config.
-	daily:                                {"Test messages", "Place the tasks", "Let only some nodes send", "Outlook and phones"},
-	"mail-servers/stalwart/migration.md": {"The steps"},
+	// Package stalwart follows these.
+	daily:     {"Test messages", "Place the tasks", "Let only some nodes send"},
+	migration: {"The steps"},
 }
 
 // blocks returns the blocks of a page that the guides must follow.

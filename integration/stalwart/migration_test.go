@@ -121,7 +121,7 @@ func TestTheMigrationOfTheManualLeadsFrom016To1x(t *testing.T) {
 	cluster.Until(t, bound, "a client reaches the node", func() error { return useIMAP(ann) })
 	work.stop() // it compares the mailbox with the accepted messages
 
-	m.do(6, nodes[0])
+	s.CLI("unfreeze", "--all").OK(t)
 	s.runsOnlyOn(nodes...)
 	s.settle("unified")
 	s.awaitWarning("ok", "STALWART_OLD_VERSION", 0)
