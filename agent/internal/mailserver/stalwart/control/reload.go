@@ -65,7 +65,8 @@ func (ctl *Control) ObserveReload(ctx context.Context, p local.Process, o *daemo
 	a := ctl.processAPI(ctx, p)
 	if !ctl.IsForeign() { // a container may know names that its host does not
 		if hosts, err := a.hostsOfReload(ctx); err == nil { // the check reports a lost store
-			ctl.lookups.latest(ctx, fmt.Sprint(hosts), func(ctx context.Context) (time.Duration, error) { return lookUpEvery, lookUp(ctx, hosts) })
+			test := func(ctx context.Context) (time.Duration, error) { return lookUpEvery, lookUp(ctx, hosts) }
+			_ = ctl.lookups.latest(ctx, fmt.Sprint(hosts), test) // the last result holds until the new one is there
 		}
 	}
 	fault := ctl.lookups.result()
