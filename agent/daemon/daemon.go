@@ -94,7 +94,7 @@ type Observation struct {
 	// that the next Set will take over. Running is false then.
 	Adoptable bool
 	// Crashed is true if the daemon does not run although no Set stopped it:
-	// the daemon or its host failed. Its mail queue may still have messages. Set must be called again.
+	// the daemon or its host failed. Its mail queue may still have messages.
 	Crashed bool
 	// Unfinished is true if an interrupted Set left something behind, such as an old process.
 	// That Set may have run in an earlier agent process. Set must be called again.

@@ -56,7 +56,9 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 			o.Detail, o.Fix = why.Cause, why.Fix
 		}
 		if found == nil {
-			o.Crashed = r.Ending == nil && r.Want.Runs()
+			if o.Crashed = r.Ending == nil && r.Want.Runs(); o.Crashed {
+				o.Unfinished = true // Set must be called again
+			}
 			if o.Crashed || d.hasLocalQueue() { // sendmail adds to the queue of a stopped daemon
 				if o.Queued, err = d.control.Queued(ctx); err != nil {
 					o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", diagnosis.Errorf("%w; fix: it must also work while the daemon is stopped, unless the daemon has `keep_running`", err))

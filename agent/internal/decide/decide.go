@@ -127,14 +127,14 @@ func (d Daemon) settled(want daemon.Set) bool {
 	})
 }
 
-// unfinished reports whether the last attempt at the same set failed or was interrupted, or
-// whether the daemon has crashed since. Even if all services have the wanted mode, work may be
-// left: a record was not written, or an old process did not end.
+// unfinished reports whether the last attempt at the same set failed or was
+// interrupted. Even if all services have the wanted mode, work may be left: a
+// record was not written, or an old process did not end.
 func (d Daemon) unfinished(all Choices) bool {
 	for _, c := range all {
 		if c.Kept {
 			return false
 		}
 	}
-	return d.Seen.Unfinished || d.Seen.Crashed || d.Last.Why != "" && maps.Equal(all.Set(), d.Last.Want)
+	return d.Seen.Unfinished || d.Last.Why != "" && maps.Equal(all.Set(), d.Last.Want)
 }

@@ -105,16 +105,15 @@ func TestADrainTakesATaskAwayBeforeItsDelayEnds(t *testing.T) {
 	})
 }
 
-// A daemon that need not start gets an empty set, which tells its driver that it is stopped.
 func TestADaemonThatDiesInADrainStartsOnlyForItsQueue(t *testing.T) {
 	smtp, delivers := with(has("smtp", leave, absent)), Choice{Mode: closed, Drains: true}
 	checkSteps(t, map[string]stepCase{
-		"no queue":                     {with(has("imap", leave, absent)).and(crashed(nil, false)), Change, Choice{}},
+		"no queue":                     {with(has("imap", leave, absent)).and(crashed(nil, false)), Keep, Choice{}},
 		"its driver still has a mode":  {with(has("imap", leave, open, drainsFor(time.Hour, 0))).and(crashed(nil, false)), Change, Choice{}},
-		"an empty queue":               {smtp.and(crashed(new(uint32(0)), false)), Change, Choice{}},
+		"an empty queue":               {smtp.and(crashed(new(uint32(0)), false)), Keep, Choice{}},
 		"a message":                    {smtp.and(crashed(new(uint32(1)), true)), Change, delivers},
 		"an unknown queue":             {smtp.and(crashed(nil, false)), Change, delivers},
-		"unknown, but emptied earlier": {smtp.and(crashed(nil, true)), Change, Choice{}},
+		"unknown, but emptied earlier": {smtp.and(crashed(nil, true)), Keep, Choice{}},
 	})
 	for want, s := range map[bool][]daemon.Service{
 		true:  {{}, {Mode: closed, Sessions: new(uint32(0))}},

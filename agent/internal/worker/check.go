@@ -146,7 +146,7 @@ func (w *Worker) awaitStep(ctx context.Context) {
 // activityOf returns the facts of a step that say how the daemon is checked.
 func activityOf(d decide.Daemon, plan decide.Plan) monitor.Activity {
 	is := monitor.Activity{Runs: d.Seen.Running || d.Seen.Adoptable}
-	settled := !d.Unseen && !d.Seen.Unfinished && !d.Seen.Crashed && is.Runs == plan.Choices.Set().Runs()
+	settled := !d.Unseen && !d.Seen.Unfinished && is.Runs == plan.Choices.Set().Runs()
 	is.Spare = settled && d.Goal.IsSpare() && !d.Stray
 	is.Lingers = slices.ContainsFunc(d.Services, func(s decide.Service) bool {
 		return s.Asked.Wanted == v1.Wanted_WANTED_DRAINING && s.Is.Mode == daemon.Open && plan.Choices[s.Name].Mode == daemon.Open

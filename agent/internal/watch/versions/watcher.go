@@ -124,7 +124,8 @@ func (w *watcher) MayStart(ctx context.Context, replaces bool) error {
 func (w *watcher) Observe(ctx context.Context, seen *daemon.Observation, last decide.Attempt) (retry bool) {
 	is := w.report(ctx, *seen)
 	seen.AddAdvice(warnUnknownVersion, unknownVersion(w.daemon.Software, cmp.Or(is.GetVersion(), is.GetDiskVersion())))
-	if is != nil && w.updatePermit(is, seen.Unfinished) {
+	// A crash counts as unfinished until the next change, and a freeze may forbid that for hours.
+	if is != nil && w.updatePermit(is, seen.Unfinished && !seen.Crashed) {
 		retry = last.Why != "" // the start was refused for lack of a permit
 	}
 	if w.isJustInstalled(ctx) {

@@ -191,7 +191,7 @@ func (ctl *Control) ObserveExtras(ctx context.Context, p local.Process, o *daemo
 		lacksOne[e.service] = lacksOne[e.service] || !e.works()
 		seen, err := e.driver.Observe(ctx)
 		shouldRun := o.Running && ctl.needs(e, p, want)
-		o.Unfinished = o.Unfinished || seen.Unfinished || seen.Running != shouldRun || seen.Crashed && o.Running
+		o.Unfinished = o.Unfinished || seen.Unfinished || seen.Running != shouldRun
 		if err != nil {
 			why := diagnosis.Of(err)
 			seen.Detail, seen.Fix = why.Cause, why.Fix
