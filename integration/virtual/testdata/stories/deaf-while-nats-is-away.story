@@ -1,5 +1,5 @@
 # A process that starts while NATS is away never hears. So all stay, and recover by themselves.
-cluster imap combined=yes seed=1 round-trip=200
+cluster imap combined=yes seed=2 round-trip=200
 host mail-1 region=a zone=a1
 host mail-2 region=b zone=b1
 host mail-3 region=c zone=c1

@@ -1,5 +1,5 @@
 # The only node with webdav gets a PROXY header while another one returns from its drain.
-cluster imap webdav round-trip=200 seed=1798805128066 writes=yes
+cluster imap webdav round-trip=200 seed=1 writes=yes
 host mail-1 region=b store=a zone=b2
 host mail-2 member=m1 region=c store=a zone=c1
 host mail-3 region=b store=a zone=b2
