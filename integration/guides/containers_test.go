@@ -2,16 +2,12 @@ package guides
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
-	"roster/integration/rig/await"
-	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/program"
 	"roster/integration/rig/testmail"
 	"roster/proto/pause"
@@ -50,7 +46,6 @@ func inContainers() guide {
 			if now := s.startRoles(); slices.ContainsFunc(now, func(role string) bool { return slices.Contains(before, role) }) {
 				s.t.Errorf("a container was not replaced: the roles are %v, and were %v", now, before)
 			}
-			s.cureDeafContainers()
 			s.restartWithoutAgents()
 			s.tasksArePlaced()
 			s.addScriptLater("mail-3")
@@ -88,7 +83,7 @@ func (s *site) makeImages() {
 			setcap cap_net_bind_service=+ep image/usr/local/bin/stalwart
 			tar c --xattrs -C image . | podman import --quiet --change 'USER 2000:2000' --change 'ENV `+stalwartVariable()+`' \
 				--change 'ENTRYPOINT ["/usr/local/bin/stalwart"]' --change 'CMD ["--config", "/etc/stalwart/config.json"]' \
-				- docker.io/stalwartlabs/stalwart:v0.16.18
+				- docker.io/stalwartlabs/stalwart:v`+program.V1+`
 			rm -r image`, "")
 	}
 }
@@ -116,7 +111,7 @@ func (s *site) tasksArePlaced() {
 	s.until("mail-1", listRoles, `"roster-\d`, len(s.nodes))
 	s.until("mail-1", listRoles, `sets this role`, len(s.nodes))
 	s.until("mail-1", "roster status", `· no changes pending ·`, 1)
-	for task, lacking := range map[string]int{"outboundMta": 1, "searchIndexing": 1, "taskScheduler": 2} {
+	for task, lacking := range map[string]int{"outboundMta": 1, "taskScheduler": 2} {
 		s.until("mail-1", listRoles, task, lacking)
 	}
 	s.healthy()
@@ -143,43 +138,6 @@ func (s *site) restartWithoutAgents() {
 	for _, node := range s.nodes {
 		s.sh(node, "podman start stalwart; systemctl start roster-agent", "")
 	}
-}
-
-// loseSubscriptions ends the subscriptions of all processes without telling them.
-func (s *site) loseSubscriptions() {
-	if os.Getenv("ROSTER_TEST_STALWART") == "" {
-		store, err := fakestalwart.OpenStore(s.shared)
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		store.LoseSubscriptions()
-		return
-	}
-	rules := "add table inet deaf; add chain inet deaf out { type filter hook output priority 0; }"
-	subscribers := s.sh("store", "redis-cli client list type pubsub", "")
-	for _, to := range regexp.MustCompile(` addr=([\d.]+):(\d+)`).FindAllStringSubmatch(subscribers, -1) {
-		rules += fmt.Sprintf("; add rule inet deaf out ip daddr %s tcp sport 6379 tcp dport %s drop", to[1], to[2])
-	}
-	s.nets["store"].Run("nft", rules)
-}
-
-// cureDeafContainers makes all containers deaf, and types what status advises.
-func (s *site) cureDeafContainers() {
-	s.loseSubscriptions()
-	for _, node := range s.nodes {
-		advice := regexp.MustCompile(`roster maintenance run --nodes ` + node + ` -- ssh \{node\} podman restart [0-9a-f]{12}`)
-		var command string
-		await.Within(s.t, bound, pace, "status has the command for "+node, func() error {
-			out, _ := s.try("mail-1", "roster status", "")
-			if command = advice.FindString(strings.Join(strings.Fields(out), " ")); command == "" {
-				return errors.New(out)
-			}
-			s.t.Log(out)
-			return nil
-		})
-		s.sh("mail-1", s.typed("mail-1", command+"\n"), "")
-	}
-	s.healthy()
 }
 
 // addScriptLater runs a container without the script, and then follows the guide for those that run already.

@@ -196,7 +196,7 @@ func stalwartGuide() guide {
 	}})
 	g = g.and(step{page: stalwart, section: "7.", then: func(s *site) {
 		_ = s.logIn("lb").Close()
-		s.until("lb", "cat /etc/haproxy/haproxy.cfg", `server mail-1 10.0.0.11:8?443 .*verify required`, 4) // JMAP and WebDAV have two backends each
+		s.until("lb", "cat /etc/haproxy/haproxy.cfg", `server mail-1 10.0.0.11:8?443 .*verify required`, 6) // JMAP, WebDAV and Exchange have two backends each
 		s.sh("store", "curl -fsS --retry 5 --retry-all-errors --resolve mail.example.org:443:10.0.0.9 "+
 			"--user ann@example.org:"+password+" https://mail.example.org/jmap/session", "")
 	}})
