@@ -56,6 +56,7 @@ var functions = template.FuncMap{
 	"join":     strings.Join,
 	"left":     left,
 	"several":  several,
+	"series":   series,
 	"amount":   amount,
 	"load":     load,
 	"checked":  CheckMessage,

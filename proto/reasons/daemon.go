@@ -1,5 +1,7 @@
 package reasons
 
+import "strings"
+
 // Versions and queues of daemons.
 const (
 	DaemonVersions    = "DAEMON_VERSIONS"
@@ -27,7 +29,7 @@ var daemonTexts = map[string]string{
 	VersionUnknown: `the version of {{.software}} on {{list .nodes}} is unknown`,
 	NeedsRestart:   `{{.software}} on {{list .nodes}} needs a restart, because its program on disk is newer{{with .version}} ({{.}}){{end}}`,
 	NeedsReload:    `{{.software}} on {{list .nodes}} needs a reload or a restart, because its config on disk is newer`,
-	SeriesConflict: `Stalwart {{.series}} {{if .running}}runs{{else}}must not start{{end}} on {{.node}}{{if .running}}, but{{else}}, because{{end}} {{list .nodes}} {{if several .nodes}}have{{else}}has{{end}} Stalwart {{.other}} ` +
+	SeriesConflict: `Stalwart {{series .series}} {{if .running}}runs{{else}}must not start{{end}} on {{.node}}{{if .running}}, but{{else}}, because{{end}} {{list .nodes}} {{if several .nodes}}have{{else}}has{{end}} Stalwart {{series .other}} ` +
 		`on {{with .store}}store {{.}}{{else}}the same store{{end}}; these versions destroy data if they share a store; ` +
 		`fix: {{if .running}}stop one of them now; {{end}}install the same version on all these nodes while Stalwart is stopped on all of them, and remove nodes that no longer exist`,
 	PushRepeated: `push notifications arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} runs on {{list .nodes}}; ` +
@@ -92,3 +94,11 @@ const lateBecause = `{{with .why}}, but {{if eq . "floor"}}a floor would break{{
 	`{{else if eq . "down"}}it is down{{else if eq . "observes"}}its agent only observes{{else if eq . "frozen"}}it is frozen` +
 	`{{else if eq . "never_stop"}}never_stop in its agent's config keeps a service running{{else if eq . "safe_mode"}}safe mode is on{{else if eq . "paused"}}the rollout is paused` +
 	`{{else if eq . "replacement"}}a service waits for its turn or for its replacement{{else}}its services have not stopped yet{{end}}{{end}}`
+
+// series returns a series as its makers write it. From 1.0 on, all versions with the same first number are one.
+func series(first string) string {
+	if major, isFirst := strings.CutSuffix(first, ".0"); isFirst {
+		return major + ".x"
+	}
+	return first
+}
