@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/host/formerunit"
+	"roster/internal/diagnosis"
 )
 
 // startScript is a shell script that starts the daemon's program only after the record
@@ -27,7 +28,7 @@ exec "$@"`
 // be in the log.
 func (r *runner) startFault() error {
 	if _, err := exec.LookPath(r.command.Argv[0]); err != nil {
-		return fmt.Errorf("%w: correct `argv` in this agent's config, or install the program", err)
+		return diagnosis.Errorf("%w; fix: correct `argv` in this agent's config, or install the program", err)
 	}
 	return nil
 }
@@ -116,14 +117,9 @@ func (r *runner) isInherited(pair string) bool {
 
 // startChild starts a process as a child of the agent.
 func (r *runner) startChild(p formerunit.Process) (pid int, err error) {
-	cmd := &exec.Cmd{
-		Path: "/bin/sh", Args: append([]string{"sh", "-c", p.Script, "sh"}, p.Args...),
-		Dir: r.commands.Spec.Dir, Env: p.Env,
-		Stdout: p.Output, Stderr: p.Output, ExtraFiles: []*os.File{p.Pipe},
-		// In its own Unix session, the process does not receive signals that are sent to the
-		// agent's process group.
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
-	}
+	cmd := p.AsChild(r.commands.Spec.Dir)
+	// In its own Unix session, the process does not receive signals that are sent to the agent's process group.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if r.command.RunAs != nil {
 		r.command.RunAs(cmd)
 	}

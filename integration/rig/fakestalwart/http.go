@@ -180,7 +180,9 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 	if user.ID == recoveryAccount {
 		home = recoveryHome
 	}
-	if len(parts) > 2 && parts[2] != home || slices.Contains(user.Denied, "davFileMkCol") && r.Method == "MKCOL" {
+	isOfAnotherUser := len(parts) > 2 && parts[2] != home
+	isDenied := r.Method == "MKCOL" && slices.Contains(user.Denied, "davFileMkCol")
+	if isOfAnotherUser || isDenied {
 		problem(w, http.StatusForbidden)
 		return
 	}

@@ -235,7 +235,10 @@ func (s *session) receive(m *message, sender account) error {
 		}
 		m.Data = append(m.Data, strings.TrimPrefix(line, ".")...)
 	}
-	if parsed, err := mail.ReadMessage(bytes.NewReader(m.Data)); !s.p.is016 && sender.Name == "" && (err != nil || parsed.Header.Get("From") == "") {
+	parsed, err := mail.ReadMessage(bytes.NewReader(m.Data))
+	hasAuthor := err == nil && parsed.Header.Get("From") != ""
+	needsAuthor := !s.p.is016 && sender.Name == ""
+	if needsAuthor && !hasAuthor {
 		s.say("550 5.7.1 Missing author address in From header.")
 		return nil
 	}

@@ -53,6 +53,14 @@ type Process struct {
 	Writes string
 }
 
+// AsChild returns the command that runs the script as a child of the agent, for a daemon that had no unit.
+func (p Process) AsChild(dir string) *exec.Cmd {
+	return &exec.Cmd{
+		Path: "/bin/sh", Args: append([]string{"sh", "-c", p.Script, "sh"}, p.Args...), Dir: dir, Env: p.Env,
+		Stdout: p.Output, Stderr: p.Output, ExtraFiles: []*os.File{p.Pipe},
+	}
+}
+
 // Start starts a process in a new copy of the unit, and returns its pid. It needs root. The process is not a
 // child of the caller, and outlives it. The copy ends with the process.
 func (u *Unit) Start(ctx context.Context, p Process) (pid int, err error) {

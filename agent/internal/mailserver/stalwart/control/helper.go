@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -112,10 +111,9 @@ func (ctl *Control) startHelper(ctx context.Context, p formerunit.Process) (proc
 		}
 		return procfs.Find(pid)
 	}
-	cmd := &exec.Cmd{
-		Path: "/bin/sh", Args: append([]string{"sh", "-c", p.Script, "sh"}, p.Args...), Dir: ctl.Spec.Dir, Env: append(p.Env, "PATH="+os.Getenv("PATH")),
-		Stdout: p.Output, Stderr: p.Output, ExtraFiles: []*os.File{p.Pipe}, SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
-	}
+	cmd := p.AsChild(ctl.Spec.Dir)
+	cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PATH"))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	ctl.RunAsUser(cmd)
 	if err := cmd.Start(); err != nil {
 		return procfs.ID{}, err

@@ -49,7 +49,9 @@ func (a processAPI) byReload() []string {
 // tasksOff returns those of some tasks that a process must not run. One that is placed on no node runs on all.
 func tasksOff(names []string, want daemon.Set, placed func(string) bool) []string {
 	return slices.DeleteFunc(names, func(name string) bool {
-		return want[name] == daemon.Open || want[name] == daemon.Absent && want[daemon.Idle] == daemon.Absent && !placed(name)
+		isUnmentioned := want[name] == daemon.Absent && want[daemon.Idle] == daemon.Absent
+		runsEverywhere := isUnmentioned && !placed(name)
+		return want[name] == daemon.Open || runsEverywhere
 	})
 }
 
