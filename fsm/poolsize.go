@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/poolsize"
+	"roster/fsm/poolsize"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/reasons"

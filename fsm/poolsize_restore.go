@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"roster/fsm/internal/poolsize"
+	"roster/fsm/poolsize"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/slice"
 	"roster/proto/reasons"

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/fence"
+	"roster/fsm/fence"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"

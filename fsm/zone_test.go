@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"pgregory.net/rapid"
 
-	"roster/fsm/internal/schema"
-	"roster/fsm/internal/traffic"
+	"roster/fsm/schema"
+	"roster/fsm/traffic"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/node"
 	"roster/internal/slice"

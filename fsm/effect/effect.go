@@ -15,7 +15,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )

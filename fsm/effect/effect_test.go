@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/internal/schema"
 	"roster/fsm/record"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"

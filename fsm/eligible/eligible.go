@@ -15,7 +15,7 @@
 package eligible
 
 import (
-	"roster/fsm/internal/poolsize"
+	"roster/fsm/poolsize"
 	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"roster/fsm/internal/poolsize"
+	"roster/fsm/poolsize"
 	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"

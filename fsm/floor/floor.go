@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"roster/fsm/effect"
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"roster/fsm/effect"
-	"roster/fsm/internal/schema"
 	"roster/fsm/location"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/node"
 	"roster/internal/slice"

@@ -4,7 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/eligible"
-	"roster/fsm/internal/poolsize"
+	"roster/fsm/poolsize"
 	v1 "roster/proto/roster/v1"
 )
 

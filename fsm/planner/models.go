@@ -1,7 +1,7 @@
 package planner
 
 import (
-	"roster/fsm/internal/compare"
+	"roster/fsm/compare"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
 )

@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/freeze"
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 )
 
 // frozen holds back moves in the scope of a freeze.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	v1 "roster/proto/roster/v1"
 )
 

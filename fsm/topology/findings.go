@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/enum"

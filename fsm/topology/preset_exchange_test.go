@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )

@@ -18,7 +18,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"

@@ -3,7 +3,7 @@ package topology
 import (
 	"fmt"
 
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )

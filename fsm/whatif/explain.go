@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"roster/fsm/internal/poolsize"
 	"roster/fsm/placement"
+	"roster/fsm/poolsize"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/poolsize"
-	"roster/fsm/internal/schema"
 	"roster/fsm/placement"
+	"roster/fsm/poolsize"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/internal/schema"
-	"roster/fsm/internal/traffic"
 	"roster/fsm/rollout"
+	"roster/fsm/schema"
+	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"

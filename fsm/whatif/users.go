@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"roster/fsm/internal/users"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/fsm/users"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"

@@ -17,7 +17,7 @@ type importRule struct {
 }
 
 // planner has the packages that choose placements and moves.
-const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/internal/compare fsm/internal/traffic fsm/internal/users"
+const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/compare fsm/traffic fsm/users"
 
 var importRules = []importRule{
 	// The top-level folders, the lowest first.
@@ -42,12 +42,12 @@ var importRules = []importRule{
 	{from: "fsm/... !fsm/planner", never: "fsm"},
 	{from: "fsm/... !fsm internal/health/...", never: "internal/evidence internal/maintenance internal/explain"},
 	{from: "fsm/solver fsm/canonical", never: "..."},
-	{from: "fsm/topology fsm/location", never: "internal/node fsm/... !fsm/solver !fsm/internal/schema"},
+	{from: "fsm/topology fsm/location", never: "internal/node fsm/... !fsm/solver !fsm/schema"},
 	{from: "fsm/record", never: "fsm/..."},
 	{from: "fsm/effect fsm/eligible fsm/floor", never: "fsm/eligible fsm/floor fsm/freeze " + planner},
 	{from: "fsm/placement", never: planner},
-	{from: "fsm/internal/traffic fsm/internal/users", never: planner + " !fsm/internal/traffic"},
-	{from: "fsm/rollout fsm/safemode", never: planner + " !fsm/placement !fsm/internal/traffic"},
+	{from: "fsm/traffic fsm/users", never: planner + " !fsm/traffic"},
+	{from: "fsm/rollout fsm/safemode", never: planner + " !fsm/placement !fsm/traffic"},
 	{from: "server/internal/scale server/internal/replay", never: "fsm fsm/planner client/... internal/evidence server/... " +
 		"!server/internal/scale !server/internal/moment"},
 

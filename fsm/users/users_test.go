@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/internal/fence"
+	"roster/fsm/fence"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"

@@ -3,7 +3,7 @@ package users
 import (
 	"slices"
 
-	"roster/fsm/internal/fence"
+	"roster/fsm/fence"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/hostport"

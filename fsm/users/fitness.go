@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/internal/fence"
-	"roster/fsm/internal/traffic"
+	"roster/fsm/fence"
 	"roster/fsm/record"
+	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/fsm/freeze"
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/internal/fence"
+	"roster/fsm/fence"
 	"roster/fsm/record"
 	"roster/internal/node"
 	"roster/internal/slice"

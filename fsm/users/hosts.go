@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/fsm/internal/fence"
+	"roster/fsm/fence"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"

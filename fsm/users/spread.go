@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"roster/fsm/internal/traffic"
+	"roster/fsm/traffic"
 )
 
 // spread returns the groups that each host gains, so that its share follows its capacity. Each host

@@ -12,8 +12,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/fence"
-	"roster/fsm/internal/traffic"
+	"roster/fsm/fence"
+	"roster/fsm/traffic"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"

@@ -12,7 +12,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/internal/schema"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
