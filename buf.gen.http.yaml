@@ -15,6 +15,6 @@ plugins:
     out: server/http/internal/gateway
     opt: [module=roster/proto/roster/v1, standalone=true, generate_unbound_methods=true, warn_on_unbound_methods=false]
     types: [roster.v1.DebugService, roster.v1.IncidentService, roster.v1.ModelService, roster.v1.VerifyService]
-  - local: [go, run, ./server/http/internal/protoc-gen-openapi]
+  - local: [go, run, ./server/http/protoc-gen-openapi]
     out: server/http
     strategy: all

@@ -32,7 +32,7 @@ GO
 echo 'func init() { beforeApply = recordEntry }' >>"$tree/fsm/zz_frozen_write_test.go"
 # The tests that end in OnlyWithASchema apply the fixtures of older releases.
 record() { (cd "$tree" && RAPID_SEED=1 RAPID_CHECKS=100 go test -tags freeze -vet=off -count=1 -timeout 30m -skip '^Fuzz|OnlyWithASchema$' "$@"); }
-record -short ./server/authority ./server/internal/dns ./server/internal/leader ./server/rpc ./server/session ./server/status
+record -short ./server/trust/authority ./server/traffic/dns ./server/leader ./server/rpc ./server/session ./server/status
 record ./fsm
 
 echo "running the release on a host"

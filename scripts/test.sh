@@ -22,6 +22,6 @@ fi
 
 # Many tests wait most of the time, so two packages run for every processor. `make lint` runs vet.
 jobs=$((2 * $(getconf _NPROCESSORS_ONLN)))
-slowest_first=(./server/raftnode ./server/internal/leader ./agent ./server ./...)
+slowest_first=(./server/raftnode ./server/leader ./agent ./server ./...)
 if [[ " $* " != *" ./"* ]]; then set -- "$@" "${slowest_first[@]}"; fi
 go run ./scripts/testsummary -vet=off -count=1 -timeout 20m -p $jobs -parallel $jobs "$@"

@@ -11,8 +11,8 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
 	"roster/server/rpc"
+	"roster/server/trust/authority"
 )
 
 // keepAuthorities stores the authority that init or restore created in the replicated state.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/series"
+	"roster/server/http/series"
 	"roster/server/rpc"
 )
 

@@ -12,8 +12,8 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
 	"roster/server/rpc"
+	"roster/server/trust/authority"
 )
 
 // watchCertificates passes each verified client certificate to the expiry watcher.

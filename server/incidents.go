@@ -8,9 +8,9 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/incident"
-	"roster/server/internal/moment"
+	"roster/server/moment"
 	"roster/server/rpc"
+	"roster/server/status/incident"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/expiry"
+	"roster/server/trust/expiry"
 )
 
 // joiner is a host with a join token for members.

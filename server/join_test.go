@@ -19,9 +19,9 @@ import (
 	"roster/integration/rig/loopback"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
 	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 // startOwn starts one member whose cluster has its own authority. Clients are its admin.

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/proto/pause"
-	"roster/server/internal/channel"
-	"roster/server/internal/load"
+	"roster/server/channel"
+	"roster/server/load"
 	"roster/server/raftnode"
 	"roster/server/rpc"
 	"roster/server/session"

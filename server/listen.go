@@ -9,7 +9,7 @@ import (
 	"roster/internal/host/samehost"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
-	"roster/server/internal/dns"
+	"roster/server/traffic/dns"
 )
 
 // listenAddress returns where the member listens for one of its addresses. given is the

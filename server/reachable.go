@@ -11,8 +11,8 @@ import (
 
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
-	"roster/server/internal/channel"
-	"roster/server/internal/contact"
+	"roster/server/channel"
+	"roster/server/contact"
 	"roster/server/rpc"
 )
 

@@ -7,7 +7,7 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 	"roster/server/loglimit"
 )
 

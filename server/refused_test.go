@@ -24,7 +24,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // method is a method of a service in the .proto files.

@@ -21,16 +21,16 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	v1 "roster/proto/roster/v1"
-	"roster/server/accept"
-	"roster/server/authority"
-	"roster/server/expiry"
-	"roster/server/internal/leader"
-	"roster/server/internal/portwatch"
+	"roster/server/leader"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rpc"
 	"roster/server/session"
-	"roster/server/survival"
+	"roster/server/session/portwatch"
+	"roster/server/status/survival"
+	"roster/server/trust/accept"
+	"roster/server/trust/authority"
+	"roster/server/trust/expiry"
 )
 
 // New opens a member's data folder and its ports. It returns an error if another

@@ -15,8 +15,8 @@ import (
 	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/proto/pause"
-	"roster/server/accept"
-	"roster/server/internal/party"
+	"roster/server/trust/accept"
+	"roster/server/trust/party"
 )
 
 // ErrWithoutCertificates means that a member ran with certificates before, and was now

@@ -13,7 +13,7 @@ import (
 	"roster/client/identity"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
-	"roster/server/authority"
+	"roster/server/trust/authority"
 )
 
 // pythonHandshake verifies as strictly as Python 3.13 does by default.

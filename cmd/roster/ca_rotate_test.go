@@ -6,7 +6,7 @@ import (
 
 	"roster/client/identity"
 	"roster/integration/rig/require"
-	"roster/server/authority"
+	"roster/server/trust/authority"
 )
 
 func TestSkippingTheWaitLocksOutOnlyTheUsersThatItNames(t *testing.T) {

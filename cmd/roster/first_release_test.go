@@ -15,7 +15,7 @@ import (
 	"roster/client/identity"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
-	"roster/server/authority"
+	"roster/server/trust/authority"
 )
 
 // The tests in this file do steps of scripts that were written for 0.1.0.

@@ -12,8 +12,8 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
-	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 // defaultData is the data folder of a member, as packages create it.

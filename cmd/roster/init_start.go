@@ -12,8 +12,8 @@ import (
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/word"
 	filev1 "roster/proto/roster/file/v1"
-	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 // The uses of the tokens that `init --start` creates. A cluster has up to five members.

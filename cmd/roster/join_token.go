@@ -17,8 +17,8 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 // useMemberToken gets the certificate of a new member and stores it in the member's data

@@ -14,7 +14,7 @@ import (
 	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
-	"roster/server/authority"
+	"roster/server/trust/authority"
 )
 
 func TestAMemberWhoseCertificateWasRevokedJoinsAgainWithANewToken(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 	"roster/cmd/internal/ask"
 	"roster/cmd/internal/exit"
-	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 func newMemberRestore(sh *shell) *cobra.Command {

@@ -10,8 +10,8 @@ import (
 	"roster/internal/host/samehost"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
-	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 // startCommand returns the command that starts the member of a data folder. flags are its

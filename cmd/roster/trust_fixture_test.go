@@ -19,7 +19,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	"roster/server"
-	"roster/server/authority"
+	"roster/server/trust/authority"
 )
 
 // passphrase is the passphrase of all recovery files. A test that sets the variable to

@@ -1,5 +1,5 @@
 // Package poolsize has the rules on pools that Apply and plans share: which nodes a pool accepts, and
-// the size in force of one with `scale`. It must not know the load: package server/internal/scale decides
+// the size in force of one with `scale`. It must not know the load: package server/leader/scale decides
 // from that. The package is frozen: a change of its results needs a schema.
 package poolsize
 

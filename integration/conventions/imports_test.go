@@ -48,8 +48,8 @@ var importRules = []importRule{
 	{from: "fsm/placement", never: planner},
 	{from: "fsm/traffic fsm/users", never: planner + " !fsm/traffic"},
 	{from: "fsm/rollout fsm/safemode", never: planner + " !fsm/placement !fsm/traffic"},
-	{from: "server/internal/scale server/internal/replay", never: "fsm fsm/planner client/... internal/evidence server/... " +
-		"!server/internal/scale !server/internal/moment"},
+	{from: "server/leader/scale server/leader/replay", never: "fsm fsm/planner client/... internal/evidence server/... " +
+		"!server/leader/scale !server/moment"},
 
 	// Only the package agent connects its config, its link, its monitor and its workers.
 	{from: "agent/internal/...", never: "agent"},

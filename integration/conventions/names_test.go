@@ -30,7 +30,7 @@ func TestLintRefusesNewExportedNamesOnlyInRosterItself(t *testing.T) {
 		{"client", released, function, false},
 		{"proto/reasons", released, function, false},
 		{"proto/roster/store/v1", released, function, false},
-		{"server/internal/leader", released, function, false},
+		{"server/leader", released, function, false},
 		{"internal/fresh", "", function, false},
 		{"integration/rig/cluster", released, function, false},
 		{"scripts/fresh", "", function, false},

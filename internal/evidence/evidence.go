@@ -4,7 +4,7 @@
 //
 // Apply stores a verifier's round with [AddRound] and [NoteOwners], and the evidence that is older than
 // planned work with [Reports.Known].
-// Package server/internal/review draws the conclusions. The package is frozen: a change of
+// Package server/status/review draws the conclusions. The package is frozen: a change of
 // its results needs a schema. It is pure. It must not know grades, placement or traffic, and they must not
 // read it. To add a source, extend [Reports.List].
 package evidence

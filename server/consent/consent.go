@@ -1,5 +1,5 @@
 // Package consent owns the exported names for the check of whether an operator accepted the
-// consequences of a command. The code is in server/internal/leader. This package must not know
+// consequences of a command. The code is in server/leader. This package must not know
 // anything else.
 package consent
 
@@ -8,7 +8,7 @@ import (
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/leader"
+	"roster/server/leader"
 )
 
 // Needed reports whether a command must be checked before it is written.

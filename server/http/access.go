@@ -14,8 +14,8 @@ import (
 
 	"roster/client/identity"
 	"roster/proto/loopback"
-	"roster/server/accept"
-	"roster/server/auth"
+	"roster/server/trust/accept"
+	"roster/server/trust/auth"
 )
 
 // sameHost protects a port without TLS against DNS rebinding. A malicious website can

@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc"
 
 	v1 "roster/proto/roster/v1"
-	"roster/server/accept"
+	"roster/server/trust/accept"
 )
 
 // Config configures a Server.

@@ -14,7 +14,7 @@ import (
 
 	"roster/internal/explain"
 	"roster/proto/pause"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // liveHandler streams the cluster's status and new events to the web page as server-sent

@@ -10,7 +10,7 @@ import (
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/series"
+	"roster/server/http/series"
 )
 
 // MemberMetrics are the metrics of one member that the cluster's status lacks.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // Raft's loop waits for the disk, so the library handles heartbeats beside that loop. But its handler

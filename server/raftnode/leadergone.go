@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"roster/proto/pause"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // When the leader's process dies, its kernel closes its connections and its port. Followers

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"roster/server/internal/channel"
-	"roster/server/internal/moment"
+	"roster/server/channel"
+	"roster/server/moment"
 )
 
 // leadership is one period in which this member is the leader.

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/internal/slice"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // Node is one member of the Raft group. Open creates it, and Run runs it.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // This file has all access to unexported fields of hashicorp/raft. Do not use more of them.

@@ -12,8 +12,8 @@ import (
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/channel"
-	"roster/server/internal/moment"
+	"roster/server/channel"
+	"roster/server/moment"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // call is one Propose that waits for its results.

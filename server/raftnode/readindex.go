@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/proto/pause"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // readAnswer is the result of one verification of leadership.

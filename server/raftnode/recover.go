@@ -16,7 +16,7 @@ import (
 	clientidentity "roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/moment"
+	"roster/server/moment"
 )
 
 // Survivor describes a stopped member and the data that it still has.

@@ -14,7 +14,7 @@ import (
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/internal/moment"
+	"roster/server/moment"
 )
 
 // replica connects the state machine to raft. Raft calls it from one goroutine.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 const (

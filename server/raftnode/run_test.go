@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/proto/pause"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // A member relays the sessions of its agents only after this announcement.

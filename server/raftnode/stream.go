@@ -15,9 +15,9 @@ import (
 
 	"roster/proto/loopback"
 	"roster/proto/pause"
-	"roster/server/accept"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 	"roster/server/loglimit"
+	"roster/server/trust/accept"
 )
 
 // handshakeWait bounds how long a peer may take to prove its identity. Package accept

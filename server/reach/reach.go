@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"roster/server/internal/moment"
+	"roster/server/moment"
 )
 
 // reportLasts is how long a report stays valid. Members report every second.

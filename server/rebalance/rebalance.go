@@ -1,5 +1,5 @@
 // Package rebalance owns the exported types of the leader's control loop, whose code is in
-// server/internal/leader, and the entry to a replay of its decisions. It must not know how the loop works.
+// server/leader, and the entry to a replay of its decisions. It must not know how the loop works.
 package rebalance
 
 import (
@@ -15,8 +15,8 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/leader"
-	"roster/server/internal/replay"
+	"roster/server/leader"
+	"roster/server/leader/replay"
 	"roster/server/session"
 )
 

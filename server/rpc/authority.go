@@ -17,10 +17,10 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/auth"
-	"roster/server/authority"
-	"roster/server/internal/party"
 	"roster/server/problem"
+	"roster/server/trust/auth"
+	"roster/server/trust/authority"
+	"roster/server/trust/party"
 )
 
 // Authorities implements AuthorityService.

@@ -10,9 +10,9 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/backends"
 	"roster/server/problem"
+	"roster/server/traffic/backends"
+	"roster/server/trust/auth"
 )
 
 // backendsPause is the shortest time between two answers of a watch.

@@ -15,7 +15,7 @@ import (
 	"roster/proto/enum"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/backends"
+	"roster/server/traffic/backends"
 )
 
 // threeServe returns the endpoint service of a cluster in which a, b and c serve imap.

@@ -11,11 +11,11 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/authority"
-	"roster/server/internal/party"
 	"roster/server/loglimit"
 	"roster/server/problem"
+	"roster/server/trust/auth"
+	"roster/server/trust/authority"
+	"roster/server/trust/party"
 )
 
 // Certificates implements CertificateService.

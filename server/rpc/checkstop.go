@@ -17,7 +17,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/stop"
+	"roster/server/leader/stop"
 	"roster/server/problem"
 )
 

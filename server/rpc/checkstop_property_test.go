@@ -19,8 +19,8 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/leader"
-	"roster/server/internal/stop"
+	"roster/server/leader"
+	"roster/server/leader/stop"
 	"roster/server/problem"
 )
 

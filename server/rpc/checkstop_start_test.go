@@ -10,7 +10,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/stop"
+	"roster/server/leader/stop"
 )
 
 func TestADaemonThatWouldNotStartAgainMayNotStop(t *testing.T) {

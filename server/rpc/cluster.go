@@ -14,10 +14,10 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/status"
+	"roster/server/trust/auth"
 )
 
 // Cluster implements ClusterService.

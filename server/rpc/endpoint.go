@@ -15,7 +15,7 @@ import (
 	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/backends"
+	"roster/server/traffic/backends"
 )
 
 // Endpoints implements EndpointService.

@@ -8,7 +8,7 @@ import (
 	"roster/fsm"
 	"roster/integration/rig/fixture"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/backends"
+	"roster/server/traffic/backends"
 )
 
 // servingMember returns a member whose nodes serve different services, each at two ports.

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/authority"
-	"roster/server/internal/leader"
+	"roster/server/leader"
 	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 var (

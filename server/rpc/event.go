@@ -16,7 +16,7 @@ import (
 	"roster/internal/diagnosis/redact"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 	"roster/server/problem"
 )
 

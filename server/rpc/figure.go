@@ -11,8 +11,8 @@ import (
 
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/load"
-	"roster/server/internal/scale"
+	"roster/server/leader/scale"
+	"roster/server/load"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )

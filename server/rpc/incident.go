@@ -14,8 +14,8 @@ import (
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/incident"
 	"roster/server/problem"
+	"roster/server/status/incident"
 )
 
 // incidentServer implements IncidentService.

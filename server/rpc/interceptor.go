@@ -17,8 +17,8 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 // interceptor wraps every call that auth.Guard accepted. It sets the headers, recovers

@@ -18,11 +18,11 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/authority"
-	"roster/server/internal/party"
 	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/trust/auth"
+	"roster/server/trust/authority"
+	"roster/server/trust/party"
 )
 
 // repeatWithin is how long a caller may repeat a Join whose answer was lost.

@@ -14,11 +14,11 @@ import (
 
 	"roster/fsm"
 	"roster/proto/reasons"
-	"roster/server/auth"
-	"roster/server/internal/leader"
-	"roster/server/internal/moment"
+	"roster/server/leader"
+	"roster/server/moment"
 	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/trust/auth"
 )
 
 // LeaderClient sends writes and linearizable reads to the leader, from any member.

@@ -9,7 +9,7 @@ import (
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/load"
+	"roster/server/load"
 	"roster/server/problem"
 )
 

@@ -10,13 +10,13 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
-	"roster/server/expiry"
-	"roster/server/internal/backends"
-	"roster/server/internal/party"
 	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/session"
+	"roster/server/traffic/backends"
+	"roster/server/trust/authority"
+	"roster/server/trust/expiry"
+	"roster/server/trust/party"
 )
 
 // Member has the parts of a member that its gRPC services use.

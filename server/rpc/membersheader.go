@@ -10,7 +10,7 @@ import (
 	"roster/client"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // nameMembers is the interceptor that adds membersHeader to each answer, also to that of a health check.

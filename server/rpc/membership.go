@@ -17,9 +17,9 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/auth"
 	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/trust/auth"
 )
 
 // JoinMember implements ClusterService. It first writes the record, so that the other

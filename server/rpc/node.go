@@ -17,10 +17,10 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/grades"
-	"roster/server/internal/values"
 	"roster/server/problem"
+	"roster/server/rpc/values"
+	"roster/server/status/grades"
+	"roster/server/trust/auth"
 )
 
 // Nodes implements NodeService.

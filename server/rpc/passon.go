@@ -17,8 +17,8 @@ import (
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/channel"
+	"roster/server/channel"
+	"roster/server/trust/auth"
 )
 
 // A call that is passed on names its first caller, and that caller's last revocation as far as it is known.

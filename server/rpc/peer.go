@@ -11,13 +11,13 @@ import (
 	"roster/client/identity"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/auth"
-	"roster/server/internal/dns"
-	"roster/server/internal/party"
 	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/session"
+	"roster/server/traffic/dns"
+	"roster/server/trust/auth"
+	"roster/server/trust/party"
 )
 
 // Peer implements PeerService, which other members call. A member may act only in its own

@@ -17,9 +17,9 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/load"
+	"roster/server/load"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 // Plans implements PlanService. The plans with moves depend only on the state, so each

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"roster/server/auth"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 const (

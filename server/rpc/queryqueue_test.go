@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // admitted returns how many queries wait or run.

@@ -22,9 +22,9 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/auth"
 	"roster/server/problem"
 	"roster/server/status"
+	"roster/server/trust/auth"
 )
 
 // Reach implements PeerService.

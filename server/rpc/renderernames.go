@@ -13,8 +13,8 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/party"
-	"roster/server/internal/review"
+	"roster/server/status/review"
+	"roster/server/trust/party"
 )
 
 // A host that reports under another host's name hides the failures that this one sees. These checks

@@ -12,7 +12,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/party"
+	"roster/server/trust/party"
 )
 
 // withBalancer returns a cluster of schema 3 that the host lb-1 has joined from an address.

@@ -11,7 +11,7 @@ import (
 
 	"roster/client"
 	peerv1 "roster/proto/roster/peer/v1"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )

@@ -13,9 +13,9 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
-	"roster/server/internal/party"
 	"roster/server/parallel"
 	"roster/server/problem"
+	"roster/server/trust/party"
 )
 
 // Revocations implements RevocationService.

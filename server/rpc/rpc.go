@@ -32,8 +32,8 @@ import (
 	"roster/fsm"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/contact"
+	"roster/server/contact"
+	"roster/server/trust/auth"
 )
 
 // ServerConfig configures the gRPC server of a member.

@@ -15,8 +15,8 @@ import (
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 // This file has the rules for a member whose state may be old. While it catches up, it passes the reads of

@@ -5,7 +5,7 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/review"
+	"roster/server/status/review"
 )
 
 // verifyServer implements VerifyService.

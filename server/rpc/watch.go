@@ -11,7 +11,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // change is a set of changes that a watcher of node records gets at once.

@@ -15,9 +15,9 @@ import (
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/grades"
-	"roster/server/internal/scale"
+	"roster/server/leader/scale"
 	"roster/server/problem"
+	"roster/server/status/grades"
 )
 
 // WhatIf implements WhatIfService, which answers questions about possible changes.

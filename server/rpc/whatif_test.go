@@ -15,7 +15,7 @@ import (
 
 	"roster/client"
 	"roster/integration/rig/fixture"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // asks returns a cluster of three nodes, two of which serve imap.

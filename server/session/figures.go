@@ -10,8 +10,8 @@ import (
 	"roster/internal/health"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/load"
-	"roster/server/internal/load/even"
+	"roster/server/load"
+	"roster/server/load/even"
 )
 
 // nodeFigures are the newest figures of a session.

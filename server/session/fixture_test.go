@@ -20,7 +20,7 @@ import (
 
 	"roster/fsm"
 	"roster/integration/rig/fixture"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }

@@ -14,8 +14,8 @@ import (
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
-	"roster/server/internal/review"
+	"roster/server/status/review"
+	"roster/server/trust/authority"
 )
 
 // wakeAtOnce is how many sessions follow wakes before it lets other goroutines run. Thousands of

@@ -13,9 +13,9 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/backends"
-	"roster/server/internal/leader"
+	"roster/server/leader"
 	"roster/server/loglimit"
+	"roster/server/traffic/backends"
 )
 
 // Proposer sends a command to the leader, which may be another member.

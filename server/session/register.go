@@ -15,8 +15,8 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 // checkCluster refuses agents of another cluster. It accepts an agent whose set is newer

@@ -10,7 +10,7 @@ import (
 
 	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
-	"roster/server/internal/leader"
+	"roster/server/leader"
 )
 
 // Feed regularly updates the leader's Liveness with the leader's own sessions, until

@@ -14,7 +14,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
-	"roster/server/internal/channel"
+	"roster/server/channel"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 const (

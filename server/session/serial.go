@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"roster/server/internal/channel"
+	"roster/server/channel"
 )
 
 // serial runs a function after each request, never twice at the same time. Requests that arrive

@@ -23,8 +23,8 @@ import (
 	"roster/fsm"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	"roster/server/problem"
+	"roster/server/trust/auth"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"roster/internal/diagnosis"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/values"
 	"roster/server/problem"
+	"roster/server/rpc/values"
 )
 
 // maxCode is the maximum size of the code of a notice, in bytes.

@@ -19,7 +19,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/integration/rig/fixture"
-	"roster/server/auth"
+	"roster/server/trust/auth"
 )
 
 // A Send may block in the transport. Only real gRPC on loopback shows whether the end

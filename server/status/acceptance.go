@@ -13,7 +13,7 @@ import (
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // certificateWarnings counts the live nodes with a certificate that needs an operator.

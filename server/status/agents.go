@@ -10,7 +10,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/values"
+	"roster/server/rpc/values"
 )
 
 // agents returns the agents that are not heard, or that do not follow their sets.

@@ -9,7 +9,7 @@ import (
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // limitedReasons returns a reason for each of the first problems.MostSimilar elements. If there are

@@ -10,7 +10,7 @@ import (
 	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // backoffs returns the services that are not placed on a node for now. A backoff is a fault while planned

@@ -11,8 +11,8 @@ import (
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/backends"
-	"roster/server/internal/grades"
+	"roster/server/status/grades"
+	"roster/server/traffic/backends"
 )
 
 // Cache stores the placement of the last state, which is the expensive part of a

@@ -6,7 +6,7 @@ import (
 
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // devStep returns the command of `roster dev` that ends a loss, or nil in any other cluster.

@@ -16,8 +16,8 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/moment"
-	"roster/server/internal/problems"
+	"roster/server/moment"
+	"roster/server/status/problems"
 )
 
 // lossOfHosts returns the nodes that are down, or silent in safe mode, as one loss. It may return nil.

@@ -6,7 +6,7 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/review"
+	"roster/server/status/review"
 )
 
 // outside is what queues, balancers and verifiers say.

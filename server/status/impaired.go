@@ -9,7 +9,7 @@ import (
 	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // ownSources has the signals that leave a service ready, and that have their own sources.

@@ -10,7 +10,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // kind has the usual effect and next step of the faults with one code. A source may know better ones.

@@ -11,7 +11,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // loss is a group of nodes that do not serve, for one cause. Most other problems of a failure follow from one.

@@ -19,7 +19,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/stop"
+	"roster/server/leader/stop"
 )
 
 // status returns the status of the site now.

@@ -10,7 +10,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/moment"
+	"roster/server/moment"
 )
 
 const (

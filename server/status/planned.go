@@ -15,8 +15,8 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
-	"roster/server/internal/stop"
+	"roster/server/leader/stop"
+	"roster/server/status/problems"
 )
 
 // Planned work keeps the state that it causes, so that scripts see what is missing. The fields

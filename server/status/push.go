@@ -10,7 +10,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // pushStore has what the nodes of one store report about Stalwart's push.

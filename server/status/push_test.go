@@ -7,7 +7,7 @@ import (
 
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 func TestStatusNamesPushShardsWithSeveralProcessesOrNone(t *testing.T) {

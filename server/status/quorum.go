@@ -8,7 +8,7 @@ import (
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // silent returns the members that do not answer, and are not away for planned work.

@@ -8,8 +8,8 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/party"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
+	"roster/server/trust/party"
 )
 
 // rendererProblems returns the balancers that may not run the current file.

@@ -11,7 +11,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // This file keeps status true about the check of a node that has lost its services: whether it still fails, or

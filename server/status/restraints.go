@@ -16,8 +16,8 @@ import (
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/moment"
-	"roster/server/internal/problems"
+	"roster/server/moment"
+	"roster/server/status/problems"
 )
 
 // This file has what keeps Roster from acting. Beside a failure, a restraint is a part of that finding.

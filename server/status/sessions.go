@@ -6,8 +6,8 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/load"
-	"roster/server/internal/problems"
+	"roster/server/load"
+	"roster/server/status/problems"
 )
 
 // overloadedNodes returns the nodes that are far above their target although their pool has room.

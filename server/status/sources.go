@@ -6,7 +6,7 @@ import (
 	"roster/internal/explain"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // problem is what each source returns.

@@ -8,7 +8,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // emptyPlaces warns of the places of a `spread` that have no node, and get none now. Other places serve

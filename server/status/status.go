@@ -1,5 +1,5 @@
 // Package status computes what `roster status` shows. It fills in the tables, and asks its sources for
-// the problems. State, findings and sentences follow from those; see server/internal/problems.
+// the problems. State, findings and sentences follow from those; see server/status/problems.
 //
 // It only reads the state that it gets, and calls no other member. Begin reading at Cache.Compute, and
 // then at problemsOf. Its functions are safe for concurrent use.
@@ -16,10 +16,10 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/expiry"
-	"roster/server/internal/grades"
-	"roster/server/internal/load"
-	"roster/server/internal/problems"
+	"roster/server/load"
+	"roster/server/status/grades"
+	"roster/server/status/problems"
+	"roster/server/trust/expiry"
 )
 
 // Compute returns the status.

@@ -10,7 +10,7 @@ import (
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // causeOfOutage returns why some users of Dovecot are offline.

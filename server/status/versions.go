@@ -10,7 +10,7 @@ import (
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/problems"
+	"roster/server/status/problems"
 )
 
 // softwareState has the nodes with one mail server, by what status says about them.
