@@ -50,7 +50,7 @@ linters:
     generated: strict
     rules:
       # An error may begin with a name.
-      - path: ^agent/internal/mailserver/stalwart/
+      - path: ^agent/mailserver/stalwart/
         linters: [staticcheck]
         text: ST1005
       # A test that cannot close what it opened has nothing to do about it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/netip"
 
-	"roster/agent/internal/balancer"
+	"roster/agent/balancer"
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/link/setfile"
+	"roster/agent/link/setfile"
 	"roster/client/identity"
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"

@@ -3,7 +3,7 @@ package agent
 import (
 	"context"
 
-	"roster/agent/internal/config"
+	"roster/agent/config"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

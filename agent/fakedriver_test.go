@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"roster/agent/daemon"
-	"roster/agent/probe"
+	"roster/agent/health/probe"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/check"
+	"roster/agent/health/check"
 )
 
 func TestAServiceIsNotReadyWhileItsGateCloses(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/agent/balancer"
 	"roster/agent/daemon"
-	"roster/agent/internal/balancer"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/check"
+	"roster/agent/health/check"
 	"roster/internal/health"
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/check"
-	"roster/agent/probe"
+	"roster/agent/health/check"
+	"roster/agent/health/probe"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

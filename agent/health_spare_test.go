@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/agent/check"
-	"roster/agent/internal/health/monitor"
+	"roster/agent/health/check"
+	"roster/agent/health/monitor"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 )

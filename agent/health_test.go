@@ -12,12 +12,12 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/agent/check"
 	"roster/agent/daemon"
-	"roster/agent/internal/decide"
-	"roster/agent/internal/health/monitor"
-	"roster/agent/internal/health/report"
-	"roster/agent/probe"
+	"roster/agent/decide"
+	"roster/agent/health/check"
+	"roster/agent/health/monitor"
+	"roster/agent/health/probe"
+	"roster/agent/health/report"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )

@@ -5,9 +5,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"roster/agent/config"
 	"roster/agent/daemon"
-	"roster/agent/internal/config"
-	"roster/agent/internal/inspect"
+	"roster/agent/inspect"
 	filev1 "roster/proto/roster/file/v1"
 )
 

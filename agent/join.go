@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"roster/agent/internal/config"
-	"roster/agent/internal/link"
-	"roster/agent/internal/link/setfile"
+	"roster/agent/config"
+	"roster/agent/link"
+	"roster/agent/link/setfile"
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"

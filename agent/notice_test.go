@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/health/report"
-	"roster/agent/internal/worker"
-	"roster/agent/probe"
+	"roster/agent/health/probe"
+	"roster/agent/health/report"
+	"roster/agent/worker"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/worker"
-	"roster/agent/probe"
+	"roster/agent/health/probe"
+	"roster/agent/worker"
 	v1 "roster/proto/roster/v1"
 )
 

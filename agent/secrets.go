@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/internal/health/monitor"
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/secrets"
+	"roster/agent/health/monitor"
+	"roster/agent/mailserver"
+	"roster/agent/secrets"
 	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/decide"
+	"roster/agent/decide"
 	v1 "roster/proto/roster/v1"
 )
 

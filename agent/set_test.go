@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/link/setfile"
+	"roster/agent/link/setfile"
 	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )

@@ -3,8 +3,8 @@ package agent
 import (
 	"context"
 
-	"roster/agent/internal/mailserver/stalwart/setup"
-	"roster/agent/internal/mailserver/stalwart/takeover"
+	"roster/agent/mailserver/stalwart/setup"
+	"roster/agent/mailserver/stalwart/takeover"
 )
 
 type (

@@ -1,16 +1,16 @@
 package agent
 
 import (
+	"roster/agent/config"
 	"roster/agent/daemon"
-	"roster/agent/internal/config"
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/known"
-	"roster/agent/internal/watch"
-	"roster/agent/internal/watch/mailcert"
-	"roster/agent/internal/watch/queue"
-	"roster/agent/internal/watch/sender"
-	"roster/agent/internal/watch/users"
-	"roster/agent/internal/watch/versions"
+	"roster/agent/mailserver"
+	"roster/agent/mailserver/known"
+	"roster/agent/watch"
+	"roster/agent/watch/mailcert"
+	"roster/agent/watch/queue"
+	"roster/agent/watch/sender"
+	"roster/agent/watch/users"
+	"roster/agent/watch/versions"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/internal/worker"
+	"roster/agent/worker"
 	v1 "roster/proto/roster/v1"
 )
 

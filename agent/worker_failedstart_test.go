@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/internal/decide"
+	"roster/agent/decide"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
 	"roster/internal/slice"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/mailserver/wrapped"
+	"roster/agent/mailserver/wrapped"
 )
 
 // guardsQueue is a driver that notes whether its last change might have left mail.

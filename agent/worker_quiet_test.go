@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/decide"
-	"roster/agent/internal/worker"
+	"roster/agent/decide"
+	"roster/agent/worker"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/internal/worker/stray"
+	"roster/agent/worker/stray"
 	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/internal/worker/stray"
+	"roster/agent/worker/stray"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/decide"
-	"roster/agent/internal/jsonfile"
-	"roster/agent/internal/link/setfile"
+	"roster/agent/decide"
+	"roster/agent/host/jsonfile"
+	"roster/agent/link/setfile"
 )
 
 // block puts a folder where a file should be written. As on a full disk, every write

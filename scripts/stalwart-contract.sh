@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
-package=agent/internal/mailserver/stalwart
+package=agent/mailserver/stalwart
 go test -c -o "$work/contract" "./$package"
 cd "$package"
 unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$work/contract" -test.v -test.timeout 30m -test.run "${TESTS:-^TestContract}"

@@ -12,7 +12,7 @@ import (
 // The last two keep released programs working.
 var mayUseContextValues = []string{
 	"client/repeat.go", "client/watch.go", "server/trust/auth/auth.go", "server/http/access.go", "cmd/internal/ui/guard.go",
-	"agent/daemon/command/control.go", "agent/internal/mailserver/wrapped/wrapped.go",
+	"agent/daemon/command/control.go", "agent/mailserver/wrapped/wrapped.go",
 }
 
 func TestNoArgumentTravelsInAContext(t *testing.T) {

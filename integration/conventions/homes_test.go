@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-const homesFolder = "agent/internal/mailserver/"
+const homesFolder = "agent/mailserver/"
 
 // homes are the mail servers that Roster knows.
 var homes = []string{"apache", "cyrus", "dovecot", "postfix", "radicale", "stalwart"}
@@ -21,13 +21,13 @@ var toolFolders = map[string]string{
 
 // mayNameHomes are the other files and folders that may name or import each home.
 var mayNameHomes = []string{
-	"agent/internal/mailserver/known/known.go", "agent/internal/mailserver/simulated", "agent/daemon/preset/released.go",
+	"agent/mailserver/known/known.go", "agent/mailserver/simulated", "agent/daemon/preset/released.go",
 }
 
 // mayNameStalwart may also name that home, which has a driver of its own.
 var mayNameStalwart = []string{
-	"agent/internal/config/drivers.go", // the table of drivers
-	"agent/setup.go",                   // the command line's way to a takeover
+	"agent/config/drivers.go", // the table of drivers
+	"agent/setup.go",          // the command line's way to a takeover
 }
 
 // homeOf returns the home that contains a folder, or "".

@@ -52,17 +52,17 @@ var importRules = []importRule{
 		"!server/leader/scale !server/moment"},
 
 	// Only the package agent connects its config, its link, its monitor and its workers.
-	{from: "agent/internal/...", never: "agent"},
-	{from: "agent/internal/config/...", never: "agent/internal/link agent/internal/health/monitor agent/internal/worker/..."},
-	{from: "agent/internal/link/...", never: "agent/... !agent/internal/link/... !agent/internal/decide !agent/internal/tick"},
-	{from: "agent/internal/health/monitor", never: "agent/internal/config agent/internal/link/... agent/internal/worker/..."},
-	{from: "agent/internal/health/monitor", never: "agent/internal/mailserver/..."},
-	{from: "agent/internal/health/report", never: "client/... agent/... !agent/check !agent/probe !agent/internal/decide"},
+	{from: "agent/... !agent", never: "agent"},
+	{from: "agent/config/...", never: "agent/link agent/health/monitor agent/worker/..."},
+	{from: "agent/link/...", never: "agent/... !agent/link/... !agent/decide !agent/host/tick"},
+	{from: "agent/health/monitor", never: "agent/config agent/link/... agent/worker/..."},
+	{from: "agent/health/monitor", never: "agent/mailserver/..."},
+	{from: "agent/health/report", never: "client/... agent/... !agent/health/check !agent/health/probe !agent/decide"},
 
 	// A worker gets all that it needs in its config. Neither it nor the list of watchers knows one kind of watcher.
-	{from: "agent/internal/worker/... agent/internal/watch/...", never: "agent/internal/link"},
-	{from: "agent/internal/worker/... agent/internal/watch", never: "agent/internal/watch/... !agent/internal/watch"},
-	{from: "agent/internal/watch/...", never: "agent/internal/worker/... agent/internal/config"},
+	{from: "agent/worker/... agent/watch/...", never: "agent/link"},
+	{from: "agent/worker/... agent/watch", never: "agent/watch/... !agent/watch"},
+	{from: "agent/watch/...", never: "agent/worker/... agent/config"},
 }
 
 // matches reports whether a list of patterns has the package in a folder. "a/b" is one package, "a/b/..."

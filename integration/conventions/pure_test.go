@@ -54,7 +54,7 @@ func TestPurePackagesKnowNoClockRandomnessOrIO(t *testing.T) {
 func TestRulesImportOnlyPurePackagesFromInternal(t *testing.T) {
 	pure := purePackages(t)
 	for _, s := range product(t) {
-		if !matches(s.dir, "fsm/... internal/health server/leader/scale agent/internal/decide agent/internal/health/report") {
+		if !matches(s.dir, "fsm/... internal/health server/leader/scale agent/decide agent/health/report") {
 			continue
 		}
 		for _, target := range s.ownImports() {

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/check"
-	"roster/agent/probe"
+	"roster/agent/health/check"
+	"roster/agent/health/probe"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"
 	v1 "roster/proto/roster/v1"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/probe"
+	"roster/agent/health/probe"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/check"
-	"roster/agent/probe"
+	"roster/agent/health/check"
+	"roster/agent/health/probe"
 	"roster/client/identity"
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/probe"
+	"roster/agent/health/probe"
 	"roster/client/identity"
 	"roster/integration/rig/await"
 	"roster/integration/rig/daemons"

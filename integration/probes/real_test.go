@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/probe"
+	"roster/agent/health/probe"
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/netns"

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/check"
-	"roster/agent/probe"
+	"roster/agent/health/check"
+	"roster/agent/health/probe"
 	"roster/integration/rig/fakestalwart"
 	"roster/integration/rig/require"
 	"roster/integration/rig/wire"

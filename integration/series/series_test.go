@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"

@@ -15,7 +15,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/program"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"roster/agent"
-	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
+	"roster/agent/health/check"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/health/checkpart"

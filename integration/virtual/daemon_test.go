@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"roster/agent/check"
-	"roster/agent/probe"
+	"roster/agent/health/check"
+	"roster/agent/health/probe"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	v1 "roster/proto/roster/v1"

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent"
-	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/health/check"
 	"roster/integration/rig/wire"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/health/check"
 )
 
 // watchdog is the state of an operator's check that starts its stopped daemon.

@@ -6,7 +6,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// stalledQueues returns the verdicts of a node's agent. The rule is in agent/internal/watch/queue/mailflow.
+// stalledQueues returns the verdicts of a node's agent. The rule is in agent/watch/queue/mailflow.
 func stalledQueues(n *v1.Node) (all List) {
 	for _, d := range n.GetDaemons() {
 		s := d.GetFlow().GetStall()

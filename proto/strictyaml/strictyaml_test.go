@@ -19,7 +19,7 @@ var schema = &strictyaml.Schema{Noun: "file", Doc: "the docs", Begin: "something
 // each error must have a rule and a fix. An accepted message must stay the same
 // when it is written and read again.
 func FuzzRead(f *testing.F) {
-	names, err := filepath.Glob("../../agent/internal/config/testdata/*.yaml")
+	names, err := filepath.Glob("../../agent/config/testdata/*.yaml")
 	if err != nil || len(names) == 0 {
 		f.Fatal(names, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/conformance"
-	"roster/agent/probe"
+	"roster/agent/health/probe"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/internal/jsonfile"
+	"roster/agent/host/jsonfile"
 	"roster/internal/diagnosis/errtext"
 	"roster/internal/diagnosis/redact"
 	"roster/proto/readable"

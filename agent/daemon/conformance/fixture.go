@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )

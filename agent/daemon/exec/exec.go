@@ -19,7 +19,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
-	"roster/agent/internal/host/pidwatch"
+	"roster/agent/host/pidwatch"
 	"roster/proto/pause"
 )
 

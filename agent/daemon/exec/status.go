@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/supervisor"
+	"roster/agent/host/procfs"
 	"roster/internal/diagnosis"
 	"roster/proto/pause"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 
-	"roster/agent/internal/host/nft"
+	"roster/agent/host/nft"
 )
 
 // reading is the content of the table in one generation of the host's rules.

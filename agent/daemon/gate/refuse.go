@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/host/nft"
+	"roster/agent/host/nft"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/host/nft"
+	"roster/agent/host/nft"
 	"roster/internal/diagnosis"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/agent/internal/host/nft"
+	"roster/agent/host/nft"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )

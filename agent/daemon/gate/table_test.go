@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/internal/host/nft"
+	"roster/agent/host/nft"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 )

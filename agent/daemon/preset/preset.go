@@ -2,7 +2,7 @@
 // and programs that this host has. An operator names a preset and lists the services with their
 // endpoints. The preset adds all settings that the operator did not write.
 //
-// Each preset is a daemon's config in agent/internal/NAME/preset.yaml, with a section for the
+// Each preset is a daemon's config in agent/mailserver/NAME/preset.yaml, with a section for the
 // driver systemd and one for the driver process. All presets use the gate to
 // change services, so no daemon is restarted, and the operator's files do not
 // change.
@@ -18,9 +18,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/agent/internal/host/hosttool"
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/known"
+	"roster/agent/host/hosttool"
+	"roster/agent/mailserver"
+	"roster/agent/mailserver/known"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

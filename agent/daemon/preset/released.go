@@ -1,10 +1,10 @@
 package preset
 
 import (
-	"roster/agent/internal/mailserver"
-	"roster/agent/internal/mailserver/dovecot"
-	"roster/agent/internal/mailserver/known"
-	"roster/agent/internal/mailserver/postfix"
+	"roster/agent/mailserver"
+	"roster/agent/mailserver/dovecot"
+	"roster/agent/mailserver/known"
+	"roster/agent/mailserver/postfix"
 	filev1 "roster/proto/roster/file/v1"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/host/procfs"
 )
 
 // Find looks for the daemon's process if this driver did not start it. That

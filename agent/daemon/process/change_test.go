@@ -15,7 +15,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/agent/internal/mailserver/wrapped"
+	"roster/agent/mailserver/wrapped"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon/supervisor"
-	"roster/agent/internal/host/formerunit"
+	"roster/agent/host/formerunit"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )

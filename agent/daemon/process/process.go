@@ -19,8 +19,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/supervisor"
+	"roster/agent/host/procfs"
 )
 
 // Driver runs one daemon.

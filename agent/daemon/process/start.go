@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/procfs"
-	"roster/agent/internal/host/formerunit"
+	"roster/agent/host/formerunit"
+	"roster/agent/host/procfs"
 	"roster/internal/diagnosis"
 )
 

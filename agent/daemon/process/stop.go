@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/host/procfs"
 )
 
 // End asks a process to end and waits until it and its child processes have

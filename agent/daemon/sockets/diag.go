@@ -14,7 +14,7 @@ import (
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 )
 
 // Sizes of inet_diag_req_v2, inet_diag_sockid and inet_diag_msg, of linux/inet_diag.h.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 	"roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 )
 
 // Instance is one run of a daemon, from its start to its end.

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/host/procfs"
 	v1 "roster/proto/roster/v1"
 )
 

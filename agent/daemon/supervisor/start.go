@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/internal/host/progress"
+	"roster/agent/host/progress"
 	"roster/proto/pause"
 )
 

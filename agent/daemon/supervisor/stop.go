@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"roster/agent/internal/mailserver/wrapped"
+	"roster/agent/mailserver/wrapped"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"roster/agent/daemon/procfs"
+	"roster/agent/host/procfs"
 	"roster/internal/diagnosis"
 )
 

@@ -28,7 +28,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
-	"roster/agent/internal/host/pidwatch"
+	"roster/agent/host/pidwatch"
 	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"roster/agent/check"
 	"roster/agent/daemon/builtin"
+	"roster/agent/health/check"
 	"roster/cmd/internal/mailbox"
 	"roster/internal/health/checkpart"
 )

@@ -15,7 +15,7 @@
 // expressions in the config only in the forms that Roster writes. Its background
 // tasks have no effect, and its only metrics are the numbers of connections.
 //
-// The contract tests in agent/internal/mailserver/stalwart run against it and against the real program.
+// The contract tests in agent/mailserver/stalwart run against it and against the real program.
 package fakestalwart
 
 import (

@@ -1,0 +1,40 @@
+package config
+
+import (
+	"net"
+	"net/netip"
+
+	"roster/agent/balancer"
+	"roster/proto/strictyaml"
+)
+
+// UsualBalancerPort is where a discovered config answers balancers.
+const UsualBalancerPort = ":7410"
+
+// balancer checks the config of the port for load balancers.
+func (c *checker) balancer() {
+	if c.Balancer == nil {
+		return
+	}
+	root := strictyaml.Path{"balancer"}
+	if at, err := netip.ParseAddrPort(listenAddress(c.Balancer.GetListen())); err != nil || at.Port() == 0 {
+		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7410`, or `listen: \":7410\"` for all addresses",
+			"%q is not an address to listen at", c.Balancer.GetListen())
+	}
+	if len(c.Balancer.GetAllow()) == 0 {
+		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.0/24]`", "no address may ask this port")
+	}
+	for i, text := range c.Balancer.GetAllow() {
+		if _, err := balancer.Network(text); err != nil {
+			c.add(root.To("allow").Item(i), "write an IP address, or a network such as 10.0.0.0/24", "%q is not an address or a network", text)
+		}
+	}
+}
+
+// listenAddress spells out the address in ":PORT".
+func listenAddress(text string) string {
+	if host, port, err := net.SplitHostPort(text); err == nil && host == "" {
+		return "[::]:" + port
+	}
+	return text
+}

@@ -1,0 +1,54 @@
+package config
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"roster/agent/link/setfile"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAConfigFollowsTheRulesOfMembersUnlessTheAgentRanBefore(t *testing.T) {
+	var labels []string
+	for i := range 65 {
+		labels = append(labels, fmt.Sprintf("l%d: x", i))
+	}
+	daemon := func(storage, host string) string {
+		return fmt.Sprintf("daemons: [{driver: builtin, storage: %q, services: [{name: imap, endpoints: [{host: %s, port: 143}]}]}]", storage, host)
+	}
+	for name, line := range map[string]string{
+		"a region with a slash": "region: eu/west",
+		"a long zone":           "zone: " + strings.Repeat("z", 64),
+		"a long label":          "labels: {rack: " + strings.Repeat("ä", 65) + "}",
+		"too many labels":       "labels: {" + strings.Join(labels, ", ") + "}",
+		"a large capacity":      "capacity: 1000001",
+		"a store with a space":  daemon("local ", "127.0.0.1"),
+		"a long host":           daemon("local", strings.Repeat("h", 254)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			src := fmt.Appendf(nil, "node: mail-1\ndir: %s\nmembers: [127.0.0.1:7401]\n%s\n", dir, line)
+			if _, err := parseConfig("agent.yaml", src, nil); err == nil {
+				t.Error("a new agent accepts it")
+			}
+			ran := setfile.Content{Set: &v1.AssignmentSet{Generation: 1, Empty: true}, Claimed: &v1.NodeClaims{}, Welcome: &v1.Welcome{}}
+			if err := setfile.Write(filepath.Join(dir, setfile.Name), ran); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := parseConfig("agent.yaml", src, nil); err != nil {
+				t.Errorf("an agent that ran before refuses it: %v", err)
+			}
+		})
+	}
+}
+
+func TestTheLastSetSaysWhetherANodeWasActivated(t *testing.T) {
+	c := Config{Dir: t.TempDir(), Claims: &v1.NodeClaims{Mode: v1.AgentMode_AGENT_MODE_OBSERVE}}
+	for set, want := range map[*v1.AssignmentSet]v1.AgentMode{nil: v1.AgentMode_AGENT_MODE_OBSERVE, {Empty: true, Observe: true}: v1.AgentMode_AGENT_MODE_OBSERVE, {Empty: true}: v1.AgentMode_AGENT_MODE_ACT} {
+		if err := setfile.Write(filepath.Join(c.Dir, setfile.Name), setfile.Content{Set: set}); err != nil || c.Mode() != want {
+			t.Errorf("with the set %v, the mode is %v: %v", set, c.Mode(), err)
+		}
+	}
+}

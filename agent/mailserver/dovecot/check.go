@@ -1,0 +1,57 @@
+package dovecot
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"time"
+
+	"roster/agent/health/envelope"
+	"roster/agent/mailserver/dovecot/databases"
+	"roster/agent/mailserver/dovecot/mailstore"
+	"roster/internal/health/checkpart"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	lookupInterval    = 4 * time.Second
+	lookupStallsAfter = 3 * time.Second
+	lookupWithin      = 10 * time.Second
+)
+
+// CheckParts implements mailserver.Checker.
+func (s *Server) CheckParts() []checkpart.Part {
+	userdbs := databases.OfUsers(filepath.Join(s.daemon.Spec.Dir, checkpart.ServersFile))
+	store := mailstore.New(mailstore.Config{
+		Node: s.daemon.Spec.Node, Record: filepath.Join(s.daemon.Spec.Dir, checkpart.RecordFile), Finder: &finder{server: s, users: userdbs},
+	})
+	lookupPart := func(name, does string, l *lookup) checkpart.Part {
+		l.server, l.knownUser = s, store.User
+		return checkpart.Part{Name: name, Does: does, Try: l.try, Interval: lookupInterval, StallAfter: lookupStallsAfter, Timeout: lookupWithin}
+	}
+	users := lookupPart(checkpart.UserLookup, "the user database answers for a new name",
+		&lookup{what: "users", asker: userdbs, allowed: databases.Setup.UserLookup})
+	passwords := lookupPart(checkpart.PasswordLookup, "the password database answers for a new name",
+		&lookup{what: "passwords", asker: databases.OfPasswords(), allowed: databases.Setup.PasswordLookup})
+	passwords.MayNotFit = true // a directory may answer only together with a password
+	login := checkpart.WithoutLogin("")
+	login.Does += ", but not in a pool with `users`"
+	return append(store.Parts(), users, passwords, login)
+}
+
+var errAsksDatabases = errors.New("the parts " + checkpart.UserLookup + " and " + checkpart.PasswordLookup + " ask the databases instead")
+
+// Envelope implements envelope.Adviser. A recipient would make LMTP send lookups that package databases avoids.
+func (s *Server) Envelope(context.Context, *v1.Endpoint) envelope.Advice {
+	return envelope.Advice{Forbidden: errAsksDatabases}
+}
+
+// databases returns the passdbs and userdbs of the config on disk.
+func (s *Server) databases(ctx context.Context) (databases.Setup, error) {
+	named, err := s.conf().Named(ctx, "base_dir") // Dovecot 2.4 prints its default only in this way
+	if err != nil {
+		return databases.Setup{}, err
+	}
+	all, err := s.conf().All(ctx)
+	return databases.Read(filepath.Join(named.Get("base_dir"), "auth-userdb"), all), err
+}

@@ -1,0 +1,134 @@
+// Package deliveries sees from whom a Postfix accepts mail, and to which domains it delivers. Postfix has no
+// counters, and a message usually leaves within milliseconds. So the package keeps some new queue files open,
+// and later lets postcat print their envelopes.
+//
+// It only reads, takes no lock, and must not know the format of a queue file. Begin reading at Sampler.Sample.
+package deliveries
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/agent/daemon/command"
+	"roster/agent/mailserver/postfix/postconf"
+	"roster/agent/watch/queue/mailflow"
+	"roster/internal/host/samehost"
+)
+
+// Sampler implements queue.Sampler. It is not safe for concurrent use.
+type Sampler struct {
+	Runner command.Runner
+	Conf   *postconf.Reader
+	// Intake gets the messages of clients.
+	Intake *Intake
+
+	arrivals *arrivals
+	// unfinished has the files that were still in the queue at the last sample.
+	unfinished []queueFile
+}
+
+// Sample implements queue.Sampler. It starts one process if messages have arrived, and otherwise none.
+func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error) {
+	settings, err := s.Conf.Main(ctx)
+	if err != nil {
+		return d, err
+	}
+	if slices.Contains(settings.List("hash_queue_names"), "incoming") {
+		return d, errors.New("hash_queue_names includes incoming")
+	}
+	if err := s.watch(settings["queue_directory"]); err != nil {
+		return d, fmt.Errorf("watching the queue: %w", err)
+	}
+	s.Intake.watched()
+	due := s.unfinished
+	s.unfinished = nil
+	for _, f := range s.arrivals.take() {
+		if f.hasLeft() {
+			due = append(due, f)
+		} else {
+			s.unfinished = append(s.unfinished, f)
+		}
+	}
+	defer closeAll(due)
+	all, err := s.read(ctx, due)
+	d = deliveriesOf(all)
+	d.Pause, d.OwnAddresses = longestRateDelay(settings), samehost.Own()
+	services, _ := s.Conf.Services(ctx) // without them, mail from a filter before the queue is not counted
+	s.Intake.add(all, sitePolicy(settings, services, d.OwnAddresses))
+	return d, err
+}
+
+// deliveriesOf returns what some envelopes show. A content filter gives its message back, so that one has not left.
+func deliveriesOf(all []envelope) mailflow.Deliveries {
+	d := mailflow.Deliveries{Newest: map[string]time.Time{}}
+	for _, e := range all {
+		if e.filtered {
+			if e.waits {
+				d.Filtered = append(d.Filtered, e.id)
+			}
+			continue
+		}
+		for _, domain := range e.done {
+			if e.arrival.After(d.Newest[domain]) {
+				d.Newest[domain] = e.arrival
+			}
+		}
+	}
+	return d
+}
+
+// watch begins to watch a queue, and does so again if its folder was replaced.
+func (s *Sampler) watch(folder string) (err error) {
+	if s.arrivals != nil && s.arrivals.watches(folder) {
+		return nil
+	}
+	s.StopSampling()
+	s.arrivals, err = watchArrivals(folder)
+	return err
+}
+
+// StopSampling implements queue.Sampler.
+func (s *Sampler) StopSampling() {
+	if s.arrivals != nil {
+		s.arrivals.close()
+	}
+	closeAll(s.unfinished)
+	s.arrivals, s.unfinished = nil, nil
+}
+
+// read returns the envelopes of those files that Postfix has accepted.
+func (s *Sampler) read(ctx context.Context, files []queueFile) ([]envelope, error) {
+	const firstDescriptor = 3
+	argv, whole := []string{"postcat", "-c", s.Conf.Folder(), "-e"}, map[string]queueFile{}
+	for i, f := range files {
+		if f.isWhole() {
+			path := fmt.Sprint("/dev/fd/", firstDescriptor+i)
+			argv, whole[path] = append(argv, path), f
+		}
+	}
+	if len(whole) == 0 {
+		return nil, nil
+	}
+	var output strings.Builder
+	_, err := s.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) {
+		cmd.Stdout = &output
+		for _, f := range files {
+			cmd.ExtraFiles = append(cmd.ExtraFiles, f.File)
+		}
+	})
+	return parseEnvelopes(output.String(), whole), err
+}
+
+func longestRateDelay(settings postconf.Values) (longest time.Duration) {
+	for name := range settings {
+		if strings.HasSuffix(name, "_rate_delay") {
+			longest = max(longest, settings.Duration(name))
+		}
+	}
+	return longest
+}

@@ -1,0 +1,62 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/mailserver/stalwart/local"
+	"roster/internal/diagnosis"
+)
+
+// WarnRecoveryAdmin means that Roster's login also works from the network.
+const WarnRecoveryAdmin = "STALWART_RECOVERY_ADMIN"
+
+// errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator.
+var errRecoveryAdmin = diagnosis.Errorf("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
+	"fix: create an account with a password and the role Admin in Stalwart, then run `roster node drain` and `roster node undrain`")
+
+// AddRisks adds the warnings of a process, and its shards of push.
+func (ctl *Control) AddRisks(ctx context.Context, p local.Process, o *daemon.Observation) {
+	a := ctl.processAPI(ctx, p)
+	o.Push = ctl.observeShards(ctx, p, a.api)
+	o.AddAdvice(warnRenewal, ctl.renewalFault(ctx, a.Client))
+	ctl.addVerification(ctx, p, a, o)
+	if is, err := ctl.identify(ctx, p); err == nil {
+		o.AddAdvice(WarnOldVersion, oldPatch(is.version))
+	}
+	warnings := ctl.warnings(ctx, p, a)
+	for _, code := range slices.Sorted(maps.Keys(warnings)) {
+		if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {
+			o.AddAdvice(code, warnings[code])
+		} else {
+			o.AddWarning(code, warnings[code])
+		}
+	}
+}
+
+// warnings returns the risks of a running process, by code.
+func (ctl *Control) warnings(ctx context.Context, p local.Process, a processAPI) map[string]error {
+	found := make(map[string]error)
+	if p.Ours() && p.Environment(recoveryVariable) != "" {
+		found[WarnRecoveryAdmin] = errRecoveryAdmin
+	}
+	if err := ctl.headerMismatch(ctx, a); err != nil {
+		found[WarnProxyHeader] = err
+	}
+	found[WarnTasksWait] = ctl.overdueTasks(ctx, a)
+	if !ctl.Facts.SharedStore || p.Program() == "" { // without access to the process, its host name is unknown
+		return found
+	}
+	all, err := a.leases(ctx)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err == nil { // the check reports a lost database
+		a.leaseRisk = a.lease.see(all, hostnameOf(p), p.Began(), time.Now())
+	}
+	found[local.WarnNodeID] = a.leaseRisk
+	return found
+}

@@ -1,0 +1,57 @@
+package users
+
+import (
+	"context"
+
+	"roster/agent/mailserver"
+	"roster/agent/watch"
+	"roster/agent/watch/users/peerports"
+	"roster/internal/users/usergroup"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Inspector is a mail server that adds its guard to the findings of `roster agent check`. It writes nothing.
+type Inspector interface {
+	InspectUsers(context.Context, Config, *filev1.DaemonCheck)
+}
+
+const unconfirmedHost = "its users are offline, because no member has confirmed this host since its boot; " +
+	"fix: start the agent and a majority of the members, and do not reboot a node until `roster status` shows a leader"
+
+// inspect adds the guard to the findings. Its lack is a fault only with `users` in force.
+func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
+	by := v1.Grouping_GROUPING_OFF
+	if own, can := mailserver.As[Inspector](in.Server); can && in.KeepsUsers {
+		by = Grouping(in.Host.Dir)
+		place := placeOf(in.Daemon)
+		own.InspectUsers(ctx, place, c)
+		if usergroup.On(by) || c.GetUserGuard().GetProven() {
+			inspectPeerPorts(ctx, in.Host, c, place)
+		}
+		stored := ReadStored(place)
+		inspectFence(ctx, in.Daemon, c, place, stored.Others)
+		if stored.Unconfirmed {
+			c.Faults = append(c.Faults, unconfirmedHost)
+		}
+	}
+	if fault := usergroup.Fault(c.GetUserGuard(), by).String(); fault != "" {
+		c.Faults = append(c.Faults, fault)
+	}
+	if in.MixesUsers != nil && !usergroup.On(by) {
+		watch.AddReason(c, false, in.MixesUsers)
+	}
+}
+
+// inspectPeerPorts warns if Roster's rules do not protect the peer ports.
+func inspectPeerPorts(ctx context.Context, h watch.Host, c *filev1.DaemonCheck, place Config) {
+	fix := "write `protect_peer_ports: true` in the agent's config, unless your firewall admits only the nodes"
+	if h.ProtectPeerPorts {
+		if peerports.Open(h.Dir).InForce(ctx) {
+			return
+		}
+		fix = "install nftables, reload the agent, activate its node, and check again as root"
+	}
+	watch.Advise(c, WarnPortsOpen, "Warning: any host may reach its peer ports, which begin at "+place.Address+
+		". One of them accepts mail without a login; fix: "+fix)
+}
