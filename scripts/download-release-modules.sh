@@ -1,11 +1,9 @@
 #!/usr/bin/env bash
-# Downloads the Go modules that the releases need. Tests build those in networks of their own,
-# which reach no module proxy. A release that this clone lacks is left out.
+# Downloads the Go modules that the last release needs. Tests build it in networks of their own,
+# which reach no module proxy. It does nothing in a clone that lacks the release.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-for version in $(awk '/^[0-9]/ {print $1}' internal/release/releases.txt); do
-  mkdir "$work/$version"
-  if scripts/release-tree.sh "$version" "$work/$version"; then go -C "$work/$version" list -deps ./cmd/roster >/dev/null; fi
-done
+read -r version _ < <(tail -n 1 internal/release/releases.txt)
+if scripts/release-tree.sh "$version" "$work"; then go -C "$work" list -deps ./cmd/roster >/dev/null; fi

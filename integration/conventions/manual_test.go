@@ -78,7 +78,7 @@ func exists(t *testing.T, file, anchor string) bool {
 func TestTheIndexHasEveryPage(t *testing.T) {
 	index := page(t, "docs/README.md")
 	for _, p := range manual.Pages(t, root) {
-		if name, ok := strings.CutPrefix(p.Path, "docs/"); ok && name != "README.md" && !forwards(p) && !strings.Contains(index, "]("+name+")") {
+		if name, ok := strings.CutPrefix(p.Path, "docs/"); ok && name != "README.md" && !strings.Contains(index, "]("+name+")") {
 			t.Errorf("docs/README.md has no line for %s", name)
 		}
 	}

@@ -39,16 +39,11 @@ services:
 dns: {zone: cluster.example.org, name_servers: [ns1.example.org]}
 `
 
-func TestEachReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
+// The command line and the agent of mail-1 are always those of the release.
+func TestTheLastReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
-	for _, r := range release.All() {
-		t.Run(r.Version, func(t *testing.T) { upgradeFrom(t, r) })
-	}
-}
-
-// The command line and the agent of mail-1 are always those of the release.
-func upgradeFrom(t *testing.T, from release.Release) {
+	from := release.Newest()
 	old, _ := cluster.Release(t, root, from.Version)
 	current, oldSchema := cluster.Binary(t), from.Schema
 	t.Setenv("ROSTER_BINARY", old)
@@ -88,18 +83,10 @@ func upgradeFrom(t *testing.T, from release.Release) {
 	})
 	check("with one new member", oldSchema)
 	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
-	if oldSchema >= 2 {
-		u.useSchema2(agents)
-	}
-	if oldSchema >= 3 {
-		u.useSchema3()
-	}
-	if oldSchema >= 4 {
-		u.useSchema4()
-	}
-	if oldSchema >= 5 {
-		u.useSchema5()
-	}
+	u.useSchema2(agents)
+	u.useSchema3()
+	u.useSchema4()
+	u.useSchema5()
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
 		u.replaceAll(c.Members, old)

@@ -1,4 +1,4 @@
-// Package upgrade runs each release beside this build, and runs this build on what each
+// Package upgrade runs the last release beside this build, and runs this build on what each
 // release stored.
 package upgrade
 
