@@ -9,12 +9,6 @@ plugins:
   - local: [go, tool, -modfile=tools.mod, protoc-gen-grpc-gateway]
     out: server/http/gateway
     opt: [module=roster/proto/roster/v1, standalone=true, generate_unbound_methods=true, warn_on_unbound_methods=false]
-    exclude_types: [roster.v1.DebugService, roster.v1.IncidentService, roster.v1.ModelService, roster.v1.VerifyService]
-  # The handlers of services after 0.3.0 are not exported.
-  - local: [go, tool, -modfile=tools.mod, protoc-gen-grpc-gateway]
-    out: server/http/internal/gateway
-    opt: [module=roster/proto/roster/v1, standalone=true, generate_unbound_methods=true, warn_on_unbound_methods=false]
-    types: [roster.v1.DebugService, roster.v1.IncidentService, roster.v1.ModelService, roster.v1.VerifyService]
   - local: [go, run, ./server/http/protoc-gen-openapi]
     out: server/http
     strategy: all

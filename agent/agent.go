@@ -110,12 +110,12 @@ func New(cfg Config) (*Agent, error) {
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
 	}
-	modes, err := config.ChangeModes(cfg.settings())
+	modes, err := config.ChangeModes(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
-	a.modes, a.claims = modes, config.Claims(cfg.settings(), modes)
-	a.monitor, a.secrets = monitor.New(a.claims.GetServices()), config.Secrets(cfg.settings())
+	a.modes, a.claims = modes, config.Claims(cfg, modes)
+	a.monitor, a.secrets = monitor.New(a.claims.GetServices()), config.Secrets(cfg)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
@@ -128,7 +128,7 @@ func (a *Agent) linkConfig() link.Config {
 	c := link.Config{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, Version: a.cfg.Version, Members: a.cfg.Members, TLS: a.cfg.TLS,
 		Heartbeat: a.cfg.Heartbeat, Dial: a.cfg.Dial, Logger: a.log, OnState: a.cfg.OnLinkState, Ticks: a.ticks,
-		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: a.cfg.bootID(),
+		Claims: a.claims, Capability: Capability, Process: randomID(), BootID: bootID(a.cfg),
 		Reports: cleanReports{a.monitor, a.secrets}, Probed: a.monitor.Probed(), Figures: a.figures, Welcomed: a.welcome, Acknowledged: a.hear,
 	}
 	if a.cfg.Host != nil {
@@ -151,7 +151,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	defer func() { _ = filelock.Release(lock) }() // the end of the process also releases it
 	a.instance = instance
-	for _, path := range config.ReadableSecrets(a.cfg.settings()) {
+	for _, path := range config.ReadableSecrets(a.cfg) {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
 	}
 	a.refreshFreeze()
@@ -229,7 +229,7 @@ func (a *Agent) openGate(ctx context.Context) (*gate.Table, error) {
 
 // forgetPeerPorts removes the rules of an earlier config with protect_peer_ports.
 func (a *Agent) forgetPeerPorts(ctx context.Context) {
-	if a.cfg.peers.ProtectPorts {
+	if a.cfg.Peers.ProtectPorts {
 		return
 	}
 	if err := peerports.Open(a.cfg.Dir).Remove(ctx); err != nil {

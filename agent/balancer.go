@@ -16,7 +16,7 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	if a.cfg.Balancer == nil {
 		return func(context.Context) {}, nil
 	}
-	l, err := a.cfg.listen(a.cfg.Balancer.GetListen())
+	l, err := listen(a.cfg, a.cfg.Balancer.GetListen())
 	if err != nil {
 		return nil, diagnosis.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}

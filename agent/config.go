@@ -1,8 +1,6 @@
 package agent
 
 import (
-	"context"
-	"log/slog"
 	"net"
 	"time"
 
@@ -13,9 +11,7 @@ import (
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/known"
 	"roster/agent/mailserver/simulated"
-	"roster/client/identity"
 	filev1 "roster/proto/roster/file/v1"
-	v1 "roster/proto/roster/v1"
 )
 
 // DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
@@ -26,102 +22,14 @@ const DefaultProbeInterval = 10 * time.Second
 const LinkReported = link.Reported
 
 // Config describes one agent, its node, and the daemons that the node can run.
-type Config struct {
-	// Node is the node's id. Required.
-	Node string
-	// Dir is the agent's data folder. It has the instance id, the cached set
-	// and the drivers' records. Required; it is created if it does not exist.
-	Dir string
-	// Members are the API addresses, as host:port, of one or more members.
-	// Required.
-	Members []string
-	// TLS names the files of this agent's certificate. The certificate must have the role
-	// agent, and the node's id as its name. Without TLS, the agent connects only to
-	// loopback addresses.
-	TLS identity.Files
-	// Claims are the node's region, zone, labels, capacity and mode. If the
-	// mode is unspecified, the agent acts. Services are derived from Daemons.
-	Claims *v1.NodeClaims
-	// Daemons are the daemons that the node can run, as in the config file.
-	Daemons []*filev1.DaemonConfig
-	// NeverStop names services that are never drained or stopped.
-	NeverStop []string
-	// FreezeFile is a path. While this file exists, the agent changes nothing.
-	// Default: the file freeze in Dir.
-	FreezeFile string
-	// ProbeInterval is the pause between probes of a service that serves.
-	// Default 10s.
-	ProbeInterval time.Duration
-	// Heartbeat overrides the interval that members ask for. 0 means no
-	// override.
-	Heartbeat time.Duration
-	// Balancer opens a port for the health checks of load balancers. Default: none.
-	Balancer *filev1.BalancerConfig
-	// Fence is the command that powers another host off. {node} stands for its node. Default: none.
-	Fence []string
-	// Version is the agent's version. It is only displayed.
-	Version string
-	// Logger is where the agent logs. Default: slog.Default.
-	Logger *slog.Logger
-	// OnLinkState learns whether the agent reaches its cluster, after each answer of a member and after
-	// each failure. The state is one line for people; compare it only with LinkReported. The calls do
-	// not overlap. It may be nil.
-	OnLinkState func(state string)
+type Config = config.Config
 
-	// Drivers replaces the agent's own drivers, by daemon name. The agent
-	// closes them when Run ends.
-	Drivers map[string]daemon.Driver
-	// Probe tests one endpoint. Default: a probe.Prober.
-	Probe func(context.Context, *v1.Endpoint) error
-	// Figures returns figures of a service that serves. They replace measured figures with
-	// the same metric. The agent sets their service. It may be nil.
-	Figures func(service string) []*v1.Figure
-	// Dial connects to a member. Default: TCP.
-	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Host is nil in production.
-	Host *SimulatedHost
+// SimulatedHost replaces the kernel in tests where agents run in virtual time.
+type SimulatedHost = config.SimulatedHost
 
-	// peers has keys that only LoadConfig sets.
-	peers config.Peers
-}
-
-// SimulatedHost replaces the kernel in tests where agents run in virtual time. With it, only
-// drivers end sessions.
-type SimulatedHost struct {
-	BootID string
-	// Members are the API addresses of the members on the host, sorted.
-	Members []string
-	// Listen opens the port for load balancers.
-	Listen func(address string) (net.Listener, error)
-	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.
-	// With an entry "NAME/idle", the check counts as a command. That entry runs while the daemon is stopped.
-	Checks map[string]func(context.Context) error
-}
-
-// settings returns the part that package config works with. Config is not an alias of that type, since a
-// released type must keep its package.
-func (c Config) settings() config.Config {
-	return config.Config{
-		Node: c.Node, Dir: c.Dir, FreezeFile: c.FreezeFile, Members: c.Members,
-		NeverStop: c.NeverStop, Fence: c.Fence, TLS: c.TLS, Claims: c.Claims,
-		Daemons: c.Daemons, Balancer: c.Balancer, ProbeInterval: c.ProbeInterval, Heartbeat: c.Heartbeat,
-		Drivers: c.Drivers, Peers: c.peers,
-	}
-}
-
-// Validate returns all mistakes of the config at once, as strictyaml.Errors with paths.
-func (c Config) Validate() error { return c.settings().Validate() }
-
-// Tolerated returns the values that break a rule of the members, or nil. Validate accepts
-// them if the agent ran before, so that an upgrade does not keep it from starting.
-func (c Config) Tolerated() error { return c.settings().Tolerated() }
-
-// Mode returns the mode of the agent. The last set in its data folder says whether the node was activated.
-func (c Config) Mode() v1.AgentMode { return c.settings().Mode() }
-
-// server returns the mail server of a daemon. driver is the one inside any gate.
-func (c Config) server(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) mailserver.Server {
-	of := mailserver.Daemon{Config: d, Spec: spec, Driver: driver, KeepsUsers: config.KeepsUsers(c.settings(), d)}
+// serverOf returns the mail server of a daemon. driver is the one inside any gate.
+func serverOf(c Config, d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) mailserver.Server {
+	of := mailserver.Daemon{Config: d, Spec: spec, Driver: driver, KeepsUsers: config.KeepsUsers(c, d)}
 	if c.Host != nil {
 		return append(simulated.Server(of, c.Host.Checks), known.Server(of)...)
 	}
@@ -129,7 +37,7 @@ func (c Config) server(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.D
 }
 
 // bootID returns the id of the present boot of the host.
-func (c Config) bootID() string {
+func bootID(c Config) string {
 	if c.Host != nil {
 		return c.Host.BootID
 	}
@@ -137,7 +45,7 @@ func (c Config) bootID() string {
 }
 
 // listen opens a port on the host.
-func (c Config) listen(address string) (net.Listener, error) {
+func listen(c Config, address string) (net.Listener, error) {
 	if c.Host != nil {
 		return c.Host.Listen(address)
 	}

@@ -1,8 +1,6 @@
 package agent
 
 import (
-	"context"
-
 	"roster/agent/config"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -31,15 +29,7 @@ var (
 // LoadConfig reads an agent's config file. Errors are strictyaml.Errors: they name line
 // and column and say how to fix the file. Paths in the file are relative to the file's
 // folder. A file that other users may change is refused with ErrWritable.
-func LoadConfig(path string) (Config, error) {
-	c, err := config.Load(path)
-	return Config{
-		Node: c.Node, Dir: c.Dir, FreezeFile: c.FreezeFile, Members: c.Members,
-		NeverStop: c.NeverStop, Fence: c.Fence, TLS: c.TLS, Claims: c.Claims,
-		Daemons: c.Daemons, Balancer: c.Balancer, ProbeInterval: c.ProbeInterval, Heartbeat: c.Heartbeat,
-		peers: c.Peers,
-	}, err
-}
+func LoadConfig(path string) (Config, error) { return config.Load(path) }
 
 // WriteFirstConfig writes a minimal config if path does not exist, and reports whether
 // it wrote one. That config sets observe mode, and uses the host name as the node id.
@@ -51,25 +41,5 @@ func WriteNewConfig(path string, text []byte) error { return config.WriteNew(pat
 // MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
 func MixesUsers(d *filev1.DaemonConfig) *v1.Reason { return config.MixesUsers(d) }
 
-// Discovery has what the operator says about a host, beyond what its daemons know.
-type Discovery struct {
-	// Node is the node's id. Empty: the host's name.
-	Node string
-	// Hosts are the addresses that clients dial. Empty: those of this host.
-	Hosts []string
-	// Balancers are the addresses or networks that may ask the agent's port for balancers. Empty:
-	// the agent has no such port.
-	Balancers []string
-	// Region, Zone and Labels are the keys of the config with these names.
-	Region, Zone string
-	Labels       map[string]string
-	// Answer returns the value for a question about a daemon. key is storage, admin or
-	// password-file. After ErrUnanswered, the config has that daemon only as a comment.
-	Answer func(key, question string) (string, error)
-}
-
-// Discover returns a config in observe mode for the daemons that run on this host, and its
-// text with comments. It changes nothing.
-func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, error) {
-	return config.Discovery(q).Discover(ctx)
-}
+// Discovery has what the operator says about a host. Its method Discover makes a config from that.
+type Discovery = config.Discovery

@@ -1,15 +1,14 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
-	"roster/agent/daemon"
 	"roster/integration/rig/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -82,11 +81,10 @@ func TestEveryKeyOfAFileReachesTheAgent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Drivers, cfg.Host = map[string]daemon.Driver{}, &SimulatedHost{Checks: map[string]func(context.Context) error{}}
-	all := reflect.ValueOf(cfg.settings())
-	for i := range all.NumField() {
-		if all.Field(i).IsZero() {
-			t.Errorf("%s is lost; fix: copy it in LoadConfig and in Config.settings", all.Type().Field(i).Name)
+	onlyForPrograms := []string{"Version", "Logger", "OnLinkState", "Drivers", "Probe", "Figures", "Dial", "Host"}
+	for field, value := range reflect.ValueOf(cfg).Fields() {
+		if value.IsZero() && !slices.Contains(onlyForPrograms, field.Name) {
+			t.Errorf("%s is lost; fix: set it in config.Load", field.Name)
 		}
 	}
 }

@@ -27,9 +27,9 @@ var watchers = []watch.Kind{
 // watchedDaemon returns what the watchers of a daemon are made from. driver is the one inside any gate.
 func (a *Agent) watchedDaemon(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) watch.Daemon {
 	is := watch.Daemon{
-		Config: d, Spec: spec, Home: known.Home(d), Server: a.cfg.server(d, spec, driver), Prober: config.NewProber(d),
+		Config: d, Spec: spec, Home: known.Home(d), Server: serverOf(a.cfg, d, spec, driver), Prober: config.NewProber(d),
 		Builtin: d.GetDriver() == DriverBuiltin, LocalStore: d.GetStorage() == config.LocalStorage,
-		KeepsUsers: config.KeepsUsers(a.cfg.settings(), d),
+		KeepsUsers: config.KeepsUsers(a.cfg, d),
 		Health:     a.monitor.Daemon(spec.Name), Wake: a.daemons[spec.Name].Wake, Host: a.watchedHost(),
 	}
 	is.Separate = a.cfg.Drivers[spec.Name] == nil && !is.Builtin
@@ -45,9 +45,9 @@ func (a *Agent) watchedDaemon(d *filev1.DaemonConfig, spec daemon.Spec, driver d
 
 func (a *Agent) watchedHost() watch.Host {
 	return watch.Host{
-		Node: a.cfg.Node, Dir: a.cfg.Dir, BootID: a.cfg.bootID(), Claims: a.claims, ProbeInterval: a.cfg.ProbeInterval,
-		Fence: a.cfg.Fence, FenceTest: a.cfg.peers.FenceTest, FenceTimeout: a.cfg.peers.FenceTimeout,
-		ProtectPeerPorts: a.cfg.peers.ProtectPorts,
+		Node: a.cfg.Node, Dir: a.cfg.Dir, BootID: bootID(a.cfg), Claims: a.claims, ProbeInterval: a.cfg.ProbeInterval,
+		Fence: a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
+		ProtectPeerPorts: a.cfg.Peers.ProtectPorts,
 		Callers:          func() []mailserver.Caller { return known.Callers(a.cfg.Daemons) },
 		Held:             a.held, Monitor: a.monitor, AwaitFirstProbes: a.awaitFirstProbes, Ticks: a.ticks, Log: a.log,
 	}

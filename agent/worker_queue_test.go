@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 
 	"roster/agent/daemon"
-	"roster/agent/mailserver/wrapped"
 )
 
 // guardsQueue is a driver that notes whether its last change might have left mail.
@@ -19,26 +18,19 @@ type guardsQueue struct {
 func (g *guardsQueue) AllowQueuedMail(allowed bool) { g.allowed.Store(allowed) }
 
 func (g *guardsQueue) Set(ctx context.Context, want daemon.Set) error {
-	g.mayHaveLeft.Store(g.allowed.Load() || wrapped.AllowsQueuedMail(ctx))
+	g.mayHaveLeft.Store(g.allowed.Load())
 	return g.Driver.Set(ctx, want)
 }
 
 func TestADriverMayLeaveMailOnlyWhileTheSetKeepsTheQueue(t *testing.T) {
-	for name, wrap := range map[string]func(daemon.Driver) daemon.Driver{
-		"itself":       func(d daemon.Driver) daemon.Driver { return d },
-		"in a wrapper": func(d daemon.Driver) daemon.Driver { return struct{ daemon.Driver }{d} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { stopThreeTimes(t, wrap) })
-		})
-	}
+	synctest.Test(t, stopThreeTimes)
 }
 
 // stopThreeTimes stops a daemon without, with and again without a kept queue.
-func stopThreeTimes(t *testing.T, wrap func(daemon.Driver) daemon.Driver) {
+func stopThreeTimes(t *testing.T) {
 	r := newFixture(t, "imap")
 	driver := &guardsQueue{Driver: r.cfg.Drivers["imap"]}
-	r.cfg.Drivers["imap"] = wrap(driver)
+	r.cfg.Drivers["imap"] = driver
 	m := r.net.member(t, "127.0.0.1:1")
 	r.start()
 	generation := uint64(0)

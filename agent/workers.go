@@ -20,7 +20,7 @@ import (
 func (a *Agent) workerHost() *worker.Host {
 	return &worker.Host{
 		Goals: a.held, Claims: a.link, Monitor: a.monitor, States: a.daemons, RefreshFreeze: a.refreshFreeze,
-		Observes: a.observes(), LacksRights: a.observer, RanBefore: config.RanBefore(a.cfg.settings()),
+		Observes: a.observes(), LacksRights: a.observer, RanBefore: config.RanBefore(a.cfg),
 		NeverStop: a.cfg.NeverStop, Balancer: a.cfg.Balancer, ProbeInterval: a.cfg.ProbeInterval, Probe: a.cfg.Probe,
 		ServingInterval: a.servingInterval, WantsQuickProbes: a.servingInterval < defaultServingInterval,
 		Simulated: a.cfg.Host != nil, Ticks: a.ticks, Log: a.log,

@@ -32,6 +32,8 @@ accepted=(
   -e '^roster/agent: (JoinOptions|SetupPlan|PlanGiveBack|PlanJoin): changed'
   -e '^roster/fsm/topology: (EffectiveUnder|ValidateUnder): changed'
   -e '^roster/fsm/whatif: (\(\*Cluster\)\.)?(Fencing|Traffic|UserFindings|Users): changed'
+  # These are aliases now, with the same fields and methods.
+  -e '^roster/agent: (Config|Discovery|SimulatedHost|LoadConfig|New|Inspect): changed'
   # CHANGELOG.md has the upgrade step.
   -e '^roster/fsm/topology: WithoutPresetIdle: removed'
 )

@@ -12,8 +12,8 @@ import (
 
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 	"roster/server/raftnode"
-	"roster/server/rebalance"
 	"roster/server/session"
 )
 
@@ -43,7 +43,7 @@ type Config struct {
 	Profile     v1.TimingProfile
 	RoundTripMS uint32
 	// Timings override the policy of the topology. They are for roster dev.
-	Timings rebalance.Timings
+	Timings leader.Timings
 	// Quiet is how long the first placement waits after the last node has registered. If
 	// it is 0, the default applies. It is for roster dev.
 	Quiet time.Duration

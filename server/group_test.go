@@ -14,8 +14,8 @@ import (
 	"roster/fsm"
 	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 	"roster/server/raftnode"
-	"roster/server/rebalance"
 )
 
 func TestAWriteNamesTheGenerationThatItExpects(t *testing.T) {
@@ -266,7 +266,7 @@ func TestAMemberThatIsCutOffOrFailsToStartLeavesNothingBehind(t *testing.T) {
 	other := startGroup(t, 1, nil).members[0]
 	for _, c := range []Config{
 		{Dir: r.dir, Listen: other.address}, {Dir: r.dir, RaftListen: other.raft}, {Dir: r.dir, Listen: "192.0.2.1:1"},
-		{Dir: r.dir, Listen: taken, Timings: rebalance.Timings{DownAfter: time.Second}},
+		{Dir: r.dir, Listen: taken, Timings: leader.Timings{DownAfter: time.Second}},
 	} {
 		if _, err := New(c); err == nil {
 			t.Errorf("%+v was taken", c)

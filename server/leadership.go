@@ -9,25 +9,25 @@ import (
 
 	"roster/proto/pause"
 	"roster/server/channel"
+	"roster/server/leader"
 	"roster/server/load"
 	"roster/server/raftnode"
 	"roster/server/rpc"
-	"roster/server/session"
 )
 
 // lead runs the leader's tasks until ctx ends, and waits for all of them to return.
 func (m *Member) lead(ctx context.Context, term uint64) error {
 	m.log.Info("this member is the leader", "term", term)
 	defer m.log.Info("this member is no longer the leader", "term", term)
-	view := session.NewLiveness(m.hub.Heartbeat(), time.Now())
+	view := leader.NewLiveness(m.hub.Heartbeat(), time.Now())
 	view.Inherit(m.machine.State())
 	m.peer.Lead(view, ctx.Done())
 	defer m.peer.Follow()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return m.hub.Feed(ctx, m.identity.ID, view, m.relayEvery()) })
-	group.Go(func() error { return m.loop.Run(ctx, view.Liveness) })
+	group.Go(func() error { return m.loop.Run(ctx, view) })
 	group.Go(func() error { return m.sampleLoad(ctx, view.Board()) })
-	group.Go(func() error { return m.loop.Maintain(ctx, view.Liveness, rpc.MaintenanceMembers(m.services)) })
+	group.Go(func() error { return m.loop.Maintain(ctx, view, rpc.MaintenanceMembers(m.services)) })
 	group.Go(func() error { return m.loop.MoveUsers(ctx, rpc.MaintenanceMembers(m.services)) })
 	group.Go(func() error { return m.recordIncidents(ctx) })
 	group.Go(func() error { return m.compare(ctx) })

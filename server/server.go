@@ -143,7 +143,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	}
 	m.loop = leader.New(leader.Config{
 		Machine: m.machine, Proposer: rpc.Local{Raft: m.raft}, ReadIndex: m.raft.ReadIndex, Planner: &m.leader.Planner,
-		Caller: m.uri(), Now: m.raft.Time, Timings: leader.Timings(m.cfg.Timings), Quiet: m.cfg.Quiet, Logger: m.log,
+		Caller: m.uri(), Now: m.raft.Time, Timings: m.cfg.Timings, Quiet: m.cfg.Quiet, Logger: m.log,
 		Tick: min(500*time.Millisecond, m.hub.Heartbeat()/2),
 	})
 	m.survival = survival.New(m.machine, m.survivability, m.log)

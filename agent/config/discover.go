@@ -14,13 +14,21 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// Discovery has the fields of agent.Discovery.
+// Discovery has what the operator says about a host, beyond what its daemons know.
 type Discovery struct {
-	Node             string
-	Hosts, Balancers []string
-	Region, Zone     string
-	Labels           map[string]string
-	Answer           func(key, question string) (string, error)
+	// Node is the node's id. Empty: the host's name.
+	Node string
+	// Hosts are the addresses that clients dial. Empty: those of this host.
+	Hosts []string
+	// Balancers are the addresses or networks that may ask the agent's port for balancers. Empty:
+	// the agent has no such port.
+	Balancers []string
+	// Region, Zone and Labels are the keys of the config with these names.
+	Region, Zone string
+	Labels       map[string]string
+	// Answer returns the value for a question about a daemon. key is storage, admin or
+	// password-file. After ErrUnanswered, the config has that daemon only as a comment.
+	Answer func(key, question string) (string, error)
 }
 
 // ErrUnanswered means that a question of a Discovery has no answer.

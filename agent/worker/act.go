@@ -11,7 +11,6 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/decide"
 	"roster/agent/mailserver"
-	"roster/agent/mailserver/wrapped"
 	"roster/internal/diagnosis"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -102,7 +101,7 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	}
 	w.retry.tried(want)
 	w.beginAttempt(want)
-	ctx = w.allowQueuedMail(ctx, goal.KeepsQueue)
+	w.allowQueuedMail(goal.KeepsQueue)
 	var err error
 	w.watchers.WrapChange(func() { err = w.driver.Set(ctx, want) })
 	if ctx.Err() != nil {
@@ -126,15 +125,11 @@ func (w *Worker) change(ctx context.Context, goal decide.Goal, d decide.Daemon, 
 	}
 }
 
-// allowQueuedMail tells the driver whether its next change may leave queued mail, and returns the context
-// for that change.
-func (w *Worker) allowQueuedMail(ctx context.Context, allowed bool) context.Context {
+// allowQueuedMail tells the driver whether its next change may leave queued mail.
+func (w *Worker) allowQueuedMail(allowed bool) {
 	if guard, is := mailserver.As[daemon.QueueGuard](w.server); is {
 		guard.AllowQueuedMail(allowed)
-	} else if allowed {
-		return wrapped.AllowQueuedMail(ctx)
 	}
-	return ctx
 }
 
 // report reports the state of each service, with a probe if it needs one. It returns the pause

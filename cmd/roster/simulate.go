@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -13,10 +14,11 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
+	"roster/fsm/whatif"
 	"roster/internal/load/loadfile"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/rebalance"
+	"roster/server/leader/replay"
 )
 
 // failKinds are the valid prefixes of a loss.
@@ -170,7 +172,7 @@ func replayFile(cmd *cobra.Command, before *simulatedCluster, name string, sourc
 		return nil, err
 	}
 	shown := 0
-	result, err := rebalance.Replay(c, name, source, func(done float64) error {
+	result, err := playLoad(c, name, source, func(done float64) error {
 		if percent := int(100 * done); percent != shown {
 			shown = percent
 			progress.Set(fmt.Sprintf("%d %% replayed", percent))
@@ -178,4 +180,31 @@ func replayFile(cmd *cobra.Command, before *simulatedCluster, name string, sourc
 		return cmd.Context().Err()
 	})
 	return result, explainImpossible(err)
+}
+
+// playLoad plays a file of recorded load against the leader's decisions.
+// In c, the topology is rolled out. name is the file's name in errors. progress gets the share
+// of the time that is done, or 0 while the file is read; if it returns an error, playLoad returns that.
+func playLoad(c *whatif.Cluster, name string, source []byte, progress func(done float64) error) (result *filev1.Replay, err error) {
+	var stop error
+	load, err := loadfile.Parse(source, func() error {
+		if stop == nil {
+			stop = progress(0)
+		}
+		return stop
+	})
+	if err == nil {
+		result, err = replay.Run(c, load, progress)
+	}
+	switch bad, isBad := errors.AsType[*loadfile.Error](err); {
+	case isBad && bad.Line > 0:
+		return nil, fmt.Errorf("%s, line %d: %w", name, bad.Line, err)
+	case isBad:
+		return nil, fmt.Errorf("%s: %w", name, err)
+	case errors.Is(err, replay.ErrNoScale):
+		return nil, fmt.Errorf("%w\n  fix: give a pool `scale: {metric: sessions, target: 2000, min: 2, max: 6}` as its size", err)
+	case errors.Is(err, replay.ErrNoRows):
+		return nil, fmt.Errorf("%s: %w\n  fix: use the pool's names in the file, or export `%s`", name, err, loadfile.Query)
+	}
+	return result, err
 }

@@ -9,10 +9,8 @@ import (
 )
 
 // mayUseContextValues are the files whose values belong to a request, and pass through gRPC or net/http.
-// The last two keep released programs working.
 var mayUseContextValues = []string{
 	"client/repeat.go", "client/watch.go", "server/trust/auth/auth.go", "server/http/access.go", "cmd/internal/ui/guard.go",
-	"agent/daemon/command/control.go", "agent/mailserver/wrapped/wrapped.go",
 }
 
 func TestNoArgumentTravelsInAContext(t *testing.T) {

@@ -22,7 +22,6 @@ import (
 	"roster/client"
 	v1 "roster/proto/roster/v1"
 	gateway "roster/server/http/gateway"
-	internalgateway "roster/server/http/internal/gateway"
 )
 
 // gatewayTo returns the handler for the JSON form of every public call: POST
@@ -44,10 +43,10 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterAssignmentServiceHandlerClient(ctx, mux, v1.NewAssignmentServiceClient(api)),
 		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
 		gateway.RegisterBackendServiceHandlerClient(ctx, mux, v1.NewBackendServiceClient(api)),
-		internalgateway.RegisterDebugServiceHandlerClient(ctx, mux, v1.NewDebugServiceClient(api)),
-		internalgateway.RegisterModelServiceHandlerClient(ctx, mux, v1.NewModelServiceClient(api)),
-		internalgateway.RegisterIncidentServiceHandlerClient(ctx, mux, v1.NewIncidentServiceClient(api)),
-		internalgateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
+		gateway.RegisterDebugServiceHandlerClient(ctx, mux, v1.NewDebugServiceClient(api)),
+		gateway.RegisterModelServiceHandlerClient(ctx, mux, v1.NewModelServiceClient(api)),
+		gateway.RegisterIncidentServiceHandlerClient(ctx, mux, v1.NewIncidentServiceClient(api)),
+		gateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
 		gateway.RegisterUserGroupServiceHandlerClient(ctx, mux, v1.NewUserGroupServiceClient(api)),
 		gateway.RegisterClusterServiceHandlerClient(ctx, mux, v1.NewClusterServiceClient(api)),
 		gateway.RegisterEventServiceHandlerClient(ctx, mux, v1.NewEventServiceClient(api)),

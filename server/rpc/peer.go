@@ -11,10 +11,10 @@ import (
 	"roster/client/identity"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/leader"
 	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/reach"
-	"roster/server/session"
 	"roster/server/traffic/dns"
 	"roster/server/trust/auth"
 	"roster/server/trust/party"
@@ -38,12 +38,12 @@ type Peer struct {
 	Recheck func()
 
 	mu       sync.Mutex
-	liveness *session.Liveness
+	liveness *leader.Liveness
 	lost     <-chan struct{}
 }
 
 // Lead makes Relay accept session reports and store them in view, until lost is closed.
-func (p *Peer) Lead(view *session.Liveness, lost <-chan struct{}) {
+func (p *Peer) Lead(view *leader.Liveness, lost <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.liveness, p.lost = view, lost

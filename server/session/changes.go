@@ -3,6 +3,8 @@ package session
 import (
 	"container/list"
 	"time"
+
+	"roster/server/leader"
 )
 
 // changeList has the nodes whose sessions have changed, each once, with the newest change last.
@@ -49,7 +51,7 @@ func (c *changeList) after(number uint64) (nodes []string) {
 // each new leader, so that an election does not reset the silence of a node.
 type sessionHistory struct {
 	// past is the last session of each node that has no session here now.
-	past map[string]Seen
+	past map[string]leader.Seen
 	// since is when the member began to listen for agents, or resumed after an
 	// interruption. lastCall is the time of the last call of pastSessions.
 	since, lastCall time.Time
@@ -59,7 +61,7 @@ type sessionHistory struct {
 // session of each disconnected agent. It is called several times per heartbeat while a
 // leader is known. A gap of more than two heartbeats counts as an interruption: the
 // process was suspended, or agents were looking for another member.
-func (h *Hub) pastSessions(now time.Time) (since time.Time, past []Seen) {
+func (h *Hub) pastSessions(now time.Time) (since time.Time, past []leader.Seen) {
 	state := h.cfg.Machine.State()
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -8,11 +8,12 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 )
 
 // elected returns the view of a new leader, in a cluster with two members. Node n was
 // registered an hour ago.
-func (d *testCluster) elected() *Liveness {
+func (d *testCluster) elected() *leader.Liveness {
 	if d.Machine.State().Node("n") == nil {
 		for _, id := range []string{"m1", "m2"} {
 			d.Must(&storev1.Command{Command: &storev1.Command_PutMember{PutMember: &storev1.PutMember{
@@ -23,13 +24,13 @@ func (d *testCluster) elected() *Liveness {
 		time.Sleep(time.Hour)
 		d.Register("other", "imap") // a later log entry
 	}
-	l := NewLiveness(beat, time.Now())
+	l := leader.NewLiveness(beat, time.Now())
 	l.Inherit(d.Machine.State())
 	return l
 }
 
 // nodeState returns the state that a leader would now give to node n.
-func (d *testCluster) nodeState(l *Liveness) v1.NodeState {
+func (d *testCluster) nodeState(l *leader.Liveness) v1.NodeState {
 	n := d.Machine.State().Node("n")
 	for _, c := range l.Transitions([]*v1.Node{n}, 10*time.Second, time.Now()) {
 		return c.GetState()
@@ -45,7 +46,7 @@ func TestSilenceIsNotCountedAnewByEachLeader(t *testing.T) {
 			if terms++; terms > 5 {
 				t.Fatalf("after %d terms of 3 s it is %v", terms, d.nodeState(l))
 			}
-			l.RecordPast("m1", started, []Seen{{Node: "n", Instance: "i-n", Heard: died}})
+			l.RecordPast("m1", started, []leader.Seen{{Node: "n", Instance: "i-n", Heard: died}})
 			l.RecordPast("m2", started, nil)
 			time.Sleep(3 * time.Second)
 			if d.nodeState(l) == down {
@@ -59,24 +60,24 @@ func TestSilenceIsNotCountedAnewByEachLeader(t *testing.T) {
 }
 
 func TestANewLeaderCallsNoNodeDownThatAnotherMemberMayHear(t *testing.T) {
-	for name, tell := range map[string]func(*Liveness, time.Time){
-		"a member has not reported yet": func(*Liveness, time.Time) {},
-		"a member was started since": func(l *Liveness, _ time.Time) {
+	for name, tell := range map[string]func(*leader.Liveness, time.Time){
+		"a member has not reported yet": func(*leader.Liveness, time.Time) {},
+		"a member was started since": func(l *leader.Liveness, _ time.Time) {
 			l.RecordPast("m2", time.Now().Add(-time.Second), nil)
 		},
-		"its session is a minute old": func(l *Liveness, start time.Time) {
+		"its session is a minute old": func(l *leader.Liveness, start time.Time) {
 			l.RecordPast("m2", start, nil)
-			l.Heard("m2", Seen{Node: "n", Instance: "i-n", Heard: time.Now()})
+			l.Heard("m2", leader.Seen{Node: "n", Instance: "i-n", Heard: time.Now()})
 		},
-		"its session ended just now": func(l *Liveness, start time.Time) {
-			l.RecordPast("m2", start, []Seen{{Node: "n", Instance: "i-n", Heard: time.Now()}})
+		"its session ended just now": func(l *leader.Liveness, start time.Time) {
+			l.RecordPast("m2", start, []leader.Seen{{Node: "n", Instance: "i-n", Heard: time.Now()}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(d *testCluster) {
 				start := time.Now()
 				l := d.elected()
-				l.RecordPast("m1", start, []Seen{{Node: "n", Instance: "i-n", Heard: start.Add(time.Minute)}})
+				l.RecordPast("m1", start, []leader.Seen{{Node: "n", Instance: "i-n", Heard: start.Add(time.Minute)}})
 				tell(l, start)
 				for range 8 {
 					if got := d.nodeState(l); got == down {

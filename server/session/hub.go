@@ -127,7 +127,7 @@ func New(cfg Config) (*Hub, error) {
 		spare:       make(spareGoroutines),
 		sessions:    map[string]*sessionEntry{},
 		refusing:    map[*sessionEntry]bool{},
-		history:     sessionHistory{past: map[string]Seen{}, since: now, lastCall: now},
+		history:     sessionHistory{past: map[string]leader.Seen{}, since: now, lastCall: now},
 		changes:     changeList{byNode: map[string]*list.Element{}},
 	}, nil
 }
@@ -167,7 +167,7 @@ func (h *Hub) close(node string, l *sessionEntry) {
 	delete(h.refusing, l)
 	if h.sessions[node] == l {
 		delete(h.sessions, node)
-		h.history.past[node] = Seen{Node: node, Instance: l.instance, Heard: l.heard}
+		h.history.past[node] = leader.Seen{Node: node, Instance: l.instance, Heard: l.heard}
 		if h.changes.note(node); len(h.sessions) == 0 {
 			h.stopFollowing()
 		}
@@ -205,14 +205,14 @@ func (h *Hub) markRecorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
 }
 
 // Sessions lists the agents that have a session with this member now.
-func (h *Hub) Sessions() []Seen {
+func (h *Hub) Sessions() []leader.Seen {
 	seen, _, _ := h.changedSessions(0)
 	return seen
 }
 
 // changedSessions returns the sessions that have changed, and the nodes whose sessions have ended,
 // after an earlier call. after is the last result of that call, or 0 for all.
-func (h *Hub) changedSessions(after uint64) (seen []Seen, ended []string, newest uint64) {
+func (h *Hub) changedSessions(after uint64) (seen []leader.Seen, ended []string, newest uint64) {
 	h.mu.Lock()
 	nodes, newest := h.changes.after(after), h.changes.newest
 	entries := make([]sessionEntry, 0, len(nodes))
@@ -225,11 +225,11 @@ func (h *Hub) changedSessions(after uint64) (seen []Seen, ended []string, newest
 	}
 	h.mu.Unlock()
 	state := h.cfg.Machine.State()
-	seen = make([]Seen, len(entries))
+	seen = make([]leader.Seen, len(entries))
 	for i, l := range entries {
 		record := state.Node(l.node)
 		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || differenceOf(record, l.beat) != diffState)
-		seen[i] = Seen{Node: l.node, Instance: l.instance, Heard: l.heard, Unrecorded: !known}
+		seen[i] = leader.Seen{Node: l.node, Instance: l.instance, Heard: l.heard, Unrecorded: !known}
 	}
 	return seen, ended, newest
 }

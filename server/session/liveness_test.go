@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 )
 
 const beat = 2 * time.Second
@@ -18,7 +19,7 @@ func nodeIn(state v1.NodeState) *v1.Node {
 }
 
 // after returns the state that the records must get, at a time after the term began.
-func after(l *Liveness, recorded v1.NodeState, d time.Duration) v1.NodeState {
+func after(l *leader.Liveness, recorded v1.NodeState, d time.Duration) v1.NodeState {
 	changes := l.Transitions([]*v1.Node{nodeIn(recorded)}, 10*time.Second, termStart.Add(d))
 	if len(changes) == 0 {
 		return recorded
@@ -33,8 +34,8 @@ const (
 )
 
 func TestANodeIsSuspectAfterTwoMissedHeartbeatsAndDownAfterDownAfter(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	for _, c := range []struct {
 		at       time.Duration
 		recorded v1.NodeState
@@ -54,13 +55,13 @@ func TestANodeIsSuspectAfterTwoMissedHeartbeatsAndDownAfterDownAfter(t *testing.
 }
 
 func TestABrokenSessionIsSuspectAtOnceAndUpWhenHeardElsewhere(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("m1", "n")
 	if got := after(l, up, time.Millisecond); got != suspect {
 		t.Errorf("after its session broke: %v", got)
 	}
-	l.Heard("m2", Seen{Node: "n", Instance: "i", Heard: termStart.Add(time.Second)})
+	l.Heard("m2", leader.Seen{Node: "n", Instance: "i", Heard: termStart.Add(time.Second)})
 	if got := after(l, suspect, time.Second); got != up {
 		t.Errorf("after another member heard it: %v", got)
 	}
@@ -71,7 +72,7 @@ func TestABrokenSessionIsSuspectAtOnceAndUpWhenHeardElsewhere(t *testing.T) {
 }
 
 func TestANewLeaderBlamesNoNodeForItsOwnLateArrival(t *testing.T) {
-	l := NewLiveness(beat, termStart)
+	l := leader.NewLiveness(beat, termStart)
 	if got := after(l, up, beat); got != up {
 		t.Errorf("a heartbeat into the term, unheard: %v", got)
 	}
@@ -90,8 +91,8 @@ func TestANewLeaderBlamesNoNodeForItsOwnLateArrival(t *testing.T) {
 }
 
 func TestANodeThatIsDownIsUpOnlyWhileItIsHeard(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	if got := after(l, down, beat); got != up {
 		t.Errorf("heard a heartbeat ago: %v", got)
 	}
@@ -105,27 +106,27 @@ func TestANodeThatIsDownIsUpOnlyWhileItIsHeard(t *testing.T) {
 }
 
 func TestAnotherInstanceDoesNotKeepANodeAlive(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "other", Heard: termStart.Add(11 * time.Second)})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "other", Heard: termStart.Add(11 * time.Second)})
 	if got := after(l, up, 11*time.Second); got != down {
 		t.Errorf("heard another instance only: %v", got)
 	}
 }
 
 func TestDownAfterIsAtLeastThreeHeartbeats(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	if c := l.Transitions([]*v1.Node{nodeIn(up)}, time.Second, termStart.Add(5*time.Second)); len(c) != 1 || c[0].GetState() != suspect {
 		t.Errorf("a down_after of one second took effect: %v", c)
 	}
 }
 
 func TestOnlyNodesHeardWithinTwoHeartbeatsAreHeardRecently(t *testing.T) {
-	l := NewLiveness(beat, termStart)
+	l := leader.NewLiveness(beat, termStart)
 	if l.HeardRecently("n", "i", termStart) {
 		t.Error("never heard, yet recently")
 	}
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	if !l.HeardRecently("n", "i", termStart.Add(2*beat)) || l.HeardRecently("n", "i", termStart.Add(2*beat+1)) {
 		t.Error("the bound is not two heartbeats")
 	}
@@ -136,8 +137,8 @@ func TestOnlyNodesHeardWithinTwoHeartbeatsAreHeardRecently(t *testing.T) {
 }
 
 func TestANodeThatJustRegisteredIsNotBlamedForTheSilenceBefore(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("m1", "n")
 	after(l, down, 30*time.Second)
 	n := nodeIn(up)
@@ -153,9 +154,9 @@ func TestANodeThatJustRegisteredIsNotBlamedForTheSilenceBefore(t *testing.T) {
 }
 
 func TestTheEndOfAnOldRelayTakesNothingFromTheNextOne(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("relay 1", Seen{Node: "n", Instance: "i", Heard: termStart})
-	l.Heard("relay 2", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("relay 1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
+	l.Heard("relay 2", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("relay 1", "n") // the leader notices this end late
 	if got := after(l, up, time.Millisecond); got != up {
 		t.Errorf("the member's next relay hears it, and it is %v", got)
@@ -167,10 +168,10 @@ func TestTheEndOfAnOldRelayTakesNothingFromTheNextOne(t *testing.T) {
 }
 
 func TestAnotherInstanceDoesNotHideTheAgentOfANode(t *testing.T) {
-	l := NewLiveness(beat, termStart)
+	l := leader.NewLiveness(beat, termStart)
 	for d := time.Duration(0); d < 20*time.Second; d += beat {
-		l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart.Add(d)})
-		l.Heard("m2", Seen{Node: "n", Instance: "other", Heard: termStart.Add(d + time.Millisecond)})
+		l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart.Add(d)})
+		l.Heard("m2", leader.Seen{Node: "n", Instance: "other", Heard: termStart.Add(d + time.Millisecond)})
 		if got := after(l, up, d+2*time.Millisecond); got != up {
 			t.Fatalf("heard at %s, and so was another instance: %v", d, got)
 		}
@@ -178,8 +179,8 @@ func TestAnotherInstanceDoesNotHideTheAgentOfANode(t *testing.T) {
 }
 
 func TestAPausedLeaderIgnoresMissedHeartbeats(t *testing.T) {
-	l := NewLiveness(beat, termStart)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l := leader.NewLiveness(beat, termStart)
+	l.Heard("m1", leader.Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.ExcludePause(time.Minute, termStart.Add(time.Minute))
 	if got := after(l, up, time.Minute); got != up {
 		t.Errorf("silent for as long as the leader slept: %v", got)

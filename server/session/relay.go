@@ -15,7 +15,7 @@ import (
 
 // Feed regularly updates the leader's Liveness with the leader's own sessions, until
 // ctx ends.
-func (h *Hub) Feed(ctx context.Context, member string, to *Liveness, every time.Duration) error {
+func (h *Hub) Feed(ctx context.Context, member string, to *leader.Liveness, every time.Duration) error {
 	for m, now := range h.relayMessages(ctx, member, every) {
 		to.Record(member, m, now)
 	}
@@ -60,7 +60,7 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 		var closed *peerv1.ClosedPorts
 		for full := true; ; full = false {
 			since, past := h.pastSessions(time.Now())
-			var heard []Seen
+			var heard []leader.Seen
 			var ended []string
 			if heard, ended, told = h.changedSessions(told); full {
 				ended = nil
@@ -93,8 +93,8 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 
 // toRelay converts sessions for the leader. It sends how long ago an agent was heard,
 // not when, since clocks differ.
-func toRelay(seen []Seen, now time.Time) []*peerv1.RelaySession {
-	return slice.Map(seen, func(s Seen) *peerv1.RelaySession {
+func toRelay(seen []leader.Seen, now time.Time) []*peerv1.RelaySession {
+	return slice.Map(seen, func(s leader.Seen) *peerv1.RelaySession {
 		return &peerv1.RelaySession{
 			Node: s.Node, Instance: s.Instance, SilentDuration: durationpb.New(max(0, now.Sub(s.Heard))), Unrecorded: s.Unrecorded,
 		}
@@ -124,23 +124,4 @@ func (h *Hub) hasSession(node string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.sessions[node] != nil
-}
-
-// Seen is an agent that has, or had, a session with this member.
-type Seen leader.Seen
-
-// Liveness is the leader's view of which agents are heard by any member.
-type Liveness struct{ *leader.Liveness }
-
-// NewLiveness makes the view of a term that begins now.
-func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
-	return &Liveness{leader.NewLiveness(heartbeat, now)}
-}
-
-// Heard records that a source heard a node's agent.
-func (l *Liveness) Heard(source string, s Seen) { l.Liveness.Heard(source, leader.Seen(s)) }
-
-// RecordPast stores when a member began to listen for agents, and its ended sessions.
-func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
-	l.Liveness.RecordPast(member, since, slice.Map(past, func(s Seen) leader.Seen { return leader.Seen(s) }))
 }

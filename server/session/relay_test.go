@@ -14,12 +14,13 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 )
 
 // relayServer is the leader's side of relays.
 type relayServer struct {
 	peerv1.UnimplementedPeerServiceServer
-	view     *Liveness
+	view     *leader.Liveness
 	received []*peerv1.RelayRequest
 }
 
@@ -70,7 +71,7 @@ func (e *relayServer) state(n *v1.Node) v1.NodeState {
 func TestARelayTellsEverythingFirstAndThenWhatChanged(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
 		a, b := d.agent("a", "imap"), d.agent("b", "imap")
-		e := &relayServer{view: NewLiveness(beat, time.Now())}
+		e := &relayServer{view: leader.NewLiveness(beat, time.Now())}
 		leader, cut := listen(d.t, e)
 		ctx, stop := context.WithCancel(d.t.Context())
 		ended := make(chan error, 1)
@@ -101,7 +102,7 @@ func TestARelayTellsEverythingFirstAndThenWhatChanged(t *testing.T) {
 func TestNodesAreSuspectWhileTheRelayIsBrokenAndUpWhenItIsBack(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
 		d.agent("a", "imap")
-		e := &relayServer{view: NewLiveness(beat, time.Now())}
+		e := &relayServer{view: leader.NewLiveness(beat, time.Now())}
 		node := d.Machine.State().Node("a")
 		for range 2 {
 			leader, cut := listen(d.t, e)
@@ -130,7 +131,7 @@ func TestNodesAreSuspectWhileTheRelayIsBrokenAndUpWhenItIsBack(t *testing.T) {
 func TestAnAgentIsHeardOnceItsReportIsRecorded(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
-		view := NewLiveness(beat, time.Now())
+		view := leader.NewLiveness(beat, time.Now())
 		ctx, stop := context.WithCancel(d.t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- d.hub.Feed(ctx, "m1", view, beat/4) }()

@@ -31,7 +31,7 @@ type Control struct {
 // Count adds the number of sessions of each service, and of queued messages, to
 // an observation. A number that cannot be determined stays nil, and gets a notice.
 func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string) {
-	open, err := c.sessions(ctx)
+	open, err := c.sessions()
 	complete, listens := sockets.Complete(c.Spec.Services, int(o.PID))
 	for i, claim := range c.Spec.Services {
 		service, err := o.Services[claim.GetName()], err
@@ -60,19 +60,7 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 	}
 }
 
-type sessionsKey struct{}
-
-// WithSessions returns a context in which Count uses a list that the caller already has.
-//
-// Deprecated: Use daemon.Spec.KnownSessions.
-func WithSessions(ctx context.Context, open sockets.Sessions) context.Context {
-	return context.WithValue(ctx, sessionsKey{}, open)
-}
-
-func (c Control) sessions(ctx context.Context) (sockets.Sessions, error) {
-	if open, given := ctx.Value(sessionsKey{}).(sockets.Sessions); given {
-		return open, nil
-	}
+func (c Control) sessions() (sockets.Sessions, error) {
 	if c.Spec.KnownSessions != nil {
 		if open, known := c.Spec.KnownSessions(); known {
 			return open, nil

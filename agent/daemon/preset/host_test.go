@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"roster/agent/mailserver"
+	"roster/agent/mailserver/dovecot"
+	"roster/agent/mailserver/known"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -30,7 +33,7 @@ func TestTheConfigFileOfDovecotIsReadFromItsUnit(t *testing.T) {
 	for options, want := range map[string]string{"-F": "doveadm", "-F -c /srv/d.conf": "doveadm -c /srv/d.conf", "-c $FILE": "doveadm"} {
 		answer(t, map[string]string{"ExecStart": "ExecStart={ path=/usr/sbin/dovecot ; argv[]=/usr/sbin/dovecot " + options + " ; pid=0 }"})
 		d := &filev1.DaemonConfig{Systemd: &filev1.SystemdConfig{Unit: "dovecot.service"}}
-		if got := strings.Join(DovecotTool(d, "doveadm"), " "); got != want {
+		if got := strings.Join(dovecot.New(mailserver.Daemon{Config: d}).Tool("doveadm"), " "); got != want {
 			t.Errorf("%s: %s", options, got)
 		}
 	}
@@ -69,7 +72,7 @@ func TestPostfixNeedsTheDaemonsThatItsSettingsUse(t *testing.T) {
 	} {
 		answer(t, map[string]string{"-nx": settings})
 		var got []string
-		for _, d := range Needs(all[0], all) {
+		for _, d := range known.Needs(all[0], all) {
 			got = append(got, d.GetPreset())
 		}
 		if strings.Join(got, " ") != want {

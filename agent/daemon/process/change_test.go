@@ -15,7 +15,6 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
-	"roster/agent/mailserver/wrapped"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -109,15 +108,6 @@ func TestADaemonStopsWithMailIfThatIsAllowed(t *testing.T) {
 	d, _ := acceptsMailAtItsStop(t)
 	d.AllowQueuedMail(true)
 	must(t, d.Set(t.Context(), daemon.Set{}))
-	if o := observe(t, d); o.Running || o.Crashed {
-		t.Errorf("observed %+v", o)
-	}
-}
-
-func TestAWrappedDaemonStopsWithMailIfThatIsAllowed(t *testing.T) {
-	d, _ := acceptsMailAtItsStop(t)
-	wrapper := struct{ daemon.Driver }{d}
-	must(t, wrapper.Set(wrapped.AllowQueuedMail(t.Context()), daemon.Set{}))
 	if o := observe(t, d); o.Running || o.Crashed {
 		t.Errorf("observed %+v", o)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"roster/agent/mailserver/wrapped"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -38,8 +37,7 @@ func (d *Driver) AllowQueuedMail(allowed bool) { d.mayLeaveMail.Store(allowed) }
 // although its queue was empty when the stop began. The daemon counts as crashed until
 // they are delivered.
 func (d *Driver) acceptedLate(ctx context.Context) uint32 {
-	allowed := d.mayLeaveMail.Load() || wrapped.AllowsQueuedMail(ctx)
-	if allowed || !d.hasLocalQueue() || !d.current().Want.Runs() {
+	if d.mayLeaveMail.Load() || !d.hasLocalQueue() || !d.current().Want.Runs() {
 		return 0
 	}
 	if n, err := d.control.Queued(ctx); err == nil && n != nil {

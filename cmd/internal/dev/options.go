@@ -8,7 +8,7 @@ import (
 
 	v1 "roster/proto/roster/v1"
 	"roster/server"
-	"roster/server/rebalance"
+	"roster/server/leader"
 )
 
 // Options has the options of `roster dev`.
@@ -59,7 +59,7 @@ const (
 )
 
 // Timings replaces the timings in the topology's policy.
-var Timings = rebalance.Timings{DownAfter: 2 * time.Second, ReplaceAfter: 15 * time.Second, ReturnAfter: 5 * time.Second}
+var Timings = leader.Timings{DownAfter: 2 * time.Second, ReplaceAfter: 15 * time.Second, ReturnAfter: 5 * time.Second}
 
 // Limits of one process and one screen.
 const (
