@@ -3,7 +3,7 @@ package fsm
 import (
 	"testing"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -35,7 +35,7 @@ func TestWhatFailedIsTriedAgainWhenTheOperatorSaysSo(t *testing.T) {
 	// there again at once.
 	b.mustDo(b.reports("node-1", failing, "imap"))
 	b.mustDo(b.wave(stop("node-1", "imap")))
-	if _, barred := record.BackoffUntil(b.m.State().Node("node-1"), "imap", b.m.State().Time()); !barred {
+	if _, barred := health.BackoffUntil(b.m.State().Node("node-1"), "imap", b.m.State().Time()); !barred {
 		t.Fatal("there is no backoff")
 	}
 	b.mustDo(&storev1.RetryNode{Id: "node-1"})

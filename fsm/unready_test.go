@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -70,7 +70,7 @@ func TestANodeThatComesBackStartsItsServicesAnew(t *testing.T) {
 	b.unready("node-1", "imap", b.last())
 	n := b.m.State().Node("node-1")
 	policy := b.m.State().Effective().GetPolicy()
-	if record.Lost(n, "imap", policy, b.last().Add(node.StartDeadline-1)) || !record.Lost(n, "imap", policy, b.last().Add(node.StartDeadline)) {
+	if health.Lost(n, "imap", policy, b.last().Add(node.StartDeadline-1)) || !health.Lost(n, "imap", policy, b.last().Add(node.StartDeadline)) {
 		t.Error("it is not given the time of a start")
 	}
 }
@@ -88,7 +88,7 @@ func TestARestartThatRosterOrderedIsNoted(t *testing.T) {
 		t.Fatalf("the restart is not noted: %v", n.GetAssignments())
 	}
 	policy := b.m.State().Effective().GetPolicy()
-	if record.Lost(n, "imap", policy, moved.Add(node.StartDeadline-1)) || !record.Lost(n, "imap", policy, moved.Add(node.StartDeadline)) {
+	if health.Lost(n, "imap", policy, moved.Add(node.StartDeadline-1)) || !health.Lost(n, "imap", policy, moved.Add(node.StartDeadline)) {
 		t.Error("it is not given the time of a start")
 	}
 }

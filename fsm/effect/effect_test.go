@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
 	"roster/fsm/schema"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -140,7 +140,7 @@ func TestWhatRestartsIsNotReadyUntilItIsReportedAgain(t *testing.T) {
 		t.Errorf("nobody knows since when it is not ready: %v", after)
 	}
 	again := node.Copy(after)
-	again.Reports = record.With(again.GetReports(), &v1.ServiceReport{Service: "imap", State: serving})
+	again.Reports = health.WithReport(again.GetReports(), &v1.ServiceReport{Service: "imap", State: serving})
 	Follow(after, again, noon.Add(time.Second))
 	if node.Assignment(again, "imap").GetUnreadyTime() != nil || len(again.GetLocalData()) != 1 {
 		t.Errorf("it is ready again: %v", again)

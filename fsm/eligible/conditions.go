@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/users/usergroup"
@@ -169,11 +168,11 @@ var conditions = [last + 1]condition{
 	FailedLately: {
 		reason: reasons.ServiceInBackoff,
 		ofService: func(r *Rules, a Ask, s *Service) bool {
-			_, inBackoff := record.BackoffUntil(a.Node.Node, s.GetName(), r.now)
+			_, inBackoff := health.BackoffUntil(a.Node.Node, s.GetName(), r.now)
 			return inBackoff && !a.IgnoreBackoff
 		},
 		args: func(r *Rules, a Ask, s *Service) []string {
-			until, _ := record.BackoffUntil(a.Node.Node, s.GetName(), r.now)
+			until, _ := health.BackoffUntil(a.Node.Node, s.GetName(), r.now)
 			return []string{"until", reasons.Time(until)}
 		},
 	},
@@ -210,14 +209,14 @@ func (r *Rules) unguarded(a Ask, s *Service) bool {
 		return false
 	}
 	if a.Pool != nil {
-		if by = cmp.Or(a.Pool.GetUsers(), by); record.LacksUsers(n, a.Pool.Pool) {
+		if by = cmp.Or(a.Pool.GetUsers(), by); health.LacksUsers(n, a.Pool.Pool) {
 			return true
 		}
 	}
 	if node.HasUsers(n, s.GetName()) {
 		return health.GuardFault(n, by).String() != ""
 	}
-	return usergroup.On(r.groupings[c.GetStorage()]) && record.IsDovecot(n, c)
+	return usergroup.On(r.groupings[c.GetStorage()]) && health.IsDovecot(n, c)
 }
 
 func anyService(is func(*Service) bool) func(*Rules, Ask) bool {

@@ -16,7 +16,6 @@ package eligible
 
 import (
 	"roster/fsm/poolsize"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -75,7 +74,7 @@ func (r *Rules) Failed(a Ask) Code {
 // SendingBlocks returns the failed check for which a service must not start on a node, or nil. It
 // never concerns a service that the node has.
 func SendingBlocks(n *v1.Node, service string, domains []string) *v1.SenderFault {
-	if fault := health.SenderRefused(n, domains); fault != nil && record.BeginsToSend(n, service) {
+	if fault := health.SenderRefused(n, domains); fault != nil && health.BeginsToSend(n, service) {
 		return fault
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"roster/fsm/poolsize"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -100,8 +99,8 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		}
 		r.Pools = append(r.Pools, p)
 	}
-	r.hasAlwaysOn, r.domains, r.groupings = r.alwaysOn(nodes), record.SenderDomains(top), record.Groupings(nodes)
-	r.hasUsers = record.AsksForUsers(top) || len(r.groupings) > 0
+	r.hasAlwaysOn, r.domains, r.groupings = r.alwaysOn(nodes), health.SenderDomains(top), health.Groupings(nodes)
+	r.hasUsers = health.AsksForUsers(top) || len(r.groupings) > 0
 	r.findMailboxes(nodes)
 	for _, p := range r.Pools {
 		p.lasting = r.applicable(Ask{Pool: p})
@@ -164,7 +163,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 				continue
 			}
 			n.Ready[s] = node.Serving(msg, a.GetService())
-			n.Fails[s] = !n.Ready[s] && record.LostLive(msg, a, r.policy, r.now)
+			n.Fails[s] = !n.Ready[s] && health.LostLive(msg, a, r.policy, r.now)
 			n.failed = n.failed || n.Fails[s]
 		}
 	}

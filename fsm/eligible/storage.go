@@ -3,7 +3,7 @@ package eligible
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +18,7 @@ func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
 		return OtherStore
 	case !p.Bound(s):
 		return Yes
-	case record.HasMailboxes(n, s.GetName()), node.Assignment(n, s.GetName()) != nil:
+	case health.HasMailboxes(n, s.GetName()), node.Assignment(n, s.GetName()) != nil:
 		return Yes // the node has the mailboxes, or already has the service assigned
 	}
 	return DataElsewhere
@@ -83,7 +83,7 @@ func (r *Rules) findMailboxes(nodes []*v1.Node) {
 			}
 		}
 		for _, name := range n.GetLocalData() {
-			if s, named := r.Numbers[name]; named && record.HasMailboxes(n, name) {
+			if s, named := r.Numbers[name]; named && health.HasMailboxes(n, name) {
 				in(r.Services[s], node.Local)
 				r.Services[s].MailboxNodes = append(r.Services[s].MailboxNodes, n.GetId())
 			}

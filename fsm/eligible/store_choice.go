@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -71,7 +71,7 @@ func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
 		member := inPool && !a.GetStandIn()
 		standsIn := inPool && store != node.Local && hasFittingNode[store]
 		placed := a != nil && !node.Unplaced(n.Node, service)
-		serves := placed || record.HasMailboxes(n.Node, service)
+		serves := placed || health.HasMailboxes(n.Node, service)
 		for at, votes := range [...]bool{member, standsIn, n.fits && serves, n.fits, serves, true} {
 			if votes {
 				count[at][store]++

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -227,7 +227,7 @@ func (w *world) may(n *v1.Node, service string, slots map[string]string) bool {
 	if n.State != v1.NodeState_NODE_STATE_UP || n.Settings.Cordoned || n.Settings.Drain != nil || node.Claim(n, service) == nil || !w.matchesSomePool(n, service) {
 		return false
 	}
-	if record.Lost(n, service, w.top.Policy, w.now) {
+	if health.Lost(n, service, w.top.Policy, w.now) {
 		return false
 	}
 	for _, s := range w.top.Services {
@@ -270,7 +270,7 @@ func TestFloorsAreCoveredWhereverANodeMayAndByNoOther(t *testing.T) {
 				for _, n := range w.nodes {
 					asked := wanted[n.Id][service] != "" || standIns[n.Id][service] != ""
 					switch {
-					case asked && !record.Lost(n, service, w.top.Policy, w.now):
+					case asked && !health.Lost(n, service, w.top.Policy, w.now):
 						expected++
 					case !asked && w.may(n, service, slot):
 						more = n.Id

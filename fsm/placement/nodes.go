@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -66,7 +65,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	// All nodes share these two allocations.
 	services := slices.Repeat([]serviceFacts{{pool: noPool}}, len(c.services)*len(nodes))
 	flags := make([]bool, 2*len(c.pools)*len(nodes))
-	domains := record.SenderDomains(c.top)
+	domains := health.SenderDomains(c.top)
 	for i, msg := range records {
 		nodes[i] = nodeFacts{
 			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
@@ -88,7 +87,7 @@ func chunk[T any](all []T, i, size int) []T { return all[i*size : (i+1)*size] }
 func (c *cluster) readDaemons(n *nodeFacts) {
 	var names []string
 	for _, claim := range n.GetClaims().GetServices() {
-		if record.RestartDaemon(claim) == "" {
+		if health.RestartDaemon(claim) == "" {
 			continue
 		}
 		s, named := c.numbers[claim.GetName()]
@@ -109,7 +108,7 @@ func (c *cluster) readHealth(n *nodeFacts, domains []string) {
 		if !n.down {
 			grade = health.Of(n.Node, service.GetName()).Preference()
 		}
-		if record.SenderUnknown(n.Node, domains) && record.BeginsToSend(n.Node, service.GetName()) {
+		if health.SenderUnknown(n.Node, domains) && health.BeginsToSend(n.Node, service.GetName()) {
 			grade = max(grade, health.Unknown) // a node should begin to send only after its checks
 		}
 		n.services[s].worse = uint8(grade - health.Good)

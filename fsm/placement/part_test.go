@@ -11,8 +11,8 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -141,7 +141,7 @@ func (w *world) counted(target *Target, service string, where map[string]*v1.Lab
 	wanted, standIns, sum := target.Wanted(w.top), target.StandInServices(), 0
 	for _, n := range w.nodes {
 		asked := wanted[n.Id][service] != "" || standIns[n.Id][service] != "" && !without[n.Id]
-		if asked && location.Matches(n, where) && !record.Lost(n, service, w.top.Policy, w.now) {
+		if asked && location.Matches(n, where) && !health.Lost(n, service, w.top.Policy, w.now) {
 			sum++
 		}
 	}
@@ -177,7 +177,7 @@ func (w *world) mayStandIn(n *v1.Node, service string, slot map[string][]string)
 			return false
 		}
 	}
-	if _, barred := record.BackoffUntil(n, service, w.now); barred || record.Lost(n, service, w.top.Policy, w.now) {
+	if _, barred := health.BackoffUntil(n, service, w.now); barred || health.Lost(n, service, w.top.Policy, w.now) {
 		return false
 	}
 	return n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned && n.Settings.Drain == nil && node.Claim(n, service) != nil && w.mayHold(n, service) && w.matchesSomePool(n, service)

@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 )
@@ -48,6 +47,6 @@ func (c *cluster) countPeers(nodes []nodeFacts, s int) map[health.Group]peerCoun
 
 // isProven reports whether a service has been ready on a node for return_after.
 func (c *cluster) isProven(n *nodeFacts, s int) bool {
-	_, recently := record.ReadyRecently(n.Node, c.services[s].GetName(), c.top.GetPolicy(), c.now)
+	_, recently := health.ReadyRecently(n.Node, c.services[s].GetName(), c.top.GetPolicy(), c.now)
 	return n.host.Ready[s] && !recently
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -23,7 +22,7 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 			}
 			k, name := int(f.pool), l.services[service].GetName()
 			x := standIn{node: i, service: service, pool: k, counted: !n.hasLost(service)}
-			if record.HasMailboxes(n.Node, name) && l.mayKeepMailboxes(i, service) {
+			if health.HasMailboxes(n.Node, name) && l.mayKeepMailboxes(i, service) {
 				// Keep the service even if it has failed, since no other node can take over.
 				x.pool, x.reason = l.mailboxPool(x), reasons.New(reasons.StandInHasMailboxes, "service", name)
 				kept = append(kept, x)
@@ -45,7 +44,7 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 				incomplete[k] = l.incomplete(k)
 			}
 			why := incomplete[k]
-			if why == nil && !n.down && !record.StableAfterReturn(n.Node, l.top.GetPolicy(), l.now) {
+			if why == nil && !n.down && !health.StableAfterReturn(n.Node, l.top.GetPolicy(), l.now) {
 				why = CameBack(n.Node, l.top.GetPolicy())
 			}
 			if why == nil {
@@ -109,7 +108,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 		switch {
 		case n.down:
 			return reasons.New(reasons.NodeDown, "node", n.GetId())
-		case !record.StableAfterReturn(n.Node, policy, l.now):
+		case !health.StableAfterReturn(n.Node, policy, l.now):
 			return CameBack(n.Node, policy)
 		}
 		for _, s := range l.pools[k].services {
@@ -117,7 +116,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 			if !n.host.Ready[s] {
 				return health.NotWorking(n.Node, name)
 			}
-			if until, recently := record.ReadyRecently(n.Node, name, policy, l.now); recently {
+			if until, recently := health.ReadyRecently(n.Node, name, policy, l.now); recently {
 				return reasons.New(reasons.ServiceReadyRecently, "service", name, "node", n.GetId(), "until", reasons.Time(until))
 			}
 		}
@@ -141,5 +140,5 @@ func (l *losses) mayGetMember(k int) bool {
 
 // CameBack returns a reason that says that a node was down too recently to be stable.
 func CameBack(n *v1.Node, policy *v1.Policy) *v1.Reason {
-	return reasons.New(reasons.NodeCameBack, "node", n.GetId(), "until", reasons.Time(record.SettledAt(n, policy)), "failures", reasons.NumberOrEmpty(n.GetFlaps()))
+	return reasons.New(reasons.NodeCameBack, "node", n.GetId(), "until", reasons.Time(health.SettledAt(n, policy)), "failures", reasons.NumberOrEmpty(n.GetFlaps()))
 }

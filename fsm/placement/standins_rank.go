@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -72,7 +71,7 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		f, claim := n.services[service], node.Claim(n.Node, s.services[service].GetName())
 		r.joins = r.joins || slices.ContainsFunc(s.of[i], func(other int) bool { return s.belongTogether(service, other) })
 		r.presence = min(r.presence, f.assigned)
-		_, inBackoff := record.BackoffUntil(n.Node, claim.GetName(), s.now)
+		_, inBackoff := health.BackoffUntil(n.Node, claim.GetName(), s.now)
 		r.inBackoff = r.inBackoff || inBackoff
 		if f.assigned == absent {
 			r.delay = max(r.delay, startDelay(n.Node, claim))
@@ -121,7 +120,7 @@ func (s *standIns) mustNotRestart(i int, daemon string) bool {
 	n := &s.nodes[i]
 	return slices.ContainsFunc(n.GetClaims().GetServices(), func(claim *v1.ServiceClaim) bool {
 		service, named := s.numbers[claim.GetName()]
-		if !named || !n.host.Ready[service] || record.RestartDaemon(claim) != daemon {
+		if !named || !n.host.Ready[service] || health.RestartDaemon(claim) != daemon {
 			return false
 		}
 		d := &s.floors[service]

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,9 +26,9 @@ func storesLocally(n *v1.Node) bool {
 // Troubled reports whether a node is down, has lost a service, is in retry backoff, or stands in.
 func Troubled(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 	return !node.Live(n) ||
-		slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() || record.LostLive(n, a, policy, now) }) ||
+		slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() || health.LostLive(n, a, policy, now) }) ||
 		slices.ContainsFunc(n.GetBackoffs(), func(b *v1.Backoff) bool {
-			_, barred := record.BackoffUntil(n, b.GetService(), now)
+			_, barred := health.BackoffUntil(n, b.GetService(), now)
 			return barred
 		})
 }

@@ -9,7 +9,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -262,7 +262,7 @@ func (c *cluster) drainOf(n *v1.Node) time.Duration {
 func (c *cluster) begin(n *v1.Node, m *v1.Move) {
 	c.repairs[instance{n.Id, m.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 	for _, a := range n.Assignments {
-		sibling := record.RestartDaemon(node.Claim(n, m.Service)) != "" && record.RestartDaemon(node.Claim(n, a.Service)) == record.RestartDaemon(node.Claim(n, m.Service))
+		sibling := health.RestartDaemon(node.Claim(n, m.Service)) != "" && health.RestartDaemon(node.Claim(n, a.Service)) == health.RestartDaemon(node.Claim(n, m.Service))
 		if sibling && a.Service != m.Service && reported(n, a.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
 			c.repairs[instance{n.Id, a.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 		}

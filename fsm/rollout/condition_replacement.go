@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,5 +46,5 @@ func (f *facts) countExpected(service string) uint32 {
 // the target show whether a spare can stand in. No time passes in a plan, so a plan does not wait.
 func (f *facts) awaitsStandIn(t *task) bool {
 	n, isPlan := t.host.Node, f.Heard == nil
-	return !isPlan && !node.WasReady(n, t.service) && !record.Lost(n, t.service, f.policy, f.Now)
+	return !isPlan && !node.WasReady(n, t.service) && !health.Lost(n, t.service, f.policy, f.Now)
 }

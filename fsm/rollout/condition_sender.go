@@ -2,7 +2,7 @@ package rollout
 
 import (
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -12,7 +12,7 @@ import (
 // once its topology is in force. So the plan of another topology does not wait. A node that is not heard
 // may have a newer result than its record.
 func mayNotSend(w *wave) rule[change] {
-	domains := record.SenderDomains(w.Topology)
+	domains := health.SenderDomains(w.Topology)
 	if len(domains) == 0 {
 		return rule[change]{}
 	}
@@ -23,7 +23,7 @@ func mayNotSend(w *wave) rule[change] {
 			case c.kind != v1.Action_ACTION_START:
 			case fault != nil:
 				return &refusal{why: reasons.OfSenderFault(fault, n.GetId()), temporary: true}
-			case w.Revision > 0 && (record.SenderUnchecked(n, domains) || !c.task.host.heard) && record.BeginsToSend(n, t.service):
+			case w.Revision > 0 && (health.SenderUnchecked(n, domains) || !c.task.host.heard) && health.BeginsToSend(n, t.service):
 				return &refusal{why: reasons.New(reasons.SenderUnchecked, "service", t.service, "node", n.GetId()), temporary: true}
 			}
 		}

@@ -1,7 +1,7 @@
 package rollout
 
 import (
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -12,7 +12,7 @@ import (
 // opensEveryUser refuses a start in a pool with `users` until the node's Dovecot keeps to its groups.
 // Those begin only once their topology is in force, so the plan of another topology does not wait.
 func opensEveryUser(w *wave) rule[change] {
-	if !record.AsksForUsers(w.Topology) || w.Kept == nil || !record.AsksForUsers(w.Kept(w.Revision)) {
+	if !health.AsksForUsers(w.Topology) || w.Kept == nil || !health.AsksForUsers(w.Kept(w.Revision)) {
 		return rule[change]{}
 	}
 	return rule[change]{check: func(c change) *refusal {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -322,7 +322,7 @@ func TestAServiceThatCrashesAndIsStartedAgainAndAgainIsNotWaitedFor(t *testing.T
 		if late {
 			want = stuck
 		}
-		if got := phaseOf(n, node.Assignment(n, "imap"), node.Report(n, "imap"), c.top.Policy, c.now); got != want || record.Lost(n, "imap", c.top.Policy, c.now) != late {
+		if got := phaseOf(n, node.Assignment(n, "imap"), node.Report(n, "imap"), c.top.Policy, c.now); got != want || health.Lost(n, "imap", c.top.Policy, c.now) != late {
 			t.Fatalf("%s after the crash its phase is %d, want %d", c.now.Sub(crashed), got, want)
 		}
 		c.now = c.now.Add(time.Second)

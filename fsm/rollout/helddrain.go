@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"roster/fsm/effect"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -33,6 +32,6 @@ func (f *facts) stillOpen(t *task) bool {
 	if t.phase != draining || !f.Now.Before(effect.DrainCloses(n, t.assignment)) {
 		return false
 	}
-	_, failedBefore := record.BackoffUntil(n, t.service, f.Now)
+	_, failedBefore := health.BackoffUntil(n, t.service, f.Now)
 	return node.StillRuns(n, t.service) && !failedBefore && !health.Of(n, t.service).Sick
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -106,17 +106,17 @@ func (c *cluster) countedAsMoving() map[string]map[string]bool {
 	}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
-			group := record.RestartDaemon(node.Claim(n, a.Service))
+			group := health.RestartDaemon(node.Claim(n, a.Service))
 			if a.Wanted != v1.Wanted_WANTED_DRAINING || group == "" {
 				continue
 			}
 			for _, b := range n.Assignments {
-				if group == record.RestartDaemon(node.Claim(n, b.Service)) {
+				if group == health.RestartDaemon(node.Claim(n, b.Service)) {
 					add(b.Pool, n.Id)
 				}
 			}
 			for service, pool := range wanted[n.Id] {
-				if group == record.RestartDaemon(node.Claim(n, service)) {
+				if group == health.RestartDaemon(node.Claim(n, service)) {
 					add(pool, n.Id)
 				}
 			}

@@ -7,7 +7,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/location"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -119,7 +119,7 @@ func (c *cluster) story() string {
 		fmt.Fprintf(&b, "%s %s heard %v settings %v\n", n.Id, n.State, !c.unheard[n.Id], n.Settings)
 		for _, a := range n.Assignments {
 			fmt.Fprintf(&b, "    %s of %s (stand-in %v): %s since %s, %s, group %q\n",
-				a.Service, a.Pool, a.StandIn, a.Wanted, a.ChangeTime.AsTime().Sub(noon), reported(n, a.Service), record.RestartDaemon(node.Claim(n, a.Service)))
+				a.Service, a.Pool, a.StandIn, a.Wanted, a.ChangeTime.AsTime().Sub(noon), reported(n, a.Service), health.RestartDaemon(node.Claim(n, a.Service)))
 		}
 	}
 	for _, s := range c.view().Target.Slots {

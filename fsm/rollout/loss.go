@@ -3,8 +3,8 @@ package rollout
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/node"
 )
 
@@ -89,7 +89,7 @@ func (f *facts) servicesOnTrial() map[string]bool {
 // on it, or its node is down.
 func (f *facts) fails(t *task) bool {
 	return t.serves() && (t.phase == nodeDown || t.phase == stuck ||
-		t.phase == starting && record.Lost(t.host.Node, t.service, f.policy, f.Now))
+		t.phase == starting && health.Lost(t.host.Node, t.service, f.policy, f.Now))
 }
 
 // repairs reports whether the service is starting as a repair. Such a start does not

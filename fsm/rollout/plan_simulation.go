@@ -9,7 +9,6 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
@@ -146,7 +145,7 @@ func (s *simulation) settle() bool {
 				after, changed = node.Copy(n), true
 				after.ReportedGeneration = after.GetGeneration()
 			}
-			after.Reports = record.Assume(after, a.GetService(), state, s.since)
+			after.Reports = health.Assume(after, a.GetService(), state, s.since)
 		}
 		if after != n {
 			s.put(after)

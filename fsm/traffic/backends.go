@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -29,12 +28,12 @@ func (r *Rule) Answer() *v1.Traffic {
 			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.Store}
 			for _, n := range nodes[named.Group] {
 				b.Servers = append(b.Servers, r.server(n, service))
-				b.MixesUsers = b.GetMixesUsers() || record.MixesUsers(n, service)
+				b.MixesUsers = b.GetMixesUsers() || health.MixesUsers(n, service)
 			}
 			answer.Backends = append(answer.Backends, b)
 		}
 	}
-	if len(record.SenderDomains(r.Topology)) > 0 {
+	if len(health.SenderDomains(r.Topology)) > 0 {
 		// Nodes that fail their checks are listed too, since they pass SPF only then.
 		addresses := slices.Concat(slice.Map(node.WithoutUnplaced(r.Nodes), node.SenderAddresses)...)
 		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/fence"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -85,7 +85,7 @@ func (t *table) beginFence(f Fencing) {
 
 // fencers returns the hosts whose agents may run a fence.
 func (t *table) fencers() []*host {
-	return slice.Filter(t.hosts, func(h *host) bool { return !h.GetSilent() && record.CanFence(h.node) })
+	return slice.Filter(t.hosts, func(h *host) bool { return !h.GetSilent() && health.CanFence(h.node) })
 }
 
 // lost reports whether a host keeps groups from other hosts, and neither members nor peers reach it.

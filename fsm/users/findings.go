@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -30,7 +30,7 @@ type Findings struct {
 
 // Findings returns the findings.
 func (c Cluster) Findings() (f Findings) {
-	f.BootNeedsLeader = record.AsksForUsers(c.Topology) || slices.ContainsFunc(c.Nodes, hasGuard)
+	f.BootNeedsLeader = health.AsksForUsers(c.Topology) || slices.ContainsFunc(c.Nodes, hasGuard)
 	for _, t := range c.inUse() {
 		outages := t.outages()
 		for _, o := range outages {
@@ -142,7 +142,7 @@ func (t *table) outsiders() (all []*v1.Reason) {
 		}
 		follows := r.GetTicket() == "" || takesPart(r) && (len(t.hosts) < usergroup.Count || usergroup.Names(t.stored, r))
 		if n.GetRenamedTo() == "" && len(n.GetReports()) > 0 && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && node.HasUsers(n, c.GetName()))
+			return c.GetStorage() == t.GetStore() && health.IsDovecot(n, c) && !(follows && node.HasUsers(n, c.GetName()))
 		}) {
 			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.QuoteAgent(r.GetError(), r.GetErrorDiagnosis())))
 		}

@@ -5,7 +5,6 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/fence"
-	"roster/fsm/record"
 	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -107,7 +106,7 @@ func (t *table) recovers(h *host) bool {
 		return false
 	}
 	return h.fails() || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		until, recently := record.ReadyRecently(h.node, a.GetService(), t.c.Topology.GetPolicy(), t.c.Now)
+		until, recently := health.ReadyRecently(h.node, a.GetService(), t.c.Topology.GetPolicy(), t.c.Now)
 		return recently || t.c.Now.Sub(until).Abs() < returnEvery
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -144,7 +144,7 @@ func (t *table) pools() []*v1.Pool {
 			nodes = slice.Filter(t.c.Nodes, eligible.Selects(p))
 		}
 		return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
-			return node.Users(n).GetStore() == t.GetStore() && record.HasUsersIn(n, p)
+			return node.Users(n).GetStore() == t.GetStore() && health.HasUsersIn(n, p)
 		})
 	})
 }

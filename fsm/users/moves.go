@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -93,7 +93,7 @@ func (t *table) batch(m moves) set {
 		if h.standsInWithoutUsers() && slices.ContainsFunc(t.hosts, t.recovers) {
 			continue // it will probably leave again
 		}
-		if !t.onTrial(h) && record.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
+		if !t.onTrial(h) && health.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
 			due = due.Or(m.gains[i])
 		}
 	}

@@ -3,7 +3,7 @@ package users
 import (
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -33,12 +33,12 @@ func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against [
 	}
 	for _, n := range after {
 		for _, a := range n.GetAssignments() {
-			if p := slice.Find(top.GetPools(), (*v1.Pool).GetName, a.GetPool()); record.LacksUsers(n, p) {
+			if p := slice.Find(top.GetPools(), (*v1.Pool).GetName, a.GetPool()); health.LacksUsers(n, p) {
 				against = append(against, reasons.New(reasons.NoUserGuard, "nodes", n.GetId()))
 			}
 		}
 	}
-	mixed := slice.Filter(record.MixedUsers(c.Nodes), func(r *v1.Reason) bool { return !covered[r.GetArgs()["store"]] })
+	mixed := slice.Filter(health.MixedUsers(c.Nodes), func(r *v1.Reason) bool { return !covered[r.GetArgs()["store"]] })
 	return append(notices, mixed...), reasons.Merged(against)
 }
 
@@ -87,7 +87,7 @@ func (c Cluster) Stranded(lost []*v1.Node, halted *v1.Reason) (all []*v1.Reason)
 	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(c.Topology, n) }) {
 		store, why := node.Users(n).GetStore(), halted
 		fences := func(o *v1.Node) bool {
-			return record.CanFence(o) && node.Users(o).GetStore() == store && node.Live(o) && !slices.Contains(lost, o)
+			return health.CanFence(o) && node.Users(o).GetStore() == store && node.Live(o) && !slices.Contains(lost, o)
 		}
 		runners := slice.Filter(c.Nodes, fences)
 		broken := failedTest(runners, n.GetId())

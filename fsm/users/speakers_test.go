@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -103,7 +103,7 @@ func TestAnUnplacedNodeDoesNotTurnTheGroupsOn(t *testing.T) {
 		s := newSite(v1.Grouping_GROUPING_UNSPECIFIED)
 		r := s.addUnplaced("n4")
 		r.Grouping, r.Owned = byDomain, usergroup.All().Bytes()
-		if got := record.Groupings(s.Nodes); len(got) > 0 {
+		if got := health.Groupings(s.Nodes); len(got) > 0 {
 			t.Errorf("placement sees the groupings %v", got)
 		}
 		s.Epoch += restores

@@ -10,7 +10,6 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/location"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -54,7 +53,7 @@ type rules struct {
 
 func (c *Cluster) rules() *rules {
 	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
-	r.servers, r.domains = serversByNode(floor.FindShared(c.Nodes)), record.SenderDomains(c.Topology)
+	r.servers, r.domains = serversByNode(floor.FindShared(c.Nodes)), health.SenderDomains(c.Topology)
 	r.unfenced = failedFenceTests(c.Nodes)
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
@@ -104,7 +103,7 @@ func (r *rules) key(n *v1.Node) string {
 	if n.GetState() != v1.NodeState_NODE_STATE_UP {
 		write(n.GetStateChangeTime().AsTime().UnixNano())
 	}
-	if n.GetReturnTime() != nil && !record.StableAfterReturn(n, r.policy, r.now) {
+	if n.GetReturnTime() != nil && !health.StableAfterReturn(n, r.policy, r.now) {
 		write(n.GetReturnTime().AsTime().UnixNano(), n.GetFlaps())
 	}
 	for _, key := range r.labels {
@@ -159,7 +158,7 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	}
 	fmt.Fprint(b, n.GetUserGroups() > 0)
 	if len(r.domains) > 0 {
-		fmt.Fprint(b, health.SenderRefused(n, r.domains) != nil, record.SenderUnknown(n, r.domains), record.SenderUnchecked(n, r.domains))
+		fmt.Fprint(b, health.SenderRefused(n, r.domains) != nil, health.SenderUnknown(n, r.domains), health.SenderUnchecked(n, r.domains))
 	}
 }
 

@@ -6,9 +6,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/consent"
+	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -67,7 +67,7 @@ func (c *Cluster) filledByActivation(effective *v1.Topology, now *placement.Targ
 	for _, n := range c.Nodes {
 		isOtherWork := func(service string) bool { return !background.Is(node.Claim(n, service)) }
 		doesTheWork := node.Observes(n) && !slices.ContainsFunc(lacking, isOtherWork)
-		if doesTheWork || len(record.UnplacedServices(n)) > 0 {
+		if doesTheWork || len(health.UnplacedServices(n)) > 0 {
 			waiting[n.GetId()] = true
 		}
 	}

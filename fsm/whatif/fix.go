@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -84,7 +83,7 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 
 // refusedSender returns the fix for the first node that may not replace a lost service, because it may not send.
 func (m *fixer) refusedSender(g *lossGroup) []*v1.Reason {
-	domains := record.SenderDomains(m.s.c.Topology)
+	domains := health.SenderDomains(m.s.c.Topology)
 	for i, n := range m.s.nodes {
 		for _, key := range g.after {
 			if fault := eligible.SendingBlocks(n, m.s.c.Floors[m.s.keys[key]].GetService(), domains); fault != nil && !slices.Contains(g.nodes, i) {

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -114,7 +114,7 @@ func TestAnExpiredCertificateIsTheLastChoice(t *testing.T) {
 		c := offline(t, pools, []byte(fourNodes))
 		for i := 1; i <= expired; i++ {
 			c.Nodes[i] = node.Copy(c.Nodes[i])
-			c.Nodes[i].Reports = record.With(c.Nodes[i].GetReports(), &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, Certificate: v1.Validity_VALIDITY_EXPIRED})
+			c.Nodes[i].Reports = health.WithReport(c.Nodes[i].GetReports(), &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, Certificate: v1.Validity_VALIDITY_EXPIRED})
 		}
 		if got := standIn(t, c); got != want {
 			t.Errorf("with %d expired, the stand-in is %q, want %s", expired, got, want)

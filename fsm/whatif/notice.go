@@ -6,7 +6,6 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/health"
 	"roster/internal/mail/background"
@@ -73,7 +72,7 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 		if len(refused) > 0 {
 			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
 		}
-		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return record.SenderUnchecked(n, out.GetDomains()) }) {
+		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return health.SenderUnchecked(n, out.GetDomains()) }) {
 			notices = append(notices, reasons.New(reasons.DomainsUnchecked))
 		}
 	} else if out != nil && len(out.GetRequires()) == 0 {
@@ -101,10 +100,10 @@ func (c *Cluster) oldAgents(effective *v1.Topology) (notices []*v1.Reason) {
 	}
 	for _, s := range effective.GetServices() {
 		if s.GetDrainIdle() != nil {
-			add(reasons.DrainIdleUnknown, s.GetName(), record.KnowsDrainIdle)
+			add(reasons.DrainIdleUnknown, s.GetName(), health.KnowsDrainIdle)
 		}
 		if s.GetRebalanceSessions() {
-			add(reasons.SessionOrdersUnknown, s.GetName(), record.KnowsSessionOrders)
+			add(reasons.SessionOrdersUnknown, s.GetName(), health.KnowsSessionOrders)
 		}
 	}
 	return notices
@@ -158,7 +157,7 @@ func (c *Cluster) fixedTasks(effective *v1.Topology) (notices []*v1.Reason) {
 		if !slices.Contains(topology.Placed(effective), name) || slices.ContainsFunc(c.Nodes, isOwn) {
 			continue
 		}
-		fixed := slice.Filter(c.Nodes, func(n *v1.Node) bool { return node.Claim(n, name) == nil && record.HasStalwart(n) })
+		fixed := slice.Filter(c.Nodes, func(n *v1.Node) bool { return node.Claim(n, name) == nil && health.HasStalwart(n) })
 		if len(fixed) > 0 {
 			notices = append(notices, reasons.New(reasons.AlsoRunsTask, "service", name, "nodes", reasons.List(slice.Map(fixed, (*v1.Node).GetId))))
 		}

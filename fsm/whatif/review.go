@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -55,7 +55,7 @@ func Contradicts(err error) bool {
 }
 
 func restartsServices(n *v1.Node) bool {
-	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return record.RestartDaemon(c) != "" })
+	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return health.RestartDaemon(c) != "" })
 }
 
 // refuseNew returns faults as an error only for a new topology: the plan of the one in force must stay readable.

@@ -7,7 +7,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,7 +31,7 @@ func (c *Cluster) withoutServers(servers floor.Shared, lost map[string]bool) *Cl
 		}
 		c = c.editNodes(others, func(n *v1.Node) {
 			if node.CountsForFloor(n, server.Service) {
-				n.Reports = record.With(n.GetReports(), &v1.ServiceReport{Service: server.Service, State: v1.ServiceState_SERVICE_STATE_FAILING, ChangeTime: now})
+				n.Reports = health.WithReport(n.GetReports(), &v1.ServiceReport{Service: server.Service, State: v1.ServiceState_SERVICE_STATE_FAILING, ChangeTime: now})
 				effect.Ready(n, server.Service, false, c.Now)
 			}
 			n.Backoffs = slices.Insert(slices.Clone(n.GetBackoffs()), 0, &v1.Backoff{Service: server.Service, Failures: 1, LastFailureTime: never})

@@ -10,7 +10,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -77,7 +77,7 @@ func (c *Cluster) reached(target *placement.Target) (nodes []*v1.Node, certain b
 		after, _ := effect.Moves(n, moves, at)
 		for _, m := range moves {
 			if m.GetAction() == v1.Action_ACTION_START {
-				after.Reports = record.Assume(after, m.GetService(), v1.ServiceState_SERVICE_STATE_SERVING, timestamppb.New(c.Now))
+				after.Reports = health.Assume(after, m.GetService(), v1.ServiceState_SERVICE_STATE_SERVING, timestamppb.New(c.Now))
 			}
 		}
 		effect.Follow(n, after, c.Now)
@@ -130,6 +130,6 @@ func recordUnchanged(n *v1.Node, slots map[string]string) bool {
 // restarting a daemon.
 func startable(n *v1.Node, service string) bool {
 	return eligible.OnNode(n) == eligible.Yes && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-		return c.GetName() == service && record.RestartDaemon(c) == ""
+		return c.GetName() == service && health.RestartDaemon(c) == ""
 	})
 }

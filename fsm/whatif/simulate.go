@@ -10,14 +10,13 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // maxReturnRounds limits the rounds after lost nodes return. Each round waits until the
-// returned nodes are stable; see record.StableAfterReturn.
+// returned nodes are stable; see health.StableAfterReturn.
 const maxReturnRounds = 16
 
 // Simulate shows, move by move, what follows from a loss. fail names what is
@@ -149,8 +148,8 @@ func (s *simulation) comeBack() error {
 func (c *Cluster) timeUntilSettled(back map[string]bool) time.Duration {
 	wait := time.Duration(0)
 	for _, n := range c.Nodes {
-		if back[n.GetId()] && !record.StableAfterReturn(n, c.Topology.GetPolicy(), c.Now) {
-			wait = max(wait, record.SettledAt(n, c.Topology.GetPolicy()).Sub(c.Now))
+		if back[n.GetId()] && !health.StableAfterReturn(n, c.Topology.GetPolicy(), c.Now) {
+			wait = max(wait, health.SettledAt(n, c.Topology.GetPolicy()).Sub(c.Now))
 		}
 	}
 	return wait

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/users"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -31,8 +31,8 @@ func (c *Cluster) Users() Users {
 
 // checkUsers is like checkDNS, for the users of Dovecot.
 func (c *Cluster) checkUsers(effective *v1.Topology, target *placement.Target) ([]*v1.Reason, error) {
-	if len(c.UserTables) == 0 && !record.AsksForUsers(effective) {
-		return record.MixedUsers(c.Nodes), nil
+	if len(c.UserTables) == 0 && !health.AsksForUsers(effective) {
+		return health.MixedUsers(c.Nodes), nil
 	}
 	after := assigned(c.Nodes, target.Wanted(effective), target.StandInServices())
 	notices, against := c.Users().Preview(effective, after)
@@ -65,7 +65,7 @@ func (c *Cluster) stranded(lost []*v1.Node, members ...string) []*v1.Reason {
 // assumesFence returns a note if a pool has `users`, and no agent says whether it can fence, or whether
 // its fence works.
 func (c *Cluster) assumesFence() []*v1.Reason {
-	if len(c.UserTables) > 0 || !record.AsksForUsers(c.Topology) {
+	if len(c.UserTables) > 0 || !health.AsksForUsers(c.Topology) {
 		return c.Users().UntestedFences()
 	}
 	return []*v1.Reason{reasons.New(reasons.FenceAssumed)}

@@ -20,8 +20,7 @@ var frozenByApply = []string{"fsm", "fsm/effect"}
 func TestDecidersAskPackageHealth(t *testing.T) {
 	for _, s := range product(t) {
 		decides := within(s.dir, "fsm") || within(s.dir, "server") || within(s.dir, "cmd")
-		isReleased := slices.Contains(frozenByApply, s.dir) || s.dir == "fsm/record" && s.name == "deprecated.go"
-		if !decides || isReleased {
+		if !decides || slices.Contains(frozenByApply, s.dir) {
 			continue
 		}
 		for node := range ast.Preorder(s.file) {

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"roster/fsm/record"
 	"roster/integration/rig/testcert"
 	"roster/integration/virtual/internal/story"
+	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -144,7 +144,7 @@ func (driver) LookupMX(context.Context, string) ([]*net.MX, error) { return nil,
 
 // mayNotSend reports whether the topology has domains, and DNS has last told the agent that a record is missing.
 func (d *mailDaemon) mayNotSend() bool {
-	if record.SenderDomains(d.h.w.learnt.written) == nil {
+	if health.SenderDomains(d.h.w.learnt.written) == nil {
 		clear(d.lacked) // the agent forgets its results
 	}
 	return d.lacked[noPTR] || d.lacked[noSPF]

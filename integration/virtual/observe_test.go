@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -192,7 +192,7 @@ func (w *world) waitsForGroups(d *mailDaemon) bool {
 	silent := func(h *host) bool {
 		return h.Store == d.h.Store && !w.heard(h) && !h.dovecot().Grouped && h.daemon(d.service).wants != judge.Nothing
 	}
-	return d.isDovecot() && !d.h.dovecot().Grouped && record.AsksForUsers(w.learnt.written) && slices.ContainsFunc(w.hosts, silent)
+	return d.isDovecot() && !d.h.dovecot().Grouped && health.AsksForUsers(w.learnt.written) && slices.ContainsFunc(w.hosts, silent)
 }
 
 // reserves reports whether the operator's file keeps the node of an assignment for its own pool.

@@ -12,10 +12,13 @@
 //	did the change work?   Peers.Expected for a canary, and work.go for a maintenance
 //	is a loss survived?    Peers.Reliable
 //
-// [Working] is the plain question whether clients can use a service. The rules that Apply has frozen, such
-// as whether a service counts for a floor, are in package node.
+// [Working] is the plain question whether clients can use a service. [Lost] says when it must be replaced.
+// Further files read what a node says about its queues, senders, tasks and users.
 //
-// The package is pure, and must not know pools, moves or who asks. Begin reading at [Of].
+// Questions about a node have two homes. The answers of this package may change in any version. Those that
+// Apply uses, such as whether a service counts for a floor, are frozen in package node.
+//
+// The package is pure, and must not know placements, moves or who asks. Begin reading at [Of].
 package health
 
 import (

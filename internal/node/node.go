@@ -2,8 +2,7 @@
 // for a floor, when a slot is gone, and what is left after a drain. The package is frozen: a change of its
 // results needs a schema.
 //
-// Rules that may change build on it. Package health has signals, grades and peers. Package fsm/record
-// has the other questions that the planner and status ask. A rule belongs here only if Apply needs it.
+// Rules that may change build on it. They are in package health. A rule belongs here only if Apply needs it.
 //
 // The package is pure, and must not know grades, floors or who asks. It changes no message. Begin
 // reading at [CountsForFloor].

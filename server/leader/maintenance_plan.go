@@ -13,8 +13,8 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/mail/taskreload"
 	"roster/internal/maintenance"
 	"roster/internal/node"
@@ -104,7 +104,7 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 
 // drainWarnings returns the first warning of each kind for each pool, if the nodes are taken in this order.
 func (v *maintenanceView) drainWarnings(order []string, figures scale.Figures) (warnings []*v1.Reason) {
-	if len(v.cluster.Sizes)+len(record.Groupings(v.cluster.Nodes)) == 0 {
+	if len(v.cluster.Sizes)+len(health.Groupings(v.cluster.Nodes)) == 0 {
 		return nil
 	}
 	site, seen := v.site, map[[2]string]bool{}
@@ -192,7 +192,7 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 	switch work := v.m.GetSettings().GetWork(); {
 	case work == maintenance.Reboot && n.GetBootId() == "":
 		return reasons.New(reasons.NoBootID)
-	case work == maintenance.Restart && !record.KnowsMaintenance(n):
+	case work == maintenance.Restart && !health.KnowsMaintenance(n):
 		return reasons.New(reasons.AgentsTooOld, "nodes", n.GetId(), "capability", "3")
 	case work == maintenance.Restart:
 		if c := slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetDriver, externalDriver); c != nil {

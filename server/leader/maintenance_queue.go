@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
@@ -141,10 +140,10 @@ func whyMailStays(e *v1.MaintenanceNode, n *v1.Node) []*v1.Reason {
 	}
 	last := lastMove(e, n)
 	if stays := last.GetProgress().GetStays(); len(stays) > 0 {
-		return record.QueueStays(n, stays)
+		return health.QueueStays(n, stays)
 	}
 	if last != nil {
-		return append(record.QueueFixes(n), node.QueueMoveFailure(n))
+		return append(health.QueueFixes(n), node.QueueMoveFailure(n))
 	}
-	return record.QueueFixes(n)
+	return health.QueueFixes(n)
 }

@@ -9,7 +9,6 @@ import (
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -92,7 +91,7 @@ func stable(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 
 // servedLongEnough reports whether a service has served for return_after.
 func servedLongEnough(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
-	_, recently := record.ReadyRecently(n, service, policy, now)
+	_, recently := health.ReadyRecently(n, service, policy, now)
 	return node.Serving(n, service) && !recently
 }
 
@@ -106,15 +105,15 @@ func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
 	var key []byte
 	add := func(yes bool) { key = strconv.AppendBool(key, yes) }
 	for _, n := range nodes {
-		add(record.StableAfterReturn(n, policy, now))
+		add(health.StableAfterReturn(n, policy, now))
 		for _, a := range n.GetAssignments() {
-			add(record.Lost(n, a.GetService(), policy, now))
+			add(health.Lost(n, a.GetService(), policy, now))
 			add(node.SlotGone(n, []string{a.GetService()}, policy, now))
 			add(health.StartIsInDoubt(n, a.GetService(), policy, now))
 			add(servedLongEnough(n, a.GetService(), policy, now))
 		}
 		for _, t := range n.GetBackoffs() {
-			_, inBackoff := record.BackoffUntil(n, t.GetService(), now)
+			_, inBackoff := health.BackoffUntil(n, t.GetService(), now)
 			add(inBackoff)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"roster/fsm"
 	"roster/fsm/effect"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -77,7 +76,7 @@ func moving(view rollout.View) bool {
 					return true
 				}
 			case health.Working(n, a.GetService()):
-			case !record.Lost(n, a.GetService(), policy, now):
+			case !health.Lost(n, a.GetService(), policy, now):
 				return true
 			case wanted[n.GetId()][a.GetService()] == "" && standIns[n.GetId()][a.GetService()] == "" && node.MayStillStart(n, a, node.Report(n, a.GetService()), policy, now):
 				return true

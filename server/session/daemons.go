@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/diagnosis/errtext"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -117,7 +117,7 @@ func userTable(state *fsm.State, n *v1.Node) *v1.UserTable {
 // addIdentity adds what an agent needs for the checks of a sender, and for the reload of a certificate.
 func addIdentity(ack *v1.HeartbeatAck, all *common, n *v1.Node) {
 	if t := all.state.Effective(); node.Claim(n, node.Outbound) != nil {
-		if ack.SenderDomains = record.SenderDomains(t); len(ack.GetSenderDomains()) > 0 && t.GetDns() != nil {
+		if ack.SenderDomains = health.SenderDomains(t); len(ack.GetSenderDomains()) > 0 && t.GetDns() != nil {
 			ack.SpfInclude = zone.SPFName(t.GetDns())
 		}
 	}
@@ -135,7 +135,7 @@ func badFiles(nodes []*v1.Node) map[string][]string {
 	all := map[string][]string{}
 	for _, n := range slice.Filter(nodes, node.Live) {
 		for _, d := range n.GetDaemons() {
-			if use := d.GetStoreUse(); use != nil && d.GetRunning() && record.CannotLoadCertificate(d) {
+			if use := d.GetStoreUse(); use != nil && d.GetRunning() && health.CannotLoadCertificate(d) {
 				all[use.GetStore()] = append(all[use.GetStore()], n.GetId())
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
@@ -120,7 +119,7 @@ type common struct {
 	trust       uint32
 	// These functions read all nodes at their first call.
 	storeUsers  func() node.StoreUsers
-	taskHolders func() record.TaskHolders
+	taskHolders func() health.TaskHolders
 	pushSenders func() []*v1.Node
 	passes      func() health.Passes
 	domains     func() review.Domains
@@ -137,8 +136,8 @@ func (h *Hub) commonNow() *common {
 	}
 	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
 	next.storeUsers = sync.OnceValue(func() node.StoreUsers { return node.UsersOfStores(state.Nodes()) })
-	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
-	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
+	next.taskHolders = sync.OnceValue(func() health.TaskHolders { return health.HoldersOfTasks(state.Nodes()) })
+	next.pushSenders = sync.OnceValue(func() []*v1.Node { return health.PushSenders(state.Nodes()) })
 	next.passes = sync.OnceValue(func() health.Passes { return health.FindPasses(state.Nodes()) })
 	next.domains = sync.OnceValue(func() review.Domains { return review.FailingDomains(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })

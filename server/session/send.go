@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/pause"
@@ -62,8 +61,8 @@ func (c *agentSession) send(ctx context.Context) error {
 	}
 	c.reportAfterReturn(node)
 	now := updateOf(state, node, all.freezes)
-	now.placedTasks = record.PlacedTasks(node, all.taskHolders)
-	now.standbyTasks = record.StandbyTasks(node, all.pushSenders)
+	now.placedTasks = health.PlacedTasks(node, all.taskHolders)
+	now.standbyTasks = health.StandbyTasks(node, all.pushSenders)
 	switch {
 	case node.GetUnconfirmed():
 		// After a restore, the set may lack services that the agent runs. So the agent

@@ -10,8 +10,8 @@ import (
 	"roster/fsm"
 	"roster/fsm/effect"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -83,7 +83,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
 		Epoch: w.epoch, Generation: w.generation, Assignments: w.assignments(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
-		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
+		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && health.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
 		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks, KeepQueue: w.keepQueue, Drain: w.drain,
 	}}}
@@ -99,7 +99,7 @@ func (w agentUpdate) assignments(n *v1.Node) []*v1.Assignment {
 			a.DrainDelay, a.DrainTimeout = durationpb.New(closes.Sub(a.GetChangeTime().AsTime())), durationpb.New(ends.Sub(closes))
 			a.DnsWait, a.AwaitedZone = nil, 0
 		}
-		if a.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) {
+		if a.GetDrainIdle() != nil && !health.KnowsDrainIdle(n) {
 			a = node.CopyAssignment(a)
 			a.DrainIdle = nil
 		}

@@ -4,7 +4,6 @@ import (
 	"crypto/x509"
 	"slices"
 
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/explain"
 	"roster/internal/health"
@@ -19,7 +18,7 @@ import (
 // certificateWarnings counts the live nodes with a certificate that needs an operator.
 func certificateWarnings(nodes []*v1.Node) (count uint32) {
 	for _, n := range slice.Filter(nodes, node.Live) {
-		if slices.ContainsFunc(record.CertificateProblems(n), func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
+		if slices.ContainsFunc(health.CertificateProblems(n), func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
 			count++
 		}
 	}
@@ -32,7 +31,7 @@ func (t *sources) certificates() []*problem {
 	refused := map[string]bool{}
 	lacking := lackingNames(t.f.zone.traffic, t.in.State.Node)
 	for _, n := range slice.Filter(t.f.nodes, node.Live) {
-		own := record.CertificateProblems(n)
+		own := health.CertificateProblems(n)
 		found = append(found, own...)
 		// After a renewal, the reports of the services follow that of the certificate a moment later.
 		if len(own) > 0 && len(failingFor(n, health.Certificate)) > 0 {
@@ -84,13 +83,13 @@ func refusedCertificate(r *v1.Reason, closed []*v1.Reason) *problem {
 func (t *sources) senders() []*problem {
 	var refused []*problem
 	var unknown []*v1.Reason
-	domains := record.SenderDomains(t.f.traffic.Topology)
+	domains := health.SenderDomains(t.f.traffic.Topology)
 	for _, n := range slice.Filter(t.f.nodes, node.Live) {
 		for _, f := range health.SenderFaults(n, domains) {
 			r := reasons.OfSenderFault(f, n.GetId())
-			refused = append(refused, faultIf(record.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
+			refused = append(refused, faultIf(health.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
 		}
-		if record.SenderUnknown(n, domains) {
+		if health.SenderUnknown(n, domains) {
 			why := reasons.QuoteAgent(node.Sender(n).GetUnknown(), node.Sender(n).GetUnknownDiagnosis())
 			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), why))
 		}

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/problems"
@@ -51,7 +51,7 @@ type nodeBackoff struct {
 func (f *facts) backoffs(now time.Time) (all []nodeBackoff) {
 	for _, n := range f.nodes {
 		for _, backoff := range n.GetBackoffs() {
-			if until, ok := record.BackoffUntil(n, backoff.GetService(), now); ok && f.suits(n, backoff.GetService()) {
+			if until, ok := health.BackoffUntil(n, backoff.GetService(), now); ok && f.suits(n, backoff.GetService()) {
 				all = append(all, nodeBackoff{n.GetId(), backoff, until, isDrained(n)})
 			}
 		}

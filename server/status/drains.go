@@ -7,7 +7,6 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -51,7 +50,7 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 	d := n.GetSettings().GetDrain()
 	args := t.since(d.GetCreateTime(), "node", n.GetId(), "actor", d.GetActor())
 	if node.Drained(n) {
-		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || record.GoesOnSending(n)), "stale", reasons.Flag(t.in.Stale))
+		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || health.GoesOnSending(n)), "stale", reasons.Flag(t.in.Stale))
 		return reasons.With(reasons.New(reasons.NodeDrainDone, args...), d.GetReason())
 	}
 	var serving, draining []string
@@ -77,11 +76,11 @@ func (t *sources) drain(n *v1.Node) *v1.Reason {
 func (t *sources) queues() []*problem {
 	var all []*v1.Reason
 	for _, n := range slice.Filter(t.f.nodes, node.Live) {
-		if awaited := record.AwaitedQueues(n, t.in.Now); len(awaited) > 0 {
+		if awaited := health.AwaitedQueues(n, t.in.Now); len(awaited) > 0 {
 			all = append(all, awaited...)
 		} else {
-			all = append(all, record.UnconfirmedMessages(n)...) // they wait for an operator, also without a drain
-			all = append(all, record.GrowingQueues(n)...)
+			all = append(all, health.UnconfirmedMessages(n)...) // they wait for an operator, also without a drain
+			all = append(all, health.GrowingQueues(n)...)
 		}
 		if m := node.RunningQueueMove(n); m != nil {
 			all = append(all, reasons.With(reasons.New(reasons.QueueMoving, "node", n.GetId(), "to", m.GetTo(),
@@ -142,6 +141,6 @@ func (t *sources) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 // node does not serve them. No other node can serve these mailboxes.
 func unreadable(n *v1.Node, services []string) []string {
 	return slice.Filter(n.GetLocalData(), func(service string) bool {
-		return slices.Contains(services, service) && record.HasMailboxes(n, service) && !health.Working(n, service)
+		return slices.Contains(services, service) && health.HasMailboxes(n, service) && !health.Working(n, service)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/mail/service"
@@ -94,7 +93,7 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 	switch {
 	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0 && hasClients:
 		return reasons.EffectUnknown
-	case record.HasMailboxes(n, service):
+	case health.HasMailboxes(n, service):
 		return reasons.MailboxesAway
 	case !t.hasNode(group):
 		return t.effectOfNoNode(group)

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -59,7 +59,7 @@ func pushProblems(nodes []*v1.Node) (all []*problem) {
 func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
 	if claim := node.Claim(n, background.Push); claim != nil && claim.GetDaemon() == d.GetName() {
 		state := node.Report(n, background.Push).GetState()
-		s.listed, s.served = append(s.listed, n.GetId()), s.served || record.SendsPush(n)
+		s.listed, s.served = append(s.listed, n.GetId()), s.served || health.SendsPush(n)
 		s.moves = s.moves || state == v1.ServiceState_SERVICE_STATE_STARTING || state == v1.ServiceState_SERVICE_STATE_DRAINING
 	}
 	p := d.GetPush()

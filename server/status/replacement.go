@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -53,13 +52,13 @@ func (t *sources) standInDue(x serviceFailure) *v1.Reason {
 	if row.GetReady() < row.GetFloorInForce() || t.s.GetSafeMode() != nil || t.s.GetRollout().GetCanary() != nil {
 		return nil
 	}
-	at := record.LostAt(n, x.service, t.f.policy, t.in.Now)
+	at := health.LostAt(n, x.service, t.f.policy, t.in.Now)
 	if !x.failsCheck() || !at.After(t.in.Now) || t.forbidsReplacement(node.Assignment(n, x.service).GetPool(), at) != nil {
 		return nil
 	}
 	for _, spare := range t.s.GetSpares() {
 		other := t.in.State.Node(spare.GetNode())
-		_, inBackoff := record.BackoffUntil(other, x.service, at)
+		_, inBackoff := health.BackoffUntil(other, x.service, at)
 		canRun := slice.Find(spare.GetServices(), (*v1.ServiceHealth).GetService, x.service) != nil
 		if canRun && !inBackoff && health.GroupOf(n, x.service).MayBeIn(health.GroupOf(other, x.service)) {
 			return reasons.New(reasons.StandInDue, t.until(timestamppb.New(at), "node", x.node)...)

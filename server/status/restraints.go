@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -109,7 +109,7 @@ func (t *sources) ifUsersLackNodes(step *v1.Reason) func([]*v1.Reason) *v1.Reaso
 // repairTime returns until when a broken floor waits for the nodes whose checks fail, or the zero time.
 func (t *sources) repairTime() (first time.Time) {
 	for _, x := range t.f.failing {
-		row, at := t.s.GetServices()[x.service], record.LostAt(t.in.State.Node(x.node), x.service, t.f.policy, t.in.Now)
+		row, at := t.s.GetServices()[x.service], health.LostAt(t.in.State.Node(x.node), x.service, t.f.policy, t.in.Now)
 		if x.failsCheck() && row.GetReady() < row.GetFloorInForce() && at.After(t.in.Now) {
 			first = moment.Earlier(cmp.Or(first, at), at)
 		}

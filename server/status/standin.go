@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -77,7 +76,7 @@ func (t *sources) keptFor(l standIn) *v1.Reason {
 	var last *v1.Node
 	var until time.Time
 	for _, n := range t.f.recentlyReturned(l.node, l.pool) {
-		if at := record.SettledAt(n, t.f.policy); last == nil || at.After(until) {
+		if at := health.SettledAt(n, t.f.policy); last == nil || at.After(until) {
 			last, until = n, at
 		}
 	}
@@ -141,7 +140,7 @@ func (f *facts) findGaps() *gaps {
 			if a.GetStandIn() || pool == "" {
 				continue
 			}
-			if at := (poolService{pool, a.GetService()}); record.Lost(n, a.GetService(), f.policy, f.now) {
+			if at := (poolService{pool, a.GetService()}); health.Lost(n, a.GetService(), f.policy, f.now) {
 				f.gaps.slots[at] = append(f.gaps.slots[at], n)
 			}
 			if lately && !slices.Contains(f.gaps.back[pool], n) {
@@ -153,7 +152,7 @@ func (f *facts) findGaps() *gaps {
 }
 
 func (f *facts) cameBackLately(n *v1.Node) bool {
-	return !isDown(n) && !record.StableAfterReturn(n, f.policy, f.now)
+	return !isDown(n) && !health.StableAfterReturn(n, f.policy, f.now)
 }
 
 // standsIn reports whether n runs a stand-in that is still needed.

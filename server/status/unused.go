@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -18,7 +18,7 @@ func (t *sources) unusedNodes() []*problem {
 	if r := t.aboutNodes(reasons.NodeObserves, node.Observes); r != nil {
 		all = append(all, note(r).Advises(t.activateOne()))
 	}
-	lacksPool := func(n *v1.Node) bool { return len(record.UnplacedServices(n)) > 0 || t.withoutSlot(n) }
+	lacksPool := func(n *v1.Node) bool { return len(health.UnplacedServices(n)) > 0 || t.withoutSlot(n) }
 	all = append(all, some(slice.Filter(t.f.nodes, lacksPool), t.unplaced)...)
 	if r := t.aboutNodes(reasons.NodeCordoned, isCordoned); r != nil {
 		all = append(all, note(r).Advises(t.uncordonOneOf(t.f.nodes)).Follows(shortageByCordon))
@@ -37,7 +37,7 @@ func (t *sources) activateOne() *v1.Reason {
 
 // unplaced returns the problem of a node that runs services for which it has no slot.
 func (t *sources) unplaced(n *v1.Node) *problem {
-	addToPool, services := reasons.New(reasons.FixAddToPool, "node", n.GetId()), record.UnplacedServices(n)
+	addToPool, services := reasons.New(reasons.FixAddToPool, "node", n.GetId()), health.UnplacedServices(n)
 	if len(services) == 0 {
 		return advice(addToPool)
 	}
@@ -51,7 +51,7 @@ func (t *sources) unplaced(n *v1.Node) *problem {
 // withoutSlot reports whether a node is in observe mode and runs a service that Roster
 // would drain or stop after activation.
 func (t *sources) withoutSlot(n *v1.Node) bool {
-	if len(record.UnplacedServices(n)) > 0 {
+	if len(health.UnplacedServices(n)) > 0 {
 		return !slices.ContainsFunc(t.f.moves, func(m *v1.Move) bool { return m.GetNode() == n.GetId() })
 	}
 	return node.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {

@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -117,11 +117,11 @@ func opensOthers(r *v1.Reason) bool {
 func (t *sources) mayOpenOthers(id string) bool {
 	n := t.in.State.Node(id)
 	return !node.Users(n).GetGuard().GetProven() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-		return record.IsDovecot(n, c) && node.Serving(n, c.GetName()) && usergroup.On(t.in.State.UserTable(c.GetStorage()).GetGrouping())
+		return health.IsDovecot(n, c) && node.Serving(n, c.GetName()) && usergroup.On(t.in.State.UserTable(c.GetStorage()).GetGrouping())
 	})
 }
 
 // mixedUsers warns of Dovecots that share a store without groups. A proxy of the operator may make that safe.
 func (t *sources) mixedUsers() []*problem {
-	return some(record.MixedUsers(t.f.nodes), func(r *v1.Reason) *problem { return newProblem(problems.Warning, r) })
+	return some(health.MixedUsers(t.f.nodes), func(r *v1.Reason) *problem { return newProblem(problems.Warning, r) })
 }

@@ -11,8 +11,8 @@ import (
 	"roster/cmd/internal/view"
 	"roster/fsm/eligible"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -79,7 +79,7 @@ func drainObstacle(ctx context.Context, n *v1.Node, s *v1.Status) block {
 		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), n.GetId())
 	})
 	if !moves { // status lists only the first queues
-		for _, queue := range record.AwaitedQueues(n, time.Time{}) {
+		for _, queue := range health.AwaitedQueues(n, time.Time{}) {
 			holding = append(holding, &v1.Problem{Cause: queue, Wait: explain.Wait(queue)})
 		}
 	}

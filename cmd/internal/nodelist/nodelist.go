@@ -9,8 +9,8 @@ import (
 	"io"
 	"regexp"
 
-	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -75,7 +75,7 @@ func (l List) Claimed() []*v1.Node {
 		claims := &v1.NodeClaims{Region: n.GetRegion(), Zone: n.GetZone(), Labels: n.GetLabels(), Capacity: n.GetCapacity()}
 		for _, s := range n.GetClaims().GetServices() {
 			claim := &v1.ServiceClaim{Name: s.GetName(), ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Task: s.GetTask()}
-			if daemon := record.RestartDaemon(s); daemon != "" {
+			if daemon := health.RestartDaemon(s); daemon != "" {
 				claim.Daemon, claim.ChangeMode = daemon, s.GetChangeMode()
 			}
 			claims.Services = append(claims.Services, claim)

@@ -9,7 +9,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -103,14 +103,14 @@ func queueDetail(n *v1.Node, daemon string) string {
 	if m.GetDaemon() == daemon && (node.RunningQueueMove(n) != nil || leftMail) {
 		detail = QueueMove(n)
 	}
-	all := append([]string{detail}, reasons.Texts(record.QueueStays(n, q.GetUnconfirmed()))...)
+	all := append([]string{detail}, reasons.Texts(health.QueueStays(n, q.GetUnconfirmed()))...)
 	return strings.TrimPrefix(strings.Join(all, "; "), "; ")
 }
 
 // QueueMoveLines says how far the last move of a node's queue is, and which messages stay.
 func QueueMoveLines(node *v1.Node) []string {
 	move := node.GetQueueMove()
-	stays := reasons.Texts(record.QueueStays(node, move.GetProgress().GetStays()))
+	stays := reasons.Texts(health.QueueStays(node, move.GetProgress().GetStays()))
 	return slices.Concat([]string{QueueMove(node)}, QueueFallback(move), QueueNotCompared(move), stays)
 }
 

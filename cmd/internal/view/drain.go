@@ -11,7 +11,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/effect"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -38,14 +38,14 @@ func Left(n *v1.Node, s *v1.Status) (left []string) {
 		}
 	}
 	if len(n.GetAssignments()) == 0 {
-		if !down && record.HasStalwart(n) && slices.ContainsFunc(n.GetReports(), Runs) {
+		if !down && health.HasStalwart(n) && slices.ContainsFunc(n.GetReports(), Runs) {
 			left = append(left, "Stalwart first finishes its deliveries and tasks")
 		}
 		if why := node.Ending(n).Reason(n.GetId()); why != nil {
 			left = append(left, reasons.Text(why))
 		}
 	}
-	return append(left, reasons.Texts(record.AwaitedQueues(n, time.Time{}))...) // an age would change the line all the time
+	return append(left, reasons.Texts(health.AwaitedQueues(n, time.Time{}))...) // an age would change the line all the time
 }
 
 // beforeDrain says what a service does whose drain has not begun.

@@ -10,7 +10,6 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -154,7 +153,7 @@ func nodeSentences(host *v1.Node, settings *v1.NodeSettings) (all []string) {
 		say("%s", reasons.Text(n.Reason()))
 	}
 	faults := slice.Map(node.Sender(host).GetFaults(), func(f *v1.SenderFault) *v1.Reason { return reasons.OfSenderFault(f, host.GetId()) })
-	all = append(all, reasons.Texts(slices.Concat(record.CertificateProblems(host), faults, record.Queues(host, time.Now())))...)
+	all = append(all, reasons.Texts(slices.Concat(health.CertificateProblems(host), faults, health.Queues(host, time.Now())))...)
 	if node.RunningQueueMove(host) != nil {
 		all = append(all, QueueMoveLines(host)...)
 	}

@@ -11,7 +11,6 @@ import (
 	"roster/fsm/effect"
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
 	"roster/internal/health"
@@ -113,7 +112,7 @@ func (c *cluster) report() (changed bool) {
 			}
 			after := node.Copy(c.Nodes[i])
 			after.ReportedGeneration = after.GetGeneration()
-			after.Reports = record.Assume(after, a.GetService(), state, timestamppb.New(c.Now))
+			after.Reports = health.Assume(after, a.GetService(), state, timestamppb.New(c.Now))
 			effect.Follow(c.Nodes[i], after, c.Now)
 			c.Nodes[i], changed = after, true
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -14,8 +13,8 @@ import (
 
 // WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
 func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
-	why := Only(record.CertificateProblems(n), reasons.MailCertificateFile)
-	if fault := record.SendsAlthoughRefused(n, record.SenderDomains(t)); fault != nil {
+	why := Only(health.CertificateProblems(n), reasons.MailCertificateFile)
+	if fault := health.SendsAlthoughRefused(n, health.SenderDomains(t)); fault != nil {
 		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
 	}
 	if len(why) == 0 || len(n.GetAssignments()) == 0 {
@@ -45,10 +44,10 @@ func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {
 	if fault := health.GuardFault(n, node.Users(n).GetGrouping()).Quote(); fault != nil {
 		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), fault)
 	}
-	refused := func(service string) bool { return eligible.SendingBlocks(n, service, record.SenderDomains(t)) != nil }
+	refused := func(service string) bool { return eligible.SendingBlocks(n, service, health.SenderDomains(t)) != nil }
 	for _, p := range t.GetPools() {
 		if slice.Find(shortages, (*v1.Shortage).GetPool, p.GetName()) != nil && eligible.Selects(p)(n) && slices.ContainsFunc(p.GetServices(), refused) {
-			return reasons.OfSenderFault(health.SenderRefused(n, record.SenderDomains(t)), n.GetId())
+			return reasons.OfSenderFault(health.SenderRefused(n, health.SenderDomains(t)), n.GetId())
 		}
 	}
 	return nil

@@ -12,7 +12,6 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/maintenance"
@@ -121,7 +120,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	}
 	s.checkUsers(a, n, q)
 	a.add(false, WouldNotStart(n))
-	if record.GoesOnSending(n) {
+	if health.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
 	if why := WouldNotReturn(n, s.Cluster.Topology); why != nil {

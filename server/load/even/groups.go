@@ -10,7 +10,6 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/freeze"
-	"roster/fsm/record"
 	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/internal/load/metric"
@@ -135,7 +134,7 @@ func (c *cluster) node(n *v1.Node, name string) (counted Node, counts bool) {
 	figure := c.figures[n.GetId()][i]
 	counted = Node{
 		ID: n.GetId(), Capacity: float64(max(1, n.GetCapacity())), Sessions: figure.GetValue(), Progress: figure.GetProgress(),
-		Asked: record.KnowsSessionOrders(n), Keeps: reasons.New(reasons.AgentEndsNoSessions, "node", n.GetId(), "why", "old"),
+		Asked: health.KnowsSessionOrders(n), Keeps: reasons.New(reasons.AgentEndsNoSessions, "node", n.GetId(), "why", "old"),
 	}
 	if counted.Asked {
 		counted.Keeps = forbiddenByNode(n, name)

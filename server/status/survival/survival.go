@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/record"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/pause"
@@ -133,7 +132,7 @@ func (c *Cache) key(state *fsm.State) string {
 		write("node", n.GetId())
 		write(n.GetLocalData()...)
 		if r := node.Users(n); r != nil {
-			write("fence", fmt.Sprint(record.CanFence(n), r.GetFenceTests(), n.GetUserGroups() > 0)) // fmt sorts the map
+			write("fence", fmt.Sprint(health.CanFence(n), r.GetFenceTests(), n.GetUserGroups() > 0)) // fmt sorts the map
 		}
 		for _, claim := range n.GetClaims().GetServices() {
 			if outlook := health.Of(n, claim.GetName()).Outlook; outlook != health.Good {

@@ -1,4 +1,4 @@
-package record
+package health
 
 import v1 "roster/proto/roster/v1"
 

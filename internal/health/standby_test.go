@@ -1,4 +1,4 @@
-package record
+package health
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -53,7 +54,7 @@ func TestOnlyTheBestNodeSendsPush(t *testing.T) {
 
 func TestPushGetsTheTimeOfAStartWhenItLeavesItsStandby(t *testing.T) {
 	left, policy := time.Unix(1e9, 0), &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}
-	for task, want := range map[bool]time.Duration{true: StartDeadline, false: 10 * time.Second} {
+	for task, want := range map[bool]time.Duration{true: node.StartDeadline, false: 10 * time.Second} {
 		n := &v1.Node{
 			Claims:      &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "push", Task: task}}},
 			Assignments: []*v1.Assignment{{Service: "push", Wanted: v1.Wanted_WANTED_SERVING, UnreadyTime: timestamppb.New(left)}},

@@ -1,10 +1,9 @@
-package record
+package health
 
 import (
 	"cmp"
 	"slices"
 
-	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -30,7 +29,7 @@ func StandbyTasks(n *v1.Node, senders func() []*v1.Node) []string {
 	if !node.HasPush(n) || node.Report(n, background.Push).GetState() == v1.ServiceState_SERVICE_STATE_FAILING {
 		return nil
 	}
-	users := health.GroupOf(n, background.Push)
+	users := GroupOf(n, background.Push)
 	if slices.ContainsFunc(senders(), func(o *v1.Node) bool { return users.MayBeOn(o) && compareSenders(o, n) < 0 }) {
 		return []string{background.Push}
 	}
@@ -40,11 +39,11 @@ func StandbyTasks(n *v1.Node, senders func() []*v1.Node) []string {
 // compareSenders sorts the better sender first: the one with the better grade, then the one that will stay.
 func compareSenders(a, b *v1.Node) int {
 	assigned := func(n *v1.Node) *v1.Assignment { return node.Assignment(n, background.Push) }
-	grade := func(n *v1.Node) health.Grade {
+	grade := func(n *v1.Node) Grade {
 		if node.Unplaced(n, background.Push) { // its report must not silence the node of a pool
-			return health.Gone
+			return Gone
 		}
-		return health.Of(n, background.Push).Outlook
+		return Of(n, background.Push).Outlook
 	}
 	leaves := func(n *v1.Node) int {
 		switch {

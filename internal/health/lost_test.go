@@ -1,4 +1,4 @@
-package record
+package health
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -55,7 +55,7 @@ func TestAServiceIsLost(t *testing.T) {
 	}
 	flaps := func(n *v1.Node) {
 		checkFailed(time.Second, false)(n)
-		n.Reports[0].Notices = []*v1.Notice{{Code: health.WarnFlaps}}
+		n.Reports[0].Notices = []*v1.Notice{{Code: WarnFlaps}}
 	}
 	for name, row := range map[string]struct {
 		change     func(n *v1.Node)
@@ -111,10 +111,10 @@ func TestAServiceIsLost(t *testing.T) {
 		if got := Lost(n, "imap", policy, now); got != row.lost {
 			t.Errorf("%s: lost is %v", name, got)
 		}
-		if got := SlotGone(n, []string{"imap"}, policy, now); got != row.gone {
+		if got := node.SlotGone(n, []string{"imap"}, policy, now); got != row.gone {
 			t.Errorf("%s: the slot is gone: %v", name, got)
 		}
-		if SlotGone(n, []string{"jmap"}, policy, now) && n.State == v1.NodeState_NODE_STATE_UP && n.Settings.Drain == nil {
+		if node.SlotGone(n, []string{"jmap"}, policy, now) && n.State == v1.NodeState_NODE_STATE_UP && n.Settings.Drain == nil {
 			t.Errorf("%s: a slot that has nothing to do with it is gone", name)
 		}
 	}
@@ -133,7 +133,7 @@ func TestWhatWasReadyIsAwaitedUntilItIsLost(t *testing.T) {
 			}
 			n.Assignments = []*v1.Assignment{a}
 			n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING, ChangeTime: timestamppb.New(now)}}
-			if MayStillStart(n, a, Report(n, "imap"), policy, now) == Lost(n, "imap", policy, now) {
+			if node.MayStillStart(n, a, node.Report(n, "imap"), policy, now) == Lost(n, "imap", policy, now) {
 				t.Fatalf("%s after it was ready, restarted %s ago: lost is %v, and so is awaited", after, restarted, Lost(n, "imap", policy, now))
 			}
 		}

@@ -1,11 +1,4 @@
-// Package record answers the questions about nodes that the planner and status ask, and Apply does not:
-// when a service is lost, its backoff, and what a node says about queues, senders, tasks and users. These
-// rules may change without a schema. They build on internal/node, which has the frozen rules, and on
-// internal/health, which has signals and grades. deprecated.go keeps the released names of both.
-//
-// The package must not know floors. It is pure: it takes the time as an argument and changes no
-// message. Begin reading at [Lost].
-package record
+package health
 
 import (
 	"slices"

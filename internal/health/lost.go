@@ -1,9 +1,8 @@
-package record
+package health
 
 import (
 	"time"
 
-	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,25 +28,25 @@ func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 
 // LostLive is like Lost, for a node that is up or suspect, and not drained.
 func LostLive(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) bool {
-	since, limit, failed := failure(n, a, policy, now)
+	since, limit, failed := failureAndLimit(n, a, policy, now)
 	return failed && !now.Before(since.Add(limit))
 }
 
 // LostAt returns when a service that is not ready on a live node counts as lost. For others it is zero.
 func LostAt(n *v1.Node, service string, policy *v1.Policy, now time.Time) time.Time {
-	since, limit, _ := failure(n, node.Assignment(n, service), policy, now)
+	since, limit, _ := failureAndLimit(n, node.Assignment(n, service), policy, now)
 	return since.Add(limit)
 }
 
-// failure is like node.Failure, but a failed check has only down_after. Clients would pay for a longer wait,
+// failureAndLimit is like node.Failure, but a failed check has only down_after. Clients would pay for a longer wait,
 // and a stand-in takes nothing away.
-func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (since time.Time, limit time.Duration, failed bool) {
+func failureAndLimit(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (since time.Time, limit time.Duration, failed bool) {
 	since, limit, failed = node.Failure(n, a, policy, now)
 	r := node.Report(n, a.GetService())
-	if !failed || !health.AnswersSick(r) {
+	if !failed || !AnswersSick(r) {
 		return since, limit, failed
 	}
-	if health.Flaps(r) {
+	if Flaps(r) {
 		return since, 0, true // each of its failures may be shorter than down_after
 	}
 	began := since
@@ -75,7 +74,7 @@ func SettledAt(n *v1.Node, policy *v1.Policy) time.Time {
 // ReadyRecently reports whether a service became ready less than return_after ago, and
 // when that period ends. It ignores a report from the future: the agent's clock is wrong.
 func ReadyRecently(n *v1.Node, service string, policy *v1.Policy, now time.Time) (until time.Time, recently bool) {
-	since := health.ReadySince(node.Report(n, service))
+	since := ReadySince(node.Report(n, service))
 	until = since.Add(policy.GetReturnAfter().AsDuration())
 	return until, !since.After(now) && now.Before(until)
 }

@@ -1,4 +1,4 @@
-package record
+package health
 
 import (
 	"slices"

@@ -1,9 +1,8 @@
-package record
+package health
 
 import (
 	"slices"
 
-	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -29,8 +28,8 @@ func SenderUnknown(n *v1.Node, domains []string) bool {
 
 // SendsAlthoughRefused returns a fault of a node that sends, or nil.
 func SendsAlthoughRefused(n *v1.Node, domains []string) *v1.SenderFault {
-	fault := health.SenderRefused(n, domains)
-	if fault == nil || !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return health.Sends(n, a.GetService()) }) {
+	fault := SenderRefused(n, domains)
+	if fault == nil || !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return Sends(n, a.GetService()) }) {
 		return nil
 	}
 	return fault
@@ -38,5 +37,5 @@ func SendsAlthoughRefused(n *v1.Node, domains []string) *v1.SenderFault {
 
 // BeginsToSend reports whether the start of a service would make a node send mail that it does not send now.
 func BeginsToSend(n *v1.Node, name string) bool {
-	return health.Sends(n, name) && node.Assignment(n, name) == nil
+	return Sends(n, name) && node.Assignment(n, name) == nil
 }
