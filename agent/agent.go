@@ -36,9 +36,9 @@ import (
 	"roster/agent/measure"
 	"roster/agent/secrets"
 	"roster/agent/watch"
-	"roster/agent/watch/users/peerports"
+	"roster/agent/watch/users"
 	"roster/agent/worker"
-	"roster/internal/host/filelock"
+	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -149,7 +149,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
 	}
-	defer func() { _ = filelock.Release(lock) }() // the end of the process also releases it
+	defer func() { _ = thishost.Unlock(lock) }() // the end of the process also releases it
 	a.instance = instance
 	for _, path := range config.ReadableSecrets(a.cfg) {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
@@ -232,7 +232,7 @@ func (a *Agent) forgetPeerPorts(ctx context.Context) {
 	if a.cfg.Peers.ProtectPorts {
 		return
 	}
-	if err := peerports.Open(a.cfg.Dir).Remove(ctx); err != nil {
+	if err := users.OpenPeerPorts(a.cfg.Dir).Remove(ctx); err != nil {
 		a.log.Warn("the old rules of protect_peer_ports stay, and refuse new nodes", "error", err)
 	}
 }

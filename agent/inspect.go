@@ -7,7 +7,6 @@ import (
 
 	"roster/agent/config"
 	"roster/agent/daemon"
-	"roster/agent/inspect"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -33,7 +32,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		if err := os.MkdirAll(spec.Dir, 0o700); err != nil {
 			return nil, err
 		}
-		inspect.CopyRecords(d, own, spec)
+		copyRecords(d, own, spec)
 		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
 			return nil, err
@@ -56,7 +55,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	defer func() { _ = driver.Close() }()
 	watched := a.watchedDaemon(d, spec, driver)
 	a.watchSecrets(watched.Server)
-	return inspect.Daemon{
+	return inspectedDaemon{
 		Daemon: watched, Driver: driver, Mode: mode, Kinds: watchers,
 		Agent: a.cfg, ServingInterval: a.servingInterval, ProbesReplaced: a.cfg.Probe != nil,
 	}.Inspect(ctx)

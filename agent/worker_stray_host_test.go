@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/worker/stray"
+	"roster/agent/worker"
 	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
@@ -182,7 +182,7 @@ func TestAgentCheckStartsNoStoppedDaemon(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warns := slices.ContainsFunc(found.GetDaemons()[0].GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == stray.WarnCheckStarts })
+		warns := slices.ContainsFunc(found.GetDaemons()[0].GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == worker.WarnCheckStarts })
 		if h.count("check") != checks || warns != wantWarning {
 			t.Fatalf("%d checks: %v", h.count("check")-checks, found)
 		}

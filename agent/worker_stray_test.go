@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/worker/stray"
+	"roster/agent/worker"
 	"roster/internal/health"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -40,7 +40,7 @@ func (h *watchdog) startsDaemon() {
 func (h *watchdog) startsDaemonLater() { time.AfterFunc(3*time.Second, h.startsDaemon) }
 
 func (r *fixture) warnsOfCheck() bool {
-	return slices.ContainsFunc(r.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == stray.WarnCheckStarts && n.GetAdvice() })
+	return slices.ContainsFunc(r.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == worker.WarnCheckStarts && n.GetAdvice() })
 }
 
 // endsWith waits, and then compares the calls of the driver and the warning.

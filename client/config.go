@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"roster/proto/hostport"
-	"roster/proto/loopback"
 	"time"
 )
 
@@ -59,7 +58,7 @@ func (c Config) checkMember(address string) error {
 	if err := hostport.Check(address); err != nil {
 		return fmt.Errorf("member %w", err)
 	}
-	if c.TLS == nil && !loopback.Address(address) {
+	if c.TLS == nil && !hostport.IsLoopback(address) {
 		return fmt.Errorf("member %q: %w: give a certificate, its key and the authority's", address, ErrPlainNotLoopback)
 	}
 	return nil

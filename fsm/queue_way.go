@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"roster/internal/node"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -78,7 +78,7 @@ func reachedFrom(from, to *v1.Node, endpoints []*v1.Endpoint) []*v1.Endpoint {
 	for _, e := range endpoints {
 		switch {
 		case hasEndpoint(from, e):
-		case !loopback.Host(e.GetHost()):
+		case !hostport.IsLoopbackHost(e.GetHost()):
 			remote = append(remote, e)
 		case from.GetAddress() == to.GetAddress():
 			local = append(local, e)
@@ -116,7 +116,7 @@ func agentWay(from *v1.Node, daemon string, to *v1.Node, endpoints []*v1.Endpoin
 	}
 	if len(endpoints) > 0 {
 		way.host = endpoints[0].GetHost()
-	} else if !loopback.Host(to.GetAddress()) || from.GetAddress() == to.GetAddress() {
+	} else if !hostport.IsLoopbackHost(to.GetAddress()) || from.GetAddress() == to.GetAddress() {
 		way.host = to.GetAddress()
 	}
 	return way

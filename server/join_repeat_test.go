@@ -20,7 +20,7 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/trust/expiry"
+	"roster/server/trust/authority"
 )
 
 // joiner is a host with a join token for members.
@@ -203,7 +203,7 @@ func TestTheWarningOfAUsersCertificateEndsWithIt(t *testing.T) {
 		if err := end(); err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range expiry.Soon(r.member.State(), time.Now()) {
+		for _, c := range authority.ExpiringSoon(r.member.State(), time.Now()) {
 			if c.GetIdentity() == who {
 				t.Errorf("the status still warns of %s", who)
 			}

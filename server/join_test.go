@@ -19,8 +19,8 @@ import (
 	"roster/integration/rig/loopback"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/authority"
 )
 
@@ -76,7 +76,7 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 		// The member limits the requests with a token that is used up. It closes the connection of
 		// a caller without a certificate that sends much, so the pace must be slow.
 		await.Within(t, time.Minute, 300*time.Millisecond, "the member is not busy", func() error {
-			if _, err = outsider.Join(g.within(), request); client.Reason(err) == string(problem.Busy) {
+			if _, err = outsider.Join(g.within(), request); client.Reason(err) == string(rpcerror.Busy) {
 				return err
 			}
 			return nil

@@ -5,10 +5,8 @@ import (
 	"net"
 	"net/netip"
 
-	"roster/internal/host/freeport"
-	"roster/internal/host/samehost"
+	"roster/internal/thishost"
 	"roster/proto/hostport"
-	"roster/proto/loopback"
 	"roster/server/traffic/dns"
 )
 
@@ -17,13 +15,13 @@ import (
 func (m *Member) listenAddress(given, address string) string {
 	if given == "" {
 		given = address
-	} else if loopback.Address(given) && !loopback.Address(address) {
+	} else if hostport.IsLoopback(given) && !hostport.IsLoopback(address) {
 		m.log.Warn("the member listens on loopback, where other hosts reach it only through a proxy", "listen", given, "address", address)
 	}
 	if !m.cfg.secure() || m.cfg.Network.Listen != nil {
 		return given
 	}
-	if ip, is := samehost.LoopbackName(context.Background(), given); is {
+	if ip, is := thishost.LoopbackName(context.Background(), given); is {
 		return m.widen(given, ip)
 	}
 	return given
@@ -33,7 +31,7 @@ func (m *Member) listenAddress(given, address string) string {
 // of them, such as a proxy in front of the member, it returns given.
 func (m *Member) widen(given string, ip netip.Addr) string {
 	_, port, _ := net.SplitHostPort(given)
-	if _, err := freeport.Check(":" + port); err != nil {
+	if _, err := thishost.FreePort(":" + port); err != nil {
 		m.log.Warn("the member listens on loopback, because another program has its port at another address", "address", given, "error", err)
 		return given
 	}
@@ -48,7 +46,7 @@ func (m *Member) markHost(ctx context.Context) error {
 	if hostport.Machine(host) == "" || m.cfg.Network.Listen != nil {
 		return nil
 	}
-	mark, err := samehost.Mark(m.identity.ClusterID, m.identity.Address)
+	mark, err := thishost.MarkMember(m.identity.ClusterID, m.identity.Address)
 	if err != nil {
 		m.log.Warn("the agent of this host finds this member only by its address", "error", err)
 		return nil

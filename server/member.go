@@ -28,7 +28,6 @@ import (
 	"roster/server/traffic/backends"
 	"roster/server/traffic/dns"
 	"roster/server/trust/authority"
-	"roster/server/trust/expiry"
 )
 
 // Member is one control-plane server.
@@ -51,7 +50,7 @@ type Member struct {
 	web      *web        // nil if the member has no HTTP port
 	dns      *dns.Server // nil if the member has no DNS port
 	survival *survival.Cache
-	expiry   *expiry.Watcher
+	expiry   *authority.ExpiryWatcher
 	// signer is nil if the certificates come from an external authority.
 	signer *authority.Signer
 	// recheckMu lets only one check of the open connections run at a time.

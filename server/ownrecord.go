@@ -17,9 +17,9 @@ import (
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/rpc"
+	"roster/server/rpc/rpcerror"
 )
 
 // updateOwnRecord keeps the member's own record up to date. While the member has no vote, it
@@ -84,7 +84,7 @@ func (m *Member) updateOwnRecordOnce(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if refusal := problem.FromRefusal(result.GetRefusal()); refusal != nil {
+		if refusal := rpcerror.FromRefusal(result.GetRefusal()); refusal != nil {
 			return &recordRefusal{refusal}
 		}
 	}
@@ -117,7 +117,7 @@ func (m *Member) announce(ctx context.Context) (refused error) {
 	})
 	for id, err := range failures {
 		m.log.Debug("the addresses of this member were not announced", "to", id, "error", err)
-		if problem.Is(err, reasons.MemberExists) {
+		if rpcerror.Is(err, reasons.MemberExists) {
 			refused = &recordRefusal{err}
 		}
 	}

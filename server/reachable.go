@@ -12,7 +12,7 @@ import (
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	"roster/server/channel"
-	"roster/server/contact"
+	"roster/server/reach"
 	"roster/server/rpc"
 )
 
@@ -115,7 +115,7 @@ func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 }
 
 func (m *Member) inContactWithLeader() bool {
-	return contact.WithLeader(m.identity.ID, m.raft, m.reach)
+	return reach.InContactWithLeader(m.identity.ID, m.raft, m.reach)
 }
 
 // unreached reports whether a majority of the voters cannot reach this member.

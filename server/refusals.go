@@ -8,7 +8,7 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/channel"
-	"roster/server/loglimit"
+	"roster/server/trust/accept"
 )
 
 const (
@@ -21,13 +21,13 @@ const (
 
 // refusals records refused calls as events, with rate limits.
 type refusals struct {
-	sources, all loglimit.Limiter
+	sources, all accept.LogLimiter
 	next         chan *storev1.Envelope
 }
 
 func newRefusals() *refusals {
 	return &refusals{
-		sources: loglimit.Limiter{Every: refusalEvery}, all: loglimit.Limiter{Every: anyRefusalEvery},
+		sources: accept.LogLimiter{Every: refusalEvery}, all: accept.LogLimiter{Every: anyRefusalEvery},
 		next: make(chan *storev1.Envelope, 1),
 	}
 }

@@ -30,7 +30,6 @@ import (
 	"roster/server/status/survival"
 	"roster/server/trust/accept"
 	"roster/server/trust/authority"
-	"roster/server/trust/expiry"
 )
 
 // New opens a member's data folder and its ports. It returns an error if another
@@ -54,7 +53,7 @@ func New(cfg Config) (*Member, error) {
 	}
 	id = id.At(raftnode.Addresses{Raft: cfg.RaftAddress, API: cfg.Address})
 	m := &Member{cfg: cfg, identity: id, machine: fsm.New(), log: cfg.Logger.With("member", id.Name), reach: reach.NewTable(), refusals: newRefusals()}
-	m.expiry = expiry.NewWatcher(m.machine, m.log)
+	m.expiry = authority.NewExpiryWatcher(m.machine, m.log)
 	m.expiry.Note = m.noteCertificate
 	if ownAuthority {
 		m.expiry.Own = true

@@ -13,7 +13,6 @@ import (
 
 	"roster/client/identity"
 	"roster/proto/hostport"
-	"roster/proto/loopback"
 	"roster/proto/pause"
 	"roster/server/trust/accept"
 	"roster/server/trust/party"
@@ -83,7 +82,7 @@ func onlyLoopback(address string) error {
 	if _, _, err := hostport.Split(address); err != nil {
 		return fmt.Errorf("address %w", err)
 	}
-	if loopback.Address(address) {
+	if hostport.IsLoopback(address) {
 		return nil
 	}
 	return fmt.Errorf("address %s is not loopback: without certificates only loopback is accepted; make some with `roster certs` and name them with --ca, --cert, --key", address)

@@ -9,7 +9,7 @@ import (
 	"roster/agent/mailserver/known"
 	"roster/agent/watch/mailcert"
 	"roster/internal/diagnosis"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -85,7 +85,7 @@ func (c Config) changeMode(d *filev1.DaemonConfig, noGate func() error) ChosenMo
 func onLoopback(d *filev1.DaemonConfig) bool {
 	for _, s := range d.GetServices() {
 		for _, e := range s.GetEndpoints() {
-			if !loopback.Host(e.GetHost()) {
+			if !hostport.IsLoopbackHost(e.GetHost()) {
 				return false
 			}
 		}

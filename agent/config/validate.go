@@ -11,7 +11,6 @@ import (
 	"roster/internal/diagnosis"
 	traits "roster/internal/mail/service"
 	"roster/proto/hostport"
-	"roster/proto/loopback"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -80,7 +79,7 @@ func (c *checker) members() {
 			c.add(root.Item(i), why.Fix, "%s", why.Cause)
 			continue
 		}
-		if c.TLS.IsZero() && !loopback.Address(m) {
+		if c.TLS.IsZero() && !hostport.IsLoopback(m) {
 			c.add(root.Item(i), join+"; with an external authority, give `tls` with ca, cert and key (`roster certs` makes them)", "%s is not on this host and there is no TLS", m)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"roster/internal/host/samehost"
+	"roster/internal/thishost"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,10 +51,10 @@ func (h *hostMembers) find(ctx context.Context) (here []string) {
 	if !slices.Equal(addresses, h.asked) || time.Since(h.resolvedAt) > resolveEvery {
 		h.resolve(ctx, addresses)
 	}
-	own := sync.OnceValue(samehost.Own)
+	own := sync.OnceValue(thishost.Addresses)
 	for _, address := range addresses {
 		if slices.ContainsFunc(h.resolved[address], func(ip netip.Addr) bool { return slices.Contains(own(), ip) }) ||
-			samehost.Marked(h.link.membership.clusterID(), address) {
+			thishost.HasMember(h.link.membership.clusterID(), address) {
 			here = append(here, address)
 		}
 	}
@@ -68,7 +68,7 @@ func (h *hostMembers) resolve(ctx context.Context, addresses []string) {
 		lookups.Go(func() {
 			host, _, _ := net.SplitHostPort(address)
 			var err error
-			if answers[i], err = samehost.Resolve(ctx, host); err != nil {
+			if answers[i], err = thishost.Resolve(ctx, host); err != nil {
 				answers[i] = h.resolved[address]
 			}
 		})

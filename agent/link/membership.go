@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/link/setfile"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -58,7 +58,7 @@ func (m *membership) candidates() []string {
 	slices.Sort(all)
 	all = slices.Compact(all)
 	if m.loopbackOnly {
-		all = slices.DeleteFunc(all, func(a string) bool { return !loopback.Address(a) })
+		all = slices.DeleteFunc(all, func(a string) bool { return !hostport.IsLoopback(a) })
 	}
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all

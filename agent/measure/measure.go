@@ -14,7 +14,6 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/errtext"
 	"roster/internal/load/metric"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -34,7 +33,7 @@ func Command(ctx context.Context, spec daemon.Spec, service string, m *filev1.Me
 		if wrong == nil && metric.ValidValue(m.GetName(), value) {
 			return value, nil
 		}
-		err = fmt.Errorf("its last line is %q", errtext.Line(line, 80))
+		err = fmt.Errorf("its last line is %q", diagnosis.OneLine(line, 80))
 	}
 	return 0, diagnosis.Errorf("metric %s of %s is unknown: %w; fix: make its `command` print a number such as 12 or 0.5, within %s",
 		m.GetName(), service, err, CommandWithin)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/ownconn"
 )
 
 const (
@@ -83,7 +82,7 @@ func (p *port) count(looked, now time.Time) {
 	p.ends = append(p.ends[max(0, len(p.ends)-periods):], now)
 	for _, v := range p.arrivals {
 		if v.period.IsZero() {
-			v.period, v.probe = now, ownconn.Opened(v.Client, v.Server)
+			v.period, v.probe = now, sockets.IsOwn(v.Client, v.Server)
 		}
 	}
 	// The first count has all sessions that were open before, so it has no arrivals.

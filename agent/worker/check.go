@@ -10,11 +10,9 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/decide"
 	"roster/agent/health/check"
-	"roster/agent/health/checkrecord"
 	"roster/agent/health/defaultcheck"
 	"roster/agent/health/monitor"
 	"roster/agent/mailserver"
-	"roster/agent/worker/stray"
 	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -44,14 +42,14 @@ func (w *Worker) openCheck(d *filev1.DaemonConfig, spec daemon.Spec) error {
 func (w *Worker) openIdle(c *monitor.CheckConfig, d *filev1.DaemonConfig, spec daemon.Spec) error {
 	cfg, has := config.IdleCheck(d, w.server)
 	if !has {
-		stray.Forget(spec.Dir)
+		ForgetIdleRuns(spec.Dir)
 		return nil
 	}
 	idle, err := check.New(cfg, spec.Services)
 	if err != nil {
 		return err
 	}
-	w.idle, c.IsCommand = stray.ReadIdleRuns(spec.Dir, c.Fingerprint, w.host.Log), true
+	w.idle, c.IsCommand = ReadIdleRuns(spec.Dir, c.Fingerprint, w.host.Log), true
 	if !w.idle.Get().StartsDaemon {
 		c.Idle, c.Observe = func(ctx context.Context) error { return w.runIdle(ctx, idle.Once) }, w.awaitIdle
 	}
@@ -72,7 +70,7 @@ func (w *Worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 		return nil
 	}
 	names := slice.Map(parts, func(p checkpart.Part) string { return p.Name })
-	added := checkrecord.Added(config.CheckRecord(spec.Dir), names, w.host.RanBefore)
+	added := check.AddedParts(config.CheckRecord(spec.Dir), names, w.host.RanBefore)
 	for _, p := range parts {
 		if p.Try == nil {
 			w.health.AddCheck(monitor.CheckConfig{Part: p})
@@ -100,7 +98,7 @@ func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Contex
 		if witness.LastServed(ctx).Before(since) {
 			return false
 		}
-		checkrecord.Excuse(config.CheckRecord(spec.Dir), p.Name)
+		check.ExcusePart(config.CheckRecord(spec.Dir), p.Name)
 		return true
 	}
 }
@@ -122,13 +120,13 @@ func (w *Worker) attempt() checkpart.Attempt {
 
 func (w *Worker) newCheck(cfg check.Config, spec daemon.Spec) (c monitor.CheckConfig, err error) {
 	c = monitor.CheckConfig{
-		Interval: cfg.Interval, Fingerprint: checkrecord.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
+		Interval: cfg.Interval, Fingerprint: check.Fingerprint(cfg.Command, cfg.User, cfg.PasswordFile),
 		IsCommand: len(cfg.Command) > 0, Gated: w.mode == v1.ChangeMode_CHANGE_MODE_GATE,
 	}
 	if c.Check, err = check.New(cfg, spec.Services); err != nil {
 		return c, err
 	}
-	c.LastPassed, err = checkrecord.Read(cfg.Record)
+	c.LastPassed, err = check.ReadRecord(cfg.Record)
 	return c, err
 }
 

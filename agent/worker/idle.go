@@ -7,7 +7,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/decide"
-	"roster/agent/worker/stray"
 	"roster/proto/pause"
 )
 
@@ -23,7 +22,7 @@ func (w *Worker) runIdle(ctx context.Context, command func(context.Context) erro
 	isFirst := w.idle.Update(record).First == run
 	err := command(ctx)
 	run.Ended = time.Now()
-	run.LeftProcess = isFirst && !w.host.Simulated && stray.CheckLeftProcess(run.Began)
+	run.LeftProcess = isFirst && !w.host.Simulated && checkLeftProcess(run.Began)
 	w.idle.Update(func(r decide.IdleRuns) decide.IdleRuns { return r.WithEnd(run) })
 	return err
 }
@@ -50,7 +49,7 @@ func (w *Worker) withStray(d decide.Daemon) decide.Daemon {
 		w.health.EndIdleCheck()
 	}
 	d.Stray = is.Stray
-	d.Seen.AddAdvice(stray.WarnCheckStarts, w.idle.Warning(w.name))
+	d.Seen.AddAdvice(WarnCheckStarts, w.idle.Warning(w.name))
 	return d
 }
 
@@ -58,5 +57,5 @@ func (w *Worker) startOf(seen daemon.Observation) decide.Start {
 	if w.host.Simulated { // a simulated process is not in the kernel's table
 		return decide.Start{Time: seen.Started}
 	}
-	return stray.StartOfProcess(w.spec, seen.PID)
+	return StartOfProcess(w.spec, seen.PID)
 }

@@ -26,7 +26,6 @@ import (
 	"roster/agent/mailserver"
 	"roster/agent/measure"
 	"roster/agent/watch"
-	"roster/agent/worker/stray"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -75,7 +74,7 @@ type Worker struct {
 	keptMail      mark
 	deliversSince time.Time
 	// idle is nil unless the operator's check may run on the stopped daemon.
-	idle *stray.IdleRuns
+	idle *IdleRuns
 	// formerUnit ran the daemon before the agent did, or is nil. withoutHeader is takeover.WithoutHeader.
 	formerUnit    *formerunit.Unit
 	withoutHeader procfs.ID

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/cmd/internal/ask"
+	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -88,7 +88,7 @@ nothing.`,
 			return fmt.Errorf("%s exists already\n  fix: move it away, or leave out --write and compare", path)
 		}
 		config, text, err := flags.discover(cmd.Context(), func(question string) (string, error) {
-			return ask.Line(cmd.Context(), sh.in, sh.err, question)
+			return terminal.AskLine(cmd.Context(), sh.in, sh.err, question)
 		})
 		if err != nil {
 			return err

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"roster/agent"
-	"roster/cmd/internal/ask"
+	"roster/cmd/internal/terminal"
 )
 
 // ensureConfig writes the agent's config, unless it exists.
@@ -89,10 +89,10 @@ func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path 
 	described := needsAnswers || flags.given()
 	_, text, err := flags.discover(ctx, func(question string) (string, error) {
 		if described {
-			return ask.Line(ctx, sh.in, sh.err, question)
+			return terminal.AskLine(ctx, sh.in, sh.err, question)
 		}
 		if flags.missing == "" {
-			if answer, err := ask.LineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin); err == nil || ctx.Err() != nil {
+			if answer, err := terminal.AskLineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin); err == nil || ctx.Err() != nil {
 				described = true
 				return answer, err
 			}

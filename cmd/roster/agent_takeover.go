@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
-	"roster/cmd/internal/ask"
+	"roster/cmd/internal/terminal"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -58,8 +58,8 @@ func savePassword(ctx context.Context, sh *shell, config string, made *newFiles)
 		sh.printLine("Using the password in %s.", path)
 		return path, nil
 	}
-	password, err := ask.Secret(ctx, sh.in, sh.err, "Password of Stalwart's administrator: ", passwordVariable)
-	if errors.Is(err, ask.ErrNoTerminal) {
+	password, err := terminal.AskSecret(ctx, sh.in, sh.err, "Password of Stalwart's administrator: ", passwordVariable)
+	if errors.Is(err, terminal.ErrNoTerminal) {
 		return "", fmt.Errorf("%w, or give --password-file", err)
 	}
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"roster/cmd/internal/ask"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -54,7 +54,7 @@ from the variable ROSTER_PASSPHRASE.`,
 			if _, err := os.Lstat(path); err == nil {
 				return fmt.Errorf("write the recovery file: %s exists already\n  fix: name another file", path)
 			}
-			passphrase, err := ask.Passphrase(ctx, sh.in, sh.err, true)
+			passphrase, err := terminal.AskPassphrase(ctx, sh.in, sh.err, true)
 			if err != nil {
 				return err
 			}

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"roster/client/identity"
-	"roster/cmd/internal/ask"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/terminal"
+	"roster/cmd/internal/view"
 	"roster/integration/rig/require"
 )
 
@@ -45,7 +45,7 @@ func TestARestoreOrInitThatFailsLeavesNothing(t *testing.T) {
 		fails(what, append(slices.Clone(restore), "--recovery-file", file)...)
 	}
 	for _, wrong := range []string{"a wrong passphrase", ""} {
-		t.Setenv(ask.PassphraseVariable, wrong)
+		t.Setenv(terminal.PassphraseVariable, wrong)
 		fails("the passphrase "+wrong, restore...)
 	}
 	fails("a negative validity", "init", "--cluster", "c", "--own-authority", "--certificate-validity", "-1h")
@@ -125,7 +125,7 @@ func (e *endless) Read(p []byte) (int, error) {
 
 func TestATokenIsReadWithALimit(t *testing.T) {
 	for _, args := range [][]string{{"agent", "join", "-"}, {"join", "-", "--name", "m2", "--data", t.TempDir()}} {
-		root := newRoot(&shell{in: &endless{t: t}, out: io.Discard, err: io.Discard, format: output.Table})
+		root := newRoot(&shell{in: &endless{t: t}, out: io.Discard, err: io.Discard, format: view.AsTable})
 		root.SetArgs(args)
 		if err := root.ExecuteContext(t.Context()); !errors.Is(err, identity.ErrToken) {
 			t.Errorf("%v: %.100v", args, err)

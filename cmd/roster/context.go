@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/clidoc"
-	"roster/cmd/internal/contexts"
+	"roster/cmd/internal/connect"
 	"roster/cmd/internal/view"
 )
 
@@ -17,7 +17,7 @@ and your certificate. To use another context than the current one, give --contex
 ROSTER_CONTEXT.
 
 Your own contexts are in ~/.config/roster/config.yaml. The contexts for all users of this host
-are in `+contexts.HostFile+`. If both files have a context with the same name, commands use
+are in `+connect.HostFile+`. If both files have a context with the same name, commands use
 yours. Such a file looks like this:
 
     current: mail
@@ -63,7 +63,7 @@ func newContextList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the contexts. A star marks the current one",
 		RunE: func(*cobra.Command, []string) error {
-			known, err := contexts.Load()
+			known, err := connect.LoadContexts()
 			if err != nil {
 				return err
 			}
@@ -85,10 +85,10 @@ func newContextUse(sh *shell) *cobra.Command {
 			return completeContext(nil, nil, typed)
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := contexts.Use(args[0]); err != nil {
+			if err := connect.UseContext(args[0]); err != nil {
 				return err
 			}
-			known, err := contexts.Load()
+			known, err := connect.LoadContexts()
 			if err != nil {
 				return err
 			}
@@ -98,7 +98,7 @@ func newContextUse(sh *shell) *cobra.Command {
 }
 
 func completeContext(_ *cobra.Command, _ []string, typed string) (names []string, _ cobra.ShellCompDirective) {
-	known, err := contexts.Load()
+	known, err := connect.LoadContexts()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}

@@ -17,10 +17,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
-	"roster/cmd/internal/bundle"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/internal/diagnosis/redact"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -60,7 +59,7 @@ FILE must not exist. Its default is roster-debug-TIME.tar.gz.`,
 		}
 		parts, err := d.files(ctx, link)
 		if err == nil {
-			err = bundle.Write(file, parts, time.Now())
+			err = writeBundle(file, parts, time.Now())
 		}
 		if err = cmp.Or(err, file.Close()); err != nil {
 			_ = os.Remove(name) // the first error says more
@@ -82,13 +81,13 @@ type debugArchive struct {
 }
 
 // files asks the members for all parts of the archive.
-func (d *debugArchive) files(ctx context.Context, link *connect.Link) ([]bundle.File, error) {
+func (d *debugArchive) files(ctx context.Context, link *connect.Link) ([]bundleFile, error) {
 	sh := d.sh
 	members, err := list(ctx, sh, v1.NewClusterServiceClient(link).ListMembers, &v1.ListMembersRequest{Stale: true})
 	if err != nil {
 		return nil, err
 	}
-	files := []bundle.File{d.jsonFile("version")(build(), nil), d.jsonFile("members")(members, nil)}
+	files := []bundleFile{d.jsonFile("version")(build(), nil), d.jsonFile("members")(members, nil)}
 	asked := members.GetMembers()
 	if len(asked) == 0 { // a member that has found no leader since its start may know no others
 		asked = slice.Map(sh.connect.Members, func(address string) *v1.Member { return &v1.Member{Name: address, Address: address} })
@@ -111,39 +110,39 @@ func (d *debugArchive) files(ctx context.Context, link *connect.Link) ([]bundle.
 }
 
 // memberFiles returns what one member says. It returns at least one file.
-func (d *debugArchive) memberFiles(ctx context.Context, link *connect.Link, m *v1.Member) []bundle.File {
+func (d *debugArchive) memberFiles(ctx context.Context, link *connect.Link, m *v1.Member) []bundleFile {
 	folder := "members/" + url.PathEscape(m.GetName()) + "/"
 	one, err := link.On(m.GetAddress())
 	if err != nil {
-		return []bundle.File{{Name: folder, Err: err}}
+		return []bundleFile{{Name: folder, Err: err}}
 	}
-	var files []bundle.File
+	var files []bundleFile
 	switch process, err := call(ctx, d.sh, v1.NewDebugServiceClient(one).GetProcess, &v1.GetProcessRequest{}); status.Code(err) {
 	case codes.OK:
 		files = append(files,
-			bundle.Unpacked(folder+"goroutines.txt", process.GetGoroutines()),
-			bundle.File{Name: folder + "metrics.txt", Text: process.GetMetrics()},
-			bundle.File{Name: folder + "version.txt", Text: []byte(process.GetVersion() + "\n")})
+			unpackedBundle(folder+"goroutines.txt", process.GetGoroutines()),
+			bundleFile{Name: folder + "metrics.txt", Text: process.GetMetrics()},
+			bundleFile{Name: folder + "version.txt", Text: []byte(process.GetVersion() + "\n")})
 	case codes.Unimplemented:
-		files = append(files, bundle.File{Name: folder + "goroutines.txt", Err: errors.New("this member is too old to send it")})
+		files = append(files, bundleFile{Name: folder + "goroutines.txt", Err: errors.New("this member is too old to send it")})
 	default:
-		return []bundle.File{{Name: folder, Err: err}}
+		return []bundleFile{{Name: folder, Err: err}}
 	}
 	own := metadata.AppendToOutgoingContext(ctx, client.OwnStateKey, "true")
 	return append(files, d.jsonFile(folder+"status")(call(own, d.sh, v1.NewClusterServiceClient(one).GetStatus, &v1.GetStatusRequest{Stale: true})))
 }
 
 // jsonFile returns a function that makes a file of the results of a call.
-func (d *debugArchive) jsonFile(name string) func(proto.Message, error) bundle.File {
+func (d *debugArchive) jsonFile(name string) func(proto.Message, error) bundleFile {
 	note := "see `roster status`, `node get` and `event list`, or add --with-output"
 	if d.withOutput {
 		note = ""
 	}
-	return func(answer proto.Message, err error) bundle.File {
+	return func(answer proto.Message, err error) bundleFile {
 		var text bytes.Buffer
 		if err == nil {
-			err = output.Print(&text, output.JSON, redact.ForOthers(reasons.Filled(answer), note), nil)
+			err = view.Print(&text, view.AsJSON, redact.ForOthers(reasons.Filled(answer), note), nil)
 		}
-		return bundle.File{Name: name + ".json", Text: text.Bytes(), Err: err}
+		return bundleFile{Name: name + ".json", Text: text.Bytes(), Err: err}
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/mailbox"
 	"roster/cmd/internal/nodelist"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -118,7 +118,7 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	}
 	f.Options.Nodes, f.Options.Version = nodes, buildVersion()
 	f.Options.Logger = slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level}))
-	f.Picture, f.Out, f.Notes = sh.format == output.Table, sh.out, sh.err
+	f.Picture, f.Out, f.Notes = sh.format == view.AsTable, sh.out, sh.err
 	f.Show = func(s *v1.Status) error { return sh.showStatus(s, true) }
 	sh.releaseNotes()
 	err = f.Run(ctx)

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,7 +45,7 @@ func newEndpointList(sh *shell) *cobra.Command {
 			err = sh.checkService(ctx, link, request.GetService())
 		}
 		var silent map[string]*v1.Node
-		if err == nil && sh.format == output.Table {
+		if err == nil && sh.format == view.AsTable {
 			silent, err = sh.silentNodes(ctx, link, response.GetEndpoints(), request.GetStale())
 		}
 		return show(sh, response, err, func(look view.Look, endpoints []*v1.Endpoint) string { return view.Endpoints(look, endpoints, silent) }, response.GetEndpoints())

@@ -18,7 +18,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/internal/render"
 )
 
@@ -158,7 +158,7 @@ func (r *renderer) validate() error {
 		fault(os.SameFile(file, template), "--out would replace the template; fix: name another file")
 	}
 	fault(r.watch && r.stale, "with --stale, a member that is behind could undo a change; fix: remove --stale")
-	fault(r.sh.format != output.Table, "this command writes a config; fix: remove --output, and use `roster endpoint list` for JSON")
+	fault(r.sh.format != view.AsTable, "this command writes a config; fix: remove --output, and use `roster endpoint list` for JSON")
 	return errors.Join(append(faults, r.validateDNS())...)
 }
 

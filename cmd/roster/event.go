@@ -11,7 +11,6 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/internal/diagnosis/redact"
@@ -94,7 +93,7 @@ scripts may post events to a chat. To see that output, run "roster incident get"
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
-		if sh.format == output.YAML {
+		if sh.format == view.AsYAML {
 			return exit.Usagef("a watch prints tables or JSON, not YAML\n  fix: use -o json")
 		}
 		if err := checkEventKind(request.GetKind()); err != nil {
@@ -121,12 +120,12 @@ scripts may post events to a chat. To see that output, run "roster incident get"
 
 // printEvents prints the events of a watch, one per line.
 func (sh *shell) printEvents(events []*v1.Event) error {
-	if sh.format != output.JSON {
+	if sh.format != view.AsJSON {
 		_, err := io.WriteString(sh.out, view.EventLines(lookOf(sh.out), events))
 		return err
 	}
 	for _, event := range events {
-		if err := output.Line(sh.out, event); err != nil {
+		if err := view.PrintLine(sh.out, event); err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/terminal"
+	"roster/cmd/internal/view"
 	"roster/proto/readable"
 	"roster/proto/reasons"
 )
@@ -46,13 +46,13 @@ func beforeEachRun(cmd *cobra.Command, note func()) {
 }
 
 // formatIn returns the value of -o in a command line that may be wrong in other ways.
-func formatIn(args []string) output.Format {
+func formatIn(args []string) view.Format {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	flags.SetOutput(io.Discard)
-	format := flags.StringP("output", "o", string(output.Table), "")
+	format := flags.StringP("output", "o", string(view.AsTable), "")
 	_ = flags.Parse(args) // the caller already has an error for this line
-	return output.Format(*format)
+	return view.Format(*format)
 }
 
 // printError writes the error with which a command ends, if it has a text. With -o json, it
@@ -63,17 +63,17 @@ func (sh *shell) printError(err error) {
 		return
 	}
 	described := exit.Describe(err, sh.connect.Guessed())
-	if sh.format == output.JSON {
+	if sh.format == view.AsJSON {
 		described.Notes = sh.notes.String()
 		readable.Message(described)
-		_ = output.Line(sh.err, reasons.Filled(described)) // no stream is left for this error
+		_ = view.PrintLine(sh.err, reasons.Filled(described)) // no stream is left for this error
 		return
 	}
 	say(sh.err, "roster: %s", described.GetMessage())
 }
 
 // holdsNotes reports whether a script reads stderr, and expects only JSON there after an error.
-func (sh *shell) holdsNotes() bool { return sh.format == output.JSON && !terminal.Is(sh.err) }
+func (sh *shell) holdsNotes() bool { return sh.format == view.AsJSON && !terminal.Is(sh.err) }
 
 // noteStream returns the stream for warnings about a command that may still fail. They appear
 // on stderr when the command ends, asks, or shows progress.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/integration/rig/loopback"
 )
 
@@ -50,7 +50,7 @@ func failsWithJSON(ts *testscript.TestScript, _ bool, args []string) {
 func outcomeOf(t *testing.T, args ...string) (stdout string, failure jsonError) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	sh := &shell{in: strings.NewReader(""), out: &out, err: &errs, format: output.Table}
+	sh := &shell{in: strings.NewReader(""), out: &out, err: &errs, format: view.AsTable}
 	code := sh.execute(t.Context(), slices.Concat(args, []string{"-o", "json"}))
 	if code == exit.OK || code == exit.Changes {
 		return out.String(), jsonError{ExitCode: code}

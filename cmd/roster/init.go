@@ -11,7 +11,6 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/proto/hostport"
-	"roster/proto/loopback"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
 )
@@ -60,7 +59,7 @@ func (p *memberFlags) validate() error {
 
 // local reports whether only this machine can reach the member.
 func (p *memberFlags) local() bool {
-	return loopback.Address(p.address) && loopback.Address(p.raftAddress)
+	return hostport.IsLoopback(p.address) && hostport.IsLoopback(p.raftAddress)
 }
 
 // certificatesFrom returns the step that writes the files of an authority to the member's

@@ -9,7 +9,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/server/raftnode"
@@ -61,7 +61,7 @@ func printJoinSteps(ctx context.Context, sh *shell, link *connect.Link, first *f
 	first.AgentJoinCommand = new(tokenCommand(identity.Agent, agents.GetToken()))
 	sh.printProse("\nThe two tokens are secret, and work until %s. The first gives full control of the cluster: "+
 		"`roster token revoke %s` ends it earlier.", word.Time(members.GetExpireTime()), members.GetId())
-	if sh.format == output.Table { // otherwise they would go to stderr, which scripts log
+	if sh.format == view.AsTable { // otherwise they would go to stderr, which scripts log
 		sh.printNext("Next, add members. On two or four other hosts, run:", first.GetJoinCommand())
 		sh.printNext("Then, on each mail host:", first.GetAgentJoinCommand())
 	}

@@ -10,7 +10,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/integration/rig/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
@@ -28,7 +28,7 @@ func TestAMemberWhoseCertificateWasRevokedJoinsAgainWithANewToken(t *testing.T) 
 		if err != nil {
 			t.Fatal(err)
 		}
-		sh := &shell{in: strings.NewReader(token), out: io.Discard, err: io.Discard, format: output.Table}
+		sh := &shell{in: strings.NewReader(token), out: io.Discard, err: io.Discard, format: view.AsTable}
 		if err := useMemberToken(t.Context(), sh, place, "-"); err != nil {
 			t.Fatal(err)
 		}

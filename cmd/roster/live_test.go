@@ -15,7 +15,7 @@ import (
 
 	"roster/cmd/internal/dev"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/integration/rig/await"
 )
@@ -24,7 +24,7 @@ import (
 func verb(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	var out bytes.Buffer
-	sh := &shell{in: strings.NewReader(""), out: &out, err: io.Discard, format: output.Table}
+	sh := &shell{in: strings.NewReader(""), out: &out, err: io.Discard, format: view.AsTable}
 	root := newRoot(sh)
 	root.SetArgs(args)
 	err := root.ExecuteContext(t.Context())

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"roster/cmd/internal/ask"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/terminal"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
 )
@@ -136,7 +136,7 @@ func (sh *shell) restoredAuthority(ctx context.Context, restored *raftnode.Resto
 	if err := authority.CheckRecoveryFile(content, restored.ClusterName); err != nil {
 		return nil, fmt.Errorf("recovery file %s: %w", recovery, err)
 	}
-	passphrase, err := ask.Passphrase(ctx, sh.in, sh.err, false)
+	passphrase, err := terminal.AskPassphrase(ctx, sh.in, sh.err, false)
 	if err != nil {
 		return nil, err
 	}

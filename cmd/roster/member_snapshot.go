@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"roster/cmd/internal/backup"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
@@ -66,7 +65,7 @@ command fails, it writes no file.`,
 		ctx, cancel := sh.connect.Long(ctx, waitTimeout)
 		defer cancel()
 		var stream v1.ClusterService_SaveSnapshotClient
-		// The call is made only after backup.Save has checked that the file may
+		// The call is made only after saveBackup has checked that the file may
 		// be written.
 		next := func() ([]byte, error) {
 			if stream == nil {
@@ -78,8 +77,8 @@ command fails, it writes no file.`,
 			piece, err := stream.Recv()
 			return piece.GetData(), err
 		}
-		summary, err := backup.Save(args[0], replace, next, sh.progress())
-		if errors.Is(err, backup.ErrExists) {
+		summary, err := saveBackup(args[0], replace, next, sh.progress())
+		if errors.Is(err, errBackupExists) {
 			return fmt.Errorf("%w\n  fix: name another file, or add --replace", err)
 		}
 		if err != nil {
@@ -106,7 +105,7 @@ func newSnapshotInspect(sh *shell) *cobra.Command {
 		Long:  `Verify a snapshot file, and show what it contains. The command does not contact a member.`,
 		Args:  arguments(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			summary, err := backup.Inspect(args[0])
+			summary, err := inspectBackup(args[0])
 			return show(sh, summary, err, view.Snapshot, summary)
 		},
 	}

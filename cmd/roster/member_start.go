@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 
 	"roster/client/identity"
-	"roster/cmd/internal/contexts"
-	"roster/internal/host/samehost"
-	"roster/proto/loopback"
+	"roster/cmd/internal/connect"
+	"roster/internal/thishost"
+	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
@@ -29,12 +29,12 @@ func startCommand(dir, flags string) string {
 // noteLoopback says what it means if addresses of a new member are loopback addresses.
 func (sh *shell) noteLoopback(address, raftAddress string) {
 	for _, one := range [][3]string{{"--address", address, raftAddress}, {"--raft-address", raftAddress, address}} {
-		if loopback.Address(one[1]) && !loopback.Address(one[2]) {
+		if hostport.IsLoopback(one[1]) && !hostport.IsLoopback(one[2]) {
 			sh.printProse("Warning: %s is %s, a loopback address that no other host reaches.\n  fix: start the member once with another %[1]s", one[0], one[1])
 		}
 	}
 	for _, one := range []string{address, raftAddress} {
-		if ip, is := samehost.LoopbackName(context.Background(), one); is {
+		if ip, is := thishost.LoopbackName(context.Background(), one); is {
 			sh.printLine("On this host, the name in %s is the loopback address %s, so the member listens on all addresses.\n"+
 				"Other hosts must resolve that name to an address of this host.", one, ip)
 			return
@@ -77,11 +77,11 @@ func (sh *shell) becomeAdmin(made raftnode.Identity, admin identity.Files, local
 // saveAdmin makes the user of this command the admin of the cluster, and returns the file
 // that says so.
 func saveAdmin(made raftnode.Identity, admin identity.Files) (string, error) {
-	path, err := contexts.UserFile() // cloud-init, for example, has no home
+	path, err := connect.UserFile() // cloud-init, for example, has no home
 	if err != nil {
 		return "", err
 	}
-	return path, contexts.Save(path, &filev1.Context{Name: made.ClusterName, Members: []string{made.Address}, Ca: admin.CA, Cert: admin.Cert, Key: admin.Key})
+	return path, connect.SaveContext(path, &filev1.Context{Name: made.ClusterName, Members: []string{made.Address}, Ca: admin.CA, Cert: admin.Cert, Key: admin.Key})
 }
 
 // keepOwner gives the files of a data folder to its owner. Packages create the folder for

@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 )
 
 // refused returns the error of a wrong command line. No member runs, so a command that began would say so.
 func refused(t *testing.T, line string) string {
 	t.Helper()
 	var out, errors strings.Builder
-	sh := &shell{in: strings.NewReader(""), out: &out, err: &errors, format: output.Table}
+	sh := &shell{in: strings.NewReader(""), out: &out, err: &errors, format: view.AsTable}
 	if code := sh.execute(t.Context(), strings.Fields(line)); code != 1 || out.Len() > 0 {
 		t.Errorf("roster %s exits with %d, and prints %q", line, code, out.String())
 	}

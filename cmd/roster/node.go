@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,7 +46,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 			return err
 		}
 		var s *v1.Status
-		if sh.format == output.Table && view.MayHaveFault(response) {
+		if sh.format == view.AsTable && view.MayHaveFault(response) {
 			s, _ = sh.status(ctx, link, request.GetStale()) // the node is shown also without its findings
 		}
 		return sh.print(response, func(look view.Look) string { return view.Node(look, response, s) })

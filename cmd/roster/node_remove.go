@@ -9,7 +9,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -58,7 +58,7 @@ away, and run "roster agent join" with a new token.`,
 		if err != nil {
 			return write.outcome(err)
 		}
-		if sh.format != output.Table {
+		if sh.format != view.AsTable {
 			for _, sentence := range cost {
 				sh.printProse("%s", sentence)
 			}

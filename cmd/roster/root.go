@@ -12,7 +12,7 @@ import (
 
 	"roster/cmd/internal/clidoc"
 	"roster/cmd/internal/nearmiss"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/proto/english"
 )
 
@@ -55,7 +55,7 @@ code, reason, message and args.`,
 
 	flags := root.PersistentFlags()
 	sh.connect.AddTo(flags)
-	addFormatFlag(root, flags, &sh.format, output.Formats())
+	addFormatFlag(root, flags, &sh.format, view.Formats())
 	must(root.RegisterFlagCompletionFunc("context", completeContext))
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		sh.wide, _ = cmd.Flags().GetBool("wide") // false for a command without that flag
@@ -208,7 +208,7 @@ func (c choice) Set(text string) error {
 }
 
 // addFormatFlag adds --output to flags, which belong to cmd.
-func addFormatFlag(cmd *cobra.Command, flags *pflag.FlagSet, format *output.Format, words []string) {
+func addFormatFlag(cmd *cobra.Command, flags *pflag.FlagSet, format *view.Format, words []string) {
 	flags.VarP(choice{(*string)(format), words}, "output", "o", "output `format`: "+english.Or(words))
 	offer(cmd, "output", words...)
 }

@@ -12,8 +12,8 @@ import (
 
 	"roster/cmd/internal/dev"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/table"
+	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/integration/rig/testpty"
 )
@@ -105,7 +105,7 @@ func (c tenNodes) onTerminal(command string, more ...string) string {
 		text, _ := io.ReadAll(user) // it ends with an error when the terminal is closed
 		printed <- text
 	}()
-	root := newRoot(&shell{in: strings.NewReader(""), out: terminal, err: io.Discard, format: output.Table})
+	root := newRoot(&shell{in: strings.NewReader(""), out: terminal, err: io.Discard, format: view.AsTable})
 	root.SetArgs(c.args(command, more...))
 	err := root.ExecuteContext(c.t.Context())
 	_ = terminal.Close()

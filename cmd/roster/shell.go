@@ -15,8 +15,6 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	filev1 "roster/proto/roster/file/v1"
@@ -29,7 +27,7 @@ type shell struct {
 	in       io.Reader
 	out, err io.Writer
 	connect  connect.Flags
-	format   output.Format
+	format   view.Format
 	// wide is the value of --wide, which only some commands have.
 	wide bool
 	// notes has what noteStream holds back.
@@ -37,13 +35,13 @@ type shell struct {
 }
 
 func newShell() *shell {
-	return &shell{in: os.Stdin, out: os.Stdout, err: os.Stderr, format: output.Table}
+	return &shell{in: os.Stdin, out: os.Stdout, err: os.Stderr, format: view.AsTable}
 }
 
 // lookOf returns the style of tables on a stream.
 func lookOf(w io.Writer) view.Look {
 	columns, lines := terminal.Limits(w)
-	return view.Look{Paint: paint.For(w), Width: columns, Lines: lines}
+	return view.Look{Paint: terminal.PaintFor(w), Width: columns, Lines: lines}
 }
 
 // print writes an answer in the chosen format. The name of the cluster that
@@ -70,7 +68,7 @@ func (sh *shell) clusterLine(look view.Look) string {
 // as sentences.
 func (sh *shell) printPreview(table func(view.Look) string) error {
 	stream := sh.out
-	if sh.format != output.Table {
+	if sh.format != view.AsTable {
 		stream = sh.noteStream()
 	}
 	_, err := io.WriteString(stream, sh.fitted(lookOf(stream), table))
@@ -80,7 +78,7 @@ func (sh *shell) printPreview(table func(view.Look) string) error {
 // printPlain is like print, but adds no name of a cluster, and wraps nothing. It is for files,
 // and for views that do both themselves.
 func (sh *shell) printPlain(message proto.Message, table func(view.Look) string) error {
-	return output.Print(sh.out, sh.format, message, func() string { return table(lookOf(sh.out)) })
+	return view.Print(sh.out, sh.format, message, func() string { return table(lookOf(sh.out)) })
 }
 
 // show prints the answer to a read, or returns its error. The table shows one
@@ -118,7 +116,7 @@ func say(w io.Writer, format string, a ...any) {
 // messageStream returns the stream for sentences. Earlier notes appear before them.
 func (sh *shell) messageStream() io.Writer {
 	sh.releaseNotes()
-	if sh.format == output.Table {
+	if sh.format == view.AsTable {
 		return sh.out
 	}
 	return sh.err

@@ -11,7 +11,6 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
@@ -57,7 +56,7 @@ users of a rebooted node would stay offline until there is a leader again.`,
 			return sh.showPast(ctx, link, at, stale)
 		case check:
 			return checkStatus(ctx, sh, link, stale)
-		case watch && sh.format == output.YAML:
+		case watch && sh.format == view.AsYAML:
 			return exit.Usagef("--watch prints tables or JSON, not YAML\n  fix: use -o json, or leave --watch out")
 		case watch:
 			return watchStatus(ctx, sh, link, stale)
@@ -100,7 +99,7 @@ func checkStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool)
 		if ctx.Err() != nil {
 			return err
 		}
-		if sh.format == output.Table {
+		if sh.format == view.AsTable {
 			// Monitoring systems show only the output.
 			if _, err := fmt.Fprintln(sh.out, "UNKNOWN · status could not be read"); err != nil {
 				return err
@@ -147,7 +146,7 @@ func watchStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool)
 		default:
 			frame.Status = s
 		}
-		if sh.format == output.JSON {
+		if sh.format == view.AsJSON {
 			printed, err = printChanged(sh, s, printed)
 		} else {
 			if listed, err := call(ctx, sh, events.ListEvents, &v1.ListEventsRequest{PageSize: 10, Stale: true}); err == nil {
@@ -175,7 +174,7 @@ func printChanged(sh *shell, s, printed *v1.Status) (*v1.Status, error) {
 	if proto.Equal(same, printed) {
 		return printed, nil
 	}
-	return same, output.Line(sh.out, s)
+	return same, view.PrintLine(sh.out, s)
 }
 
 // watchResult returns the result of a watch: nil after Ctrl-C, and an error after a

@@ -9,7 +9,6 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
@@ -18,7 +17,7 @@ import (
 )
 
 // csvFormat is the output format that only `roster top` has.
-const csvFormat output.Format = "csv"
+const csvFormat view.Format = "csv"
 
 func newTop(sh *shell) *cobra.Command {
 	var since string
@@ -47,7 +46,7 @@ The leader keeps at most 24 hours of history, and a new leader begins with none.
 	}
 	cmd.Flags().StringVar(&since, "since", "1h", "begin the history at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")
 	cmd.Flags().StringVar(&chart.Metric, "metric", "", "draw this `metric` in the charts (default: sessions, or the metric of a pool's scale)")
-	addFormatFlag(cmd, cmd.Flags(), &sh.format, append(output.Formats(), string(csvFormat)))
+	addFormatFlag(cmd, cmd.Flags(), &sh.format, append(view.Formats(), string(csvFormat)))
 	offer(cmd, "metric", metric.Builtin()...)
 
 	checkFirst(cmd, func() error {
@@ -65,10 +64,10 @@ The leader keeps at most 24 hours of history, and a new leader begins with none.
 		return nil
 	})
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
-		if live := screen.New(sh.out); sh.format == output.Table && live.InPlace() {
+		if live := screen.New(sh.out); sh.format == view.AsTable && live.InPlace() {
 			return sh.watchLoad(ctx, link, live, chart)
 		}
-		if sh.format == output.Table {
+		if sh.format == view.AsTable {
 			load, err := sh.chartLoad(ctx, link, chart)
 			if err != nil {
 				return err

@@ -15,7 +15,7 @@ import (
 	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func newTopology(sh *shell) *cobra.Command {
@@ -71,7 +71,7 @@ func (sh *shell) readSource(path string) (name string, source []byte, err error)
 
 // badTopology gives the fault of a file the reason that members have for it. It returns nil if err is nil.
 func badTopology(name string, err error) error {
-	why := &v1.Reason{Code: string(problem.BadTopology), Args: map[string]string{"file": name}}
+	why := &v1.Reason{Code: string(rpcerror.BadTopology), Args: map[string]string{"file": name}}
 	return exit.Because(codes.InvalidArgument, why, err)
 }
 

@@ -13,7 +13,6 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/fsm/whatif"
 	"roster/internal/consent"
@@ -56,7 +55,7 @@ func (c *topologyChange) run(ctx context.Context, link *connect.Link) error {
 		err = c.sh.follow(ctx, link, revision)
 	}
 	isFirst := c.changed && revision == 1
-	if err == nil && isFirst && c.sh.format == output.Table {
+	if err == nil && isFirst && c.sh.format == view.AsTable {
 		printActivateStep(ctx, c.sh, link)
 	}
 	return exitIfChanged(err, c.detailed && c.changed)

@@ -11,7 +11,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/mermaid"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,7 +26,7 @@ type exportData struct {
 
 func newTopologyExport(sh *shell) *cobra.Command {
 	var input offlineFlags
-	form, by := output.YAML, mermaid.Role
+	form, by := view.AsYAML, mermaid.Role
 	cmd := &cobra.Command{
 		Use:   "export [-o yaml|mermaid] [-f FILE --nodes FILE]",
 		Short: "Print the topology as a file or as a diagram",

@@ -17,7 +17,6 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/draft"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/internal/slice"
@@ -53,7 +52,7 @@ is then not empty, but it changes only these tasks.`,
 	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false,
 		"let Roster end idle sessions of imap and managesieve on busy nodes, so that their clients move to other nodes; --drain-idle then has the default 30s")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
-		if path == "" && sh.format != output.Table {
+		if path == "" && sh.format != view.AsTable {
 			return exit.Usagef("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
 		}
 		inRange := with.DrainIdle >= time.Second && with.DrainIdle <= 24*time.Hour
@@ -137,7 +136,7 @@ func (sh *shell) writeDraft(path string, replace bool, source []byte, planned *v
 		people = sh.messageStream()
 		fmt.Fprintf(people, "%s is written.\n", path)
 	}
-	if sh.format != output.Table {
+	if sh.format != view.AsTable {
 		return sh.print(planned, nil)
 	}
 	verdict := "Its plan is not empty: look before you apply it.\n\n" + view.Plan(lookOf(people), planned, false)

@@ -8,7 +8,7 @@ import (
 
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/nodelist"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -59,12 +59,12 @@ three regions, which can run all services.`,
 		if err != nil {
 			return err
 		}
-		if sh.format == output.JSON {
+		if sh.format == view.AsJSON {
 			top, err := with.Preset(args[0], on.Nodes)
 			if err != nil {
 				return err
 			}
-			return output.Print(sh.out, output.JSON, top, nil)
+			return view.Print(sh.out, view.AsJSON, top, nil)
 		}
 		if _, err := sh.out.Write(source); err != nil {
 			return fmt.Errorf("write the topology: %w", err)

@@ -15,7 +15,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/ask"
+	"roster/cmd/internal/terminal"
 	"roster/integration/rig/await"
 	"roster/integration/rig/loopback"
 	"roster/server"
@@ -26,7 +26,7 @@ import (
 // something else must not be parallel.
 const passphrase = "correct horse battery"
 
-func init() { must(os.Setenv(ask.PassphraseVariable, passphrase)) }
+func init() { must(os.Setenv(terminal.PassphraseVariable, passphrase)) }
 
 // ownCluster is a cluster with its own authority, whose members run in the test's process.
 type ownCluster struct {

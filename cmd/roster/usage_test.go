@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/integration/rig/fakemember"
 )
 
@@ -31,7 +31,7 @@ func TestEveryVerbRefusesWrongUsageBeforeAnybodyIsAsked(t *testing.T) {
 	member.Healthy()
 	run := func(args ...string) error {
 		var out bytes.Buffer
-		sh := &shell{in: strings.NewReader(""), out: &out, err: io.Discard, format: output.Table}
+		sh := &shell{in: strings.NewReader(""), out: &out, err: io.Discard, format: view.AsTable}
 		root := newRoot(sh)
 		root.SetArgs(append(slices.Clone(args), "--member", member.Address))
 		err := root.ExecuteContext(t.Context())

@@ -13,7 +13,6 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/contexts"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/proto/english"
@@ -111,7 +110,7 @@ func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []
 	}
 	err = identity.In(dir).Replace(user.GetCertificate().GetAuthorities(), user.GetCertificate().GetCertificate(), private)
 	if own := identity.In(""); err == nil {
-		err = contexts.Save(config, &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+		err = connect.SaveContext(config, &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))

@@ -12,7 +12,6 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/output"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/internal/verify"
@@ -128,7 +127,7 @@ func (v *verifier) once(ctx context.Context, link *connect.Link, _ []string) err
 	}
 	v.config.Progress("")
 	if err != nil {
-		if v.sh.format == output.Table && !terminal.Is(v.sh.out) {
+		if v.sh.format == view.AsTable && !terminal.Is(v.sh.out) {
 			fmt.Fprintln(v.sh.out, "UNKNOWN · mail was not tested") // monitoring systems show only the output
 		}
 		err = explainUnsupported(err)

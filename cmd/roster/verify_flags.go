@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"roster/client/identity"
-	"roster/cmd/internal/output"
+	"roster/cmd/internal/view"
 	"roster/internal/verify"
 	"roster/internal/verify/plan"
 )
@@ -47,7 +47,7 @@ func (v *verifier) validate() error {
 	fault(v.name != "" && identity.ValidateName(v.name) != nil, "--name %q is not a name; fix: use letters, digits and -", v.name)
 	fault(v.interval < time.Second || v.interval > 12*time.Hour, "--interval must be from 1s to 12h")
 	fault(c.Stale, "with --stale, a member that is behind could cause a false alarm; fix: remove --stale")
-	fault(v.sh.format != output.Table, "--watch writes only a log; fix: remove --output, and use `roster verify list` for JSON")
+	fault(v.sh.format != view.AsTable, "--watch writes only a log; fix: remove --output, and use `roster verify list` for JSON")
 	return errors.Join(faults...)
 }
 

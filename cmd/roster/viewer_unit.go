@@ -16,7 +16,7 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/contexts"
+	"roster/cmd/internal/connect"
 	"roster/internal/render"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -103,7 +103,7 @@ func (u viewerUnit) join(ctx context.Context, sh *shell, token identity.Token, n
 	if err := os.Remove(config); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be for another cluster
 		return err
 	}
-	return contexts.Save(config, &filev1.Context{Name: joined.GetCluster(), Members: joined.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+	return connect.SaveContext(config, &filev1.Context{Name: joined.GetCluster(), Members: joined.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
 }
 
 // hasHostCertificate reports whether the files have the certificate that a viewer's token gives to a name.

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
-	"roster/cmd/internal/ask"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/terminal"
@@ -66,9 +65,9 @@ func (f *writeFlags) confirm(ctx context.Context, sh *shell, question, otherwise
 		question = "Cluster " + cluster + ": " + question
 	}
 	if !terminal.Is(sh.in) {
-		return fmt.Errorf("%w: nothing was changed\n  %s", ask.ErrNoTerminal, otherwise)
+		return fmt.Errorf("%w: nothing was changed\n  %s", terminal.ErrNoTerminal, otherwise)
 	}
-	return ask.Confirm(ctx, sh.in, sh.messageStream(), question)
+	return terminal.Confirm(ctx, sh.in, sh.messageStream(), question)
 }
 
 // outcome adds an explanation to the error of a write. If its result is

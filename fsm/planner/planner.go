@@ -1,5 +1,5 @@
 // Package planner builds the input for planning from the replicated state: a
-// [whatif.Cluster].
+// [whatif.Cluster]. It also compares the five models for such a cluster.
 //
 // The leader's loop, status, plans and what-if queries use this package. The state machine
 // must not use it, because a change to the planner must not change the result of an entry.

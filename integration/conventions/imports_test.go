@@ -17,7 +17,7 @@ type importRule struct {
 }
 
 // planner has the packages that choose placements and moves.
-const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/compare fsm/traffic fsm/users"
+const planner = "fsm/placement fsm/rollout fsm/safemode fsm/whatif fsm/planner fsm/traffic fsm/users"
 
 var importRules = []importRule{
 	// The top-level folders, the lowest first.
@@ -26,15 +26,15 @@ var importRules = []importRule{
 	{from: "internal/...", only: "proto/... client/... internal/..."},
 	{from: "fsm/...", only: "proto/... internal/... fsm/..."},
 	{from: "server/...", only: "proto/... client/... internal/... fsm/... server/..."},
-	{from: "agent/... !agent/daemon/conformance", only: "proto/... client/... internal/... agent/..."},
+	{from: "agent/...", only: "proto/... client/... internal/... agent/..."},
 	{from: "cmd/...", never: "integration/... scripts/..."},
 	{from: "integration/...", never: "cmd/... scripts/..."},
 	{from: "scripts/... !scripts/examples/...", never: "..."},
 
-	// Users copy the examples into their own modules. The conformance suite is only for tests. The
+	// Users copy the examples into their own modules. The conformance suite fits any driver. The
 	// checker judges the product, so it shares no code with it.
 	{from: "scripts/examples/...", only: "proto/... client/..."},
-	{from: "agent/daemon/conformance", only: "proto/... agent/daemon/... integration/..."},
+	{from: "agent/daemon/conformance", only: "proto/... internal/... agent/daemon agent/host/procfs"},
 	{from: "integration/rig/checker/...", only: "integration/rig/checker/..."},
 
 	// The rules and the planner work on values. Only fsm/planner makes these from a state. Evidence from

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/diagnosis/errtext"
 	"roster/proto/readable"
 )
 
@@ -102,7 +101,7 @@ func (t Text) OrFix(fix string) Text {
 // both long, the fix gets two thirds.
 func (t Text) Line(most int) Text {
 	t.Cause = readable.Line(t.Cause, len(t.Cause))
-	t.Fix = errtext.Line(t.Fix, max(most*2/3, most-len(t.Cause))-len(beforeFix))
-	t.Cause = errtext.Line(t.Cause, most-len(t.ending()))
+	t.Fix = OneLine(t.Fix, max(most*2/3, most-len(t.Cause))-len(beforeFix))
+	t.Cause = OneLine(t.Cause, most-len(t.ending()))
 	return t
 }

@@ -4,7 +4,6 @@ import (
 	"net/netip"
 
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/agenttext"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -19,5 +18,5 @@ func Fault(n *v1.Node, message diagnosis.Text) string {
 			own = append(own, e.GetHost())
 		}
 	}
-	return agenttext.Fault(message, own)
+	return diagnosis.SharedFault(message, own)
 }

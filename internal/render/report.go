@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -67,5 +67,5 @@ func namesOf(unusable []*v1.UnusableServers) (names []string) {
 // oneLine returns a text that members store.
 func oneLine(text string) string {
 	text = strings.Join(strings.Fields(strings.ReplaceAll(text, "\n", "; ")), " ")
-	return errtext.Line(text, longestFailure)
+	return diagnosis.OneLine(text, longestFailure)
 }

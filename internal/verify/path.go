@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/verify/plan"
 	"roster/internal/verify/session"
@@ -77,7 +77,7 @@ func (p *path) result() *v1.VerifyResult {
 	result := &v1.VerifyResult{
 		Node: p.Node, Via: p.Via, Service: p.Service, Address: p.Address(), User: p.Account.Address,
 		Step: why.Step, Obstacle: why.Obstacle, Duration: durationpb.New(p.took),
-		Answer: errtext.Line(withoutPassword(why.Answer, p.Login, p.Password), longestAnswer),
+		Answer: diagnosis.OneLine(withoutPassword(why.Answer, p.Login, p.Password), longestAnswer),
 	}
 	switch {
 	case err == nil:

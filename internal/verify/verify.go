@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/verify/mark"
 	"roster/internal/verify/plan"
@@ -98,7 +98,7 @@ func (v *Verifier) Round(ctx context.Context, members grpc.ClientConnInterface) 
 	round := &v1.VerifyRound{StartTime: timestamppb.New(began), Duration: durationpb.New(time.Since(began))}
 	v.remember(paths)
 	if failure != nil {
-		round.Failure = errtext.Line(failure.Error(), longestFailure)
+		round.Failure = diagnosis.OneLine(failure.Error(), longestFailure)
 		return round, nil
 	}
 	for _, p := range paths {

@@ -1,5 +1,6 @@
 // Package hostport parses addresses that people type, as host:port. Its errors say what
-// to write instead. Its functions have no side effects.
+// to write instead. It also recognises loopback addresses, the only ones that need no certificates.
+// Its functions have no side effects.
 package hostport
 
 import (

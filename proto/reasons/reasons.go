@@ -1,6 +1,6 @@
 // Package reasons turns reasons into English text. Packages that decide pass codes
 // with arguments, and never read such a text. Agents write their own messages,
-// which reasons quote; only agenttext.go and internal/diagnosis/agenttext read those.
+// which reasons quote; only agenttext.go and internal/diagnosis read those.
 //
 // Each part of Roster has a catalog file here, with a constant for each code
 // and a template for its text. docs/reference/reasons.md lists all codes. A test writes

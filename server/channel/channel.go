@@ -1,4 +1,5 @@
-// Package channel has the select statements that members need in many places.
+// Package channel has the waits that members need in many places: for a channel, and for calls that run at the
+// same time.
 package channel
 
 import (

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client/identity"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	"roster/server/trust/accept"
 	"roster/server/trust/auth"
 )
@@ -30,7 +30,7 @@ func (c Config) sameHost(next http.Handler) http.Handler {
 		if err != nil {
 			host = r.Host
 		}
-		if !loopback.Host(host) {
+		if !hostport.IsLoopbackHost(host) {
 			refuse(w, http.StatusForbidden, "permission_denied", "WRONG_HOST", "this member has no certificates and answers on loopback only, not as "+host)
 			return
 		}

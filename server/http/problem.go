@@ -15,7 +15,7 @@ import (
 	"roster/client"
 	"roster/proto/readable"
 	"roster/proto/spelling"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // problemBody is the body of the answer to a failed call.
@@ -51,7 +51,7 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 }
 
 func bodyOf(s *status.Status) problemBody {
-	code := problem.CodeWord(s.Code())
+	code := rpcerror.CodeWord(s.Code())
 	return problemBody{
 		Code:    code,
 		Reason:  cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)),

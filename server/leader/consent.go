@@ -19,7 +19,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // Only a plan shows some consequences of a command: slots that the present nodes cannot fill,
@@ -118,14 +118,14 @@ func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 		return nil
 	}
 	if early := health.RunsUnassigned(state.Node(c.GetId())); len(early) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would stop what runs there; "+
+		return refuse(rpcerror.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would stop what runs there; "+
 			"fix: try again when `roster node get %[1]s` shows the result, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
 	}
 	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())
 	if len(stopped) == 0 {
 		return nil
 	}
-	return refuse(problem.NeedsAllowStop, "%s serves %s without a slot in topology %s, so Roster would drain and stop these services; fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop",
+	return refuse(rpcerror.NeedsAllowStop, "%s serves %s without a slot in topology %s, so Roster would drain and stop these services; fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop",
 		c.GetId(), strings.Join(stopped, ", "), state.Effective().GetName())
 }
 
@@ -134,7 +134,7 @@ func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
 		return nil
 	}
 	if only := whatif.OnlyOn(n); len(only) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", joinFirst(reasons.Texts(only)))
+		return refuse(rpcerror.NeedsAllowStop, "%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", joinFirst(reasons.Texts(only)))
 	}
 	return nil
 }
@@ -142,12 +142,12 @@ func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
 // Fault returns the refusal for a command that cannot be planned.
 func Fault(err error) *storev1.Refusal {
 	if whatif.Contradicts(err) {
-		return refuse(problem.Conflict, "%s", err.Error())
+		return refuse(rpcerror.Conflict, "%s", err.Error())
 	}
-	return &storev1.Refusal{Code: uint32(codes.Internal), Reason: &v1.Reason{Code: string(problem.Internal), Text: err.Error()}}
+	return &storev1.Refusal{Code: uint32(codes.Internal), Reason: &v1.Reason{Code: string(rpcerror.Internal), Text: err.Error()}}
 }
 
-func refuse(reason problem.Reason, format string, args ...any) *storev1.Refusal {
+func refuse(reason rpcerror.Reason, format string, args ...any) *storev1.Refusal {
 	return refuseFor(&v1.Reason{Code: string(reason)}, format, args...)
 }
 

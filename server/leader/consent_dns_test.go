@@ -9,14 +9,14 @@ import (
 	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestNoFlagAllowsADNSNameWithoutAnAddress(t *testing.T) {
 	log, claims := fixture.New(t), fixture.Claims("imap")
 	claims.Services[0].Endpoints[0].ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V2
 	log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
-	for keys, want := range map[string]problem.Reason{"": problem.Conflict, ", balancers: {a: 192.0.2.1}": ""} {
+	for keys, want := range map[string]rpcerror.Reason{"": rpcerror.Conflict, ", balancers: {a: 192.0.2.1}": ""} {
 		wanted, err := topology.Parse("t.yaml", []byte("name: t\npools: [{name: all, services: [imap], all: true}]\ndns: {zone: z.test"+keys+"}\n"))
 		if err != nil {
 			t.Fatal(err)

@@ -14,19 +14,19 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // check checks a command without a request id. It returns the reason and the sentence
 // of the refusal. Both are empty if the command is accepted.
-func check(t *testing.T, log *fixture.Log, c *storev1.Command) (reason problem.Reason, sentence string) {
+func check(t *testing.T, log *fixture.Log, c *storev1.Command) (reason rpcerror.Reason, sentence string) {
 	t.Helper()
 	state := log.Machine.State()
 	basis, refusal := new(Planner).Check(state, &storev1.Envelope{Caller: fixture.User, Command: c}, time.Now())
 	if basis.GetRevision() != state.Topology().GetRevision() {
 		t.Errorf("it relied on revision %d", basis.GetRevision())
 	}
-	return problem.Reason(refusal.GetReason().GetCode()), reasons.Text(refusal.GetReason())
+	return rpcerror.Reason(refusal.GetReason().GetCode()), reasons.Text(refusal.GetReason())
 }
 
 func applying(t *testing.T, file string, accepts ...string) *storev1.Command {
@@ -70,13 +70,13 @@ var five = []string{"n-1", "n-2", "n-3", "n-4", "n-5"}
 func TestStoppingMuchNeedsConsent(t *testing.T) {
 	log := cluster(t, five...)
 	const onlyIMAP = "name: one\npools:\n  - {name: all, services: [imap], all: true}\n"
-	if reason, sentence := check(t, log, applying(t, onlyIMAP)); reason != problem.NeedsAllowStop || !strings.Contains(sentence, "jmap") {
+	if reason, sentence := check(t, log, applying(t, onlyIMAP)); reason != rpcerror.NeedsAllowStop || !strings.Contains(sentence, "jmap") {
 		t.Errorf("a service is removed: %s %s", reason, sentence)
 	}
 	if reason, _ := check(t, log, applying(t, onlyIMAP, "--allow-stop")); reason != "" {
 		t.Errorf("it was accepted: %s", reason)
 	}
-	for count, want := range map[string]problem.Reason{"3": problem.NeedsAllowStop, "4": ""} { // a fifth is not more than 20 %
+	for count, want := range map[string]rpcerror.Reason{"3": rpcerror.NeedsAllowStop, "4": ""} { // a fifth is not more than 20 %
 		if reason, sentence := check(t, log, applying(t, "name: fewer\npools:\n  - {name: all, services: [imap, jmap], count: "+count+"}\n")); reason != want {
 			t.Errorf("with %s nodes: %s %s", count, reason, sentence)
 		}
@@ -92,7 +92,7 @@ func TestAServiceThatIsAlwaysOnHasAFloor(t *testing.T) {
 	}
 	log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
 	const mail = "name: mail\npools:\n  - {name: all, services: [imap, smtp-outbound], all: true}\nservices: [{name: smtp-outbound, floor: %s}]\n"
-	for floor, want := range map[string]problem.Reason{"0": problem.Conflict, "1": ""} {
+	for floor, want := range map[string]rpcerror.Reason{"0": rpcerror.Conflict, "1": ""} {
 		if reason, sentence := check(t, log, applying(t, strings.Replace(mail, "%s", floor, 1))); reason != want {
 			t.Errorf("with floor %s: %s %s", floor, reason, sentence)
 		}
@@ -111,7 +111,7 @@ func TestADrainOfTheOnlyNodeWithSomeMailboxesNeedsConsent(t *testing.T) {
 		log.Move(id, v1.Action_ACTION_START, "all", "test", "imap")
 		log.Obey(id)
 	}
-	for id, want := range map[string]problem.Reason{"n-1": problem.NeedsAllowStop, "n-2": "", "n-3": ""} {
+	for id, want := range map[string]rpcerror.Reason{"n-1": rpcerror.NeedsAllowStop, "n-2": "", "n-3": ""} {
 		if reason, sentence := check(t, log, drain(id, true)); reason != want {
 			t.Errorf("%s: %s %s", id, reason, sentence)
 		}
@@ -153,7 +153,7 @@ func TestAShortageNeedsConsentAndNamesTheDrainThatMakesIt(t *testing.T) {
 	}
 	log.Must(drain("n-2", true))
 	reason, sentence := check(t, log, applying(t, three, "--allow-stop"))
-	if reason != problem.Shortage || !strings.Contains(sentence, "`roster node undrain n-2`") {
+	if reason != rpcerror.Shortage || !strings.Contains(sentence, "`roster node undrain n-2`") {
 		t.Errorf("a drain makes it short: %s %s", reason, sentence)
 	}
 	log.Must(drain("n-3", true))
@@ -166,7 +166,7 @@ func TestAShortageNeedsConsentAndNamesTheDrainThatMakesIt(t *testing.T) {
 	log.Must(drain("n-2", false))
 	log.Must(drain("n-3", false))
 	reason, sentence = check(t, log, applying(t, strings.Replace(three, "count: 3", "count: 4", 1)))
-	if reason != problem.Shortage || strings.Contains(sentence, "drain") {
+	if reason != rpcerror.Shortage || strings.Contains(sentence, "drain") {
 		t.Errorf("no drain makes it short: %s %s", reason, sentence)
 	}
 }
@@ -174,7 +174,7 @@ func TestAShortageNeedsConsentAndNamesTheDrainThatMakesIt(t *testing.T) {
 func TestANodeThatIsNamedAndNotRegisteredNeedsConsent(t *testing.T) {
 	log := cluster(t, "n-1", "n-2")
 	named := "name: named\npools:\n  - {name: all, services: [imap, jmap], nodes: ['n-[1-9]', n-22], count: 2}\n"
-	if reason, sentence := check(t, log, applying(t, named)); reason != problem.Shortage || !strings.Contains(sentence, "n-22") {
+	if reason, sentence := check(t, log, applying(t, named)); reason != rpcerror.Shortage || !strings.Contains(sentence, "n-22") {
 		t.Errorf("%s %s", reason, sentence)
 	}
 	if reason, sentence := check(t, log, applying(t, strings.Replace(named, ", n-22", "", 1))); reason != "" {
@@ -190,7 +190,7 @@ func TestANodeIsNotHandedOverWhereThatWouldStopWhatItServes(t *testing.T) {
 	log.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
 		Id: "n-1", Instance: fixture.Instance("n-1"), Reports: []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
 	}}})
-	activate := func(c *storev1.ActivateNode) (problem.Reason, string) {
+	activate := func(c *storev1.ActivateNode) (rpcerror.Reason, string) {
 		c.Id = "n-1"
 		return check(t, log, &storev1.Command{Command: &storev1.Command_ActivateNode{ActivateNode: c}})
 	}
@@ -198,7 +198,7 @@ func TestANodeIsNotHandedOverWhereThatWouldStopWhatItServes(t *testing.T) {
 		t.Errorf("without a topology nothing is stopped: %s", reason)
 	}
 	log.Apply("name: web\npools:\n  - {name: all, services: [jmap], all: true}\n")
-	if reason, sentence := activate(&storev1.ActivateNode{}); reason != problem.NeedsAllowStop || !strings.Contains(sentence, "serves imap") {
+	if reason, sentence := activate(&storev1.ActivateNode{}); reason != rpcerror.NeedsAllowStop || !strings.Contains(sentence, "serves imap") {
 		t.Errorf("%s %s", reason, sentence)
 	}
 	for _, c := range []*storev1.ActivateNode{{AllowStop: true}, {Observe: true}} {
@@ -234,7 +234,7 @@ func TestAConflictIsNamedWithTheLinesOfTheFile(t *testing.T) {
 func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
 	for _, schema := range []uint32{3, fsm.Schema} {
 		log, claims := fixture.NewWithSchema(t, schema), fixture.Claims("imap", "jmap")
-		want := func(when string, want problem.Reason) {
+		want := func(when string, want rpcerror.Reason) {
 			t.Helper()
 			if got, sentence := check(t, log, fsm.Command(&storev1.ActivateNode{Id: "n-1"})); got != want {
 				t.Errorf("schema %d, %s: got %q, want %q: %s", schema, when, got, want, sentence)
@@ -246,10 +246,10 @@ func TestAnActivationStopsNoServiceBeforeItsFirstCheck(t *testing.T) {
 		want("before the first report", "")
 		reports := []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING}}
 		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-1", Instance: fixture.Instance("n-1"), Reports: reports}))
-		want("without a slot", problem.NeedsAllowStop)
+		want("without a slot", rpcerror.NeedsAllowStop)
 		log.Apply("name: mail\npools: [{name: all, services: [imap], all: true}]\n")
 		if schema == 3 {
-			want("with a slot, but not in its set", problem.NeedsAllowStop)
+			want("with a slot, but not in its set", rpcerror.NeedsAllowStop)
 		} else {
 			want("with a slot", "")
 		}

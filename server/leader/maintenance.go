@@ -10,7 +10,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/pause"
@@ -50,7 +50,7 @@ func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members
 			switch c := v.next(); {
 			case c == nil:
 			case c.GetGiveBack() && state.RefuseNewerSchema(fsm.Command(c)) != nil: // only an abort undrains the node then
-				changed = l.propose(ctx, &retry, fsm.Command(&storev1.AbortMaintenance{Reason: errtext.Line(reasons.Text(c.GetWaiting()), fsm.MaxText)}))
+				changed = l.propose(ctx, &retry, fsm.Command(&storev1.AbortMaintenance{Reason: diagnosis.OneLine(reasons.Text(c.GetWaiting()), fsm.MaxText)}))
 			case c.GetWaiting().GetCode() == reasons.LeadershipMoves && v.entry(c).GetWaiting().GetCode() == reasons.LeadershipMoves:
 				retry.after(l.handOver(ctx, v, c), time.Now())
 			default:

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -135,7 +135,7 @@ func (c Config) Validate() error {
 			bind = c.Listener.Addr().String()
 		}
 		for _, address := range []string{bind, c.Identity.RaftAddress} {
-			if !loopback.Address(address) {
+			if !hostport.IsLoopback(address) {
 				fault("raft address %s: %w; give certificates (`roster certs`)", address, ErrNotLoopback)
 			}
 		}

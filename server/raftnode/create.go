@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
-	"roster/internal/host/filelock"
+	"roster/internal/thishost"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -111,7 +111,7 @@ func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStor
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, filelock.Release(lock)) }()
+	defer func() { err = errors.Join(err, thishost.Unlock(lock)) }()
 	if err := CheckUnused(dir); err != nil {
 		return err
 	}

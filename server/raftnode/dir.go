@@ -24,7 +24,7 @@ const (
 )
 
 // lockDir locks a directory. It returns an error if another process has locked it.
-// The lock ends with filelock.Release, or when the process ends, even after a crash.
+// The lock ends with thishost.Unlock, or when the process ends, even after a crash.
 func lockDir(dir string) (*os.File, error) {
 	path := filepath.Join(dir, lockName)
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)

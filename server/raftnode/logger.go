@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"roster/server/loglimit"
+	"roster/server/trust/accept"
 )
 
 // raftLog writes raft's log messages to slog, at lower levels. Raft logs many routine
@@ -21,11 +21,11 @@ type raftLog struct {
 	hclog.Logger
 	logger *slog.Logger
 	name   string
-	limit  *loglimit.Limiter
+	limit  *accept.LogLimiter
 }
 
 func newRaftLog(logger *slog.Logger) *raftLog {
-	return &raftLog{Logger: hclog.NewNullLogger(), logger: logger, name: "raft", limit: &loglimit.Limiter{Every: repeatInterval}}
+	return &raftLog{Logger: hclog.NewNullLogger(), logger: logger, name: "raft", limit: &accept.LogLimiter{Every: repeatInterval}}
 }
 
 // levels maps raft's log levels to slog's.

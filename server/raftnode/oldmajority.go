@@ -11,7 +11,7 @@ import (
 
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
-	"roster/server/parallel"
+	"roster/server/channel"
 )
 
 // oldMemberWait bounds how long one old member may take to answer.
@@ -24,7 +24,7 @@ const oldMemberWait = 2 * time.Second
 func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int, fix string) error {
 	var answering []string
 	group, also := mostVoters, ""
-	for i, a := range parallel.Ask(old, func(m *v1.Member) oldAnswer { return askOldMember(m.GetRaftAddress(), cluster) }) {
+	for i, a := range channel.AskAll(old, func(m *v1.Member) oldAnswer { return askOldMember(m.GetRaftAddress(), cluster) }) {
 		m := old[i]
 		if !a.runs {
 			continue

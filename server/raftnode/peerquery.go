@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/server/parallel"
+	"roster/server/channel"
 )
 
 // selfQueryInterval is how often a member asks which process answers at its own address.
@@ -36,7 +36,7 @@ func (n *Node) queryPeers(ctx context.Context) error {
 
 // askAll calls askOne for every member of the group, including this one.
 func (n *Node) askAll(word string) []greeting {
-	return parallel.Ask(n.Servers(), func(s Server) greeting { return n.askOne(s.ID, word) })
+	return channel.AskAll(n.Servers(), func(s Server) greeting { return n.askOne(s.ID, word) })
 }
 
 // askOne greets member id, and stops this member if the answer shows that it must not

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -103,8 +103,8 @@ func OpenRestore(dir, from string, o RestoreOptions) (*Restoration, error) {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
 	old := restored.Forgotten
-	if !slices.ContainsFunc(old, func(m *v1.Member) bool { return loopback.Address(m.GetRaftAddress()) }) &&
-		loopback.Address(o.RaftAddress) && loopback.Address(o.Address) {
+	if !slices.ContainsFunc(old, func(m *v1.Member) bool { return hostport.IsLoopback(m.GetRaftAddress()) }) &&
+		hostport.IsLoopback(o.RaftAddress) && hostport.IsLoopback(o.Address) {
 		old = nil // a test restore: no other member can reach it
 	}
 	if err := refuseIfOldMajorityAnswers(cluster, old, 0, "to add a member, run `roster join`; to go back to the saved state all the same, stop those members first"); err != nil {

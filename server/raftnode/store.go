@@ -14,8 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"roster/internal/host/filelock"
-	"roster/server/raftnode/boltcheck"
+	"roster/internal/thishost"
 )
 
 const (
@@ -67,7 +66,7 @@ func (f *dataFiles) release() error {
 		faults = append(faults, wrap("close log", f.log.Close()))
 	}
 	if f.lock != nil {
-		faults = append(faults, wrap("release data directory", filelock.Release(f.lock)))
+		faults = append(faults, wrap("release data directory", thishost.Unlock(f.lock)))
 	}
 	return errors.Join(faults...)
 }
@@ -76,7 +75,7 @@ func (f *dataFiles) release() error {
 // damaged page makes bbolt panic. openLog returns a damageError instead.
 func openLog(dir string) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, logName)
-	if err := boltcheck.File(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := checkBoltFile(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, damaged(dir, logName, err)
 	}
 	var store *raftboltdb.BoltStore

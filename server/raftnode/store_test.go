@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"roster/server/raftnode/boltcheck"
 )
 
 // TestADamagedLogNeverEndsTheProcess damages a real log in many ways. openLog must refuse
@@ -29,7 +27,7 @@ func TestADamagedLogNeverEndsTheProcess(t *testing.T) {
 	must(t, log.Close())
 	whole, err := os.ReadFile(path)
 	must(t, err)
-	must(t, boltcheck.File(path))
+	must(t, checkBoltFile(path))
 	// The rest of the file was never used, so damage there would have no effect.
 	whole = bytes.TrimRight(whole, "\x00")
 	whole = append(whole, make([]byte, 4096-len(whole)%4096)...)

@@ -13,10 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	"roster/proto/pause"
 	"roster/server/channel"
-	"roster/server/loglimit"
 	"roster/server/trust/accept"
 )
 
@@ -38,7 +37,7 @@ type stream struct {
 	dialer         *net.Dialer
 
 	// refused limits how often the log reports refused connections of one address.
-	refused loglimit.Limiter
+	refused accept.LogLimiter
 
 	accepted chan net.Conn
 	// hungUp has one element if a connection from another member has ended.
@@ -162,7 +161,7 @@ func (s *stream) identify(address string, timeout time.Duration, word string) (g
 
 // connect connects to another member, and returns which member answered.
 func (s *stream) connect(address string, timeout time.Duration, word string) (_ net.Conn, peer greeting, err error) {
-	if s.client == nil && !loopback.Address(address) {
+	if s.client == nil && !hostport.IsLoopback(address) {
 		return nil, peer, fmt.Errorf("dial member at %s: %w", address, ErrNotLoopback)
 	}
 	ctx, cancel := context.WithTimeout(s.closing, timeout)

@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/fsm"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 )
 
 // authority signs certificates that have a role in their URI.
@@ -157,7 +157,7 @@ func TestPlainConnectionsStayOnLoopback(t *testing.T) {
 	for address, want := range map[string]bool{
 		"127.0.0.1:1": true, "[::1]:1": true, "localhost:1": true, "192.0.2.1:1": false, "example.org:1": false, "0.0.0.0:1": false, "": false,
 	} {
-		if loopback.Address(address) != want {
+		if hostport.IsLoopback(address) != want {
 			t.Errorf("%q counts as loopback: %v", address, !want)
 		}
 	}

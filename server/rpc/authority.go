@@ -17,7 +17,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 	"roster/server/trust/authority"
 	"roster/server/trust/party"
@@ -46,7 +46,7 @@ func (a *Authorities) readWithAuthority(ctx context.Context, stale bool) (*fsm.S
 	}
 	if a.Signer != nil {
 		if made, err := authority.Unrecorded(a.Signer.Dir); made != nil || err != nil {
-			return nil, problem.New(codes.Unavailable, problem.NoLeader, "the cluster has just started, and its authority is not stored yet: try again")
+			return nil, rpcerror.New(codes.Unavailable, rpcerror.NoLeader, "the cluster has just started, and its authority is not stored yet: try again")
 		}
 	}
 	return nil, errExternalAuthority
@@ -149,7 +149,7 @@ func (a *Authorities) RotateAuthority(ctx context.Context, r *v1.RotateAuthority
 		next, err = a.Signer.BeginReplacement()
 	}
 	if err != nil {
-		return nil, problem.New(codes.FailedPrecondition, problem.Replacing, "%s", err)
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.Replacing, "%s", err)
 	}
 	result, err := a.Leader.writeOnce(ctx, &storev1.PutAuthorities{Authorities: next})
 	return &v1.RotateAuthorityResponse{Index: result.GetIndex()}, err

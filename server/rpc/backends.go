@@ -10,7 +10,7 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/traffic/backends"
 	"roster/server/trust/auth"
 )
@@ -62,7 +62,7 @@ func (b *backendServer) WatchBackends(r *v1.WatchBackendsRequest, stream v1.Back
 // ReportRenderer implements BackendService.
 func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRendererRequest) (*v1.ReportRendererResponse, error) {
 	if refusal := refuseRendererName(b.Machine.State(), r.GetName(), auth.Caller(ctx)); refusal != nil {
-		return nil, problem.FromRefusal(refusal)
+		return nil, rpcerror.FromRefusal(refusal)
 	}
 	command := &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable(), PlainToNodes: r.GetPlainToNodes()}
 	b.Machine.State().DropNewerFields(command)

@@ -11,8 +11,8 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/loglimit"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
+	"roster/server/trust/accept"
 	"roster/server/trust/auth"
 	"roster/server/trust/authority"
 	"roster/server/trust/party"
@@ -25,7 +25,7 @@ type Certificates struct {
 	// These limiters apply to refused tokens. attempts limits the attempts per source
 	// address, and sourceEvents the recorded events per source address. allEvents limits
 	// the events of all sources together, since an attacker may have many addresses.
-	attempts, sourceEvents, allEvents *loglimit.Limiter
+	attempts, sourceEvents, allEvents *accept.LogLimiter
 }
 
 // refusedEvery is the minimum time between two attempts with a bad token from one source.
@@ -36,7 +36,7 @@ const refusalEventEvery = 10 * time.Second
 
 func newCertificates(m Member) *Certificates {
 	return &Certificates{
-		Member: m, attempts: &loglimit.Limiter{Every: refusedEvery}, sourceEvents: &loglimit.Limiter{}, allEvents: &loglimit.Limiter{Every: refusalEventEvery},
+		Member: m, attempts: &accept.LogLimiter{Every: refusedEvery}, sourceEvents: &accept.LogLimiter{}, allEvents: &accept.LogLimiter{Every: refusalEventEvery},
 	}
 }
 
@@ -45,11 +45,11 @@ func newCertificates(m Member) *Certificates {
 func (c *Certificates) RenewCertificate(ctx context.Context, r *v1.RenewCertificateRequest) (*v1.RenewCertificateResponse, error) {
 	begin := auth.CertificateBegin(ctx)
 	if begin.IsZero() {
-		return nil, problem.New(codes.Unauthenticated, problem.Unauthenticated, "there is no certificate to renew: call the API port with one")
+		return nil, rpcerror.New(codes.Unauthenticated, rpcerror.Unauthenticated, "there is no certificate to renew: call the API port with one")
 	}
 	request := authority.Request{Identity: auth.Caller(ctx), PublicKey: r.GetPublicKey(), Proven: begin}
 	if err := request.Validate(); err != nil {
-		return nil, problem.Invalid("%s", err)
+		return nil, rpcerror.Invalid("%s", err)
 	}
 	certificate, err := c.sign(ctx, request)
 	if err == nil && request.Identity.Role.IsUser() {
@@ -65,7 +65,7 @@ func (c *Certificates) checkSigner(r authority.Request) error {
 		return errExternalAuthority
 	}
 	if err := c.Signer.Check(r); err != nil {
-		return problem.New(codes.Unavailable, problem.Internal, "%s", err)
+		return rpcerror.New(codes.Unavailable, rpcerror.Internal, "%s", err)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (c *Certificates) sign(ctx context.Context, r authority.Request) (*v1.Certi
 	case errors.Is(err, authority.ErrExternal):
 		return nil, errExternalAuthority
 	case errors.Is(err, identity.ErrRevoked):
-		return nil, problem.New(codes.Unauthenticated, problem.Revoked, "%s", err)
+		return nil, rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "%s", err)
 	}
 	return certificate, toStatus(err)
 }
@@ -91,7 +91,7 @@ func (c *Certificates) ExportAuthority(ctx context.Context, r *v1.ExportAuthorit
 		return nil, errExternalAuthority
 	}
 	if len(r.GetPassphrase()) < authority.ShortestPassphrase {
-		return nil, problem.Invalid("the passphrase has less than %d characters: take a longer one", authority.ShortestPassphrase)
+		return nil, rpcerror.Invalid("the passphrase has less than %d characters: take a longer one", authority.ShortestPassphrase)
 	}
 	if _, err := c.Leader.writeOnce(ctx, &storev1.NoteAuthorityExported{}); err != nil {
 		return nil, err
@@ -107,10 +107,10 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 	who := identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Role(r.GetRole()), Name: r.GetName()}
 	request := authority.Request{Identity: who, PublicKey: r.GetPublicKey()}
 	if err := request.Validate(); err != nil {
-		return nil, problem.Invalid("%s", err)
+		return nil, rpcerror.Invalid("%s", err)
 	}
 	if !who.Role.IsUser() {
-		return nil, problem.Invalid("role %s is not for users: choose viewer, operator or admin", who.Role)
+		return nil, rpcerror.Invalid("role %s is not for users: choose viewer, operator or admin", who.Role)
 	}
 	if err := c.checkSigner(request); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/stop"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // voterStatus is what CheckStop needs to know about the members. It is a Cluster, or a
@@ -34,7 +34,7 @@ type voterStatus interface {
 // ready now, and the quorum with the members that answer now.
 func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.CheckStopResponse, error) {
 	if len(r.GetNodes())+len(r.GetMembers()) == 0 {
-		return nil, problem.Invalid("nothing to stop is named: name nodes, or members")
+		return nil, rpcerror.Invalid("nothing to stop is named: name nodes, or members")
 	}
 	state, err := n.read(ctx, r.GetStale())
 	if err != nil {
@@ -80,7 +80,7 @@ func (n *Nodes) mayStop(ctx context.Context, state *fsm.State, q stop.Question) 
 		Figures: n.figuresFor(ctx, state.PoolSizes()),
 	}.Check(q)
 	if errors.Is(err, whatif.ErrUnknownNode) {
-		return answer, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
+		return answer, rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s: `roster node list` shows those that registered", err)
 	}
 	return answer, toStatus(err)
 }
@@ -118,10 +118,10 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 	switch {
 	case r.GetAllowStop(), host.GetSettings().GetDrain() != nil: // the request may be a repeated one
 	case len(lost) > 0:
-		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop,
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.NeedsAllowStop,
 			"%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", strings.Join(reasons.Texts(lost), "; "))
 	case quorum.GetArgs()["spare"] != "":
-		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop, "%s; fix: wait until the other members are back, or use --allow-stop",
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.NeedsAllowStop, "%s; fix: wait until the other members are back, or use --allow-stop",
 			strings.Join(reasons.Texts(response.GetNotices()), "; "))
 	}
 	if quorum.GetArgs()["drained"] != "" {

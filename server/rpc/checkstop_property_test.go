@@ -21,7 +21,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader"
 	"roster/server/leader/stop"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // knownMembers gives a maintenance the members that the other calls see.
@@ -132,7 +132,7 @@ func TestAllWhoAskWhetherANodeMayStopGetTheSameAnswer(t *testing.T) {
 		}
 
 		drain, err := l.nodes().DrainNode(ctx, &v1.DrainNodeRequest{RequestId: l.RequestID(), Id: "n-0"})
-		if err != nil && !problem.Is(err, problem.NeedsAllowStop) {
+		if err != nil && !rpcerror.Is(err, rpcerror.NeedsAllowStop) {
 			r.Fatal(err)
 		}
 		waits := len(stop.Only(drain.GetWarnings(), reasons.DrainWaits)) > 0

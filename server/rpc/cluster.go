@@ -14,8 +14,8 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/status"
 	"roster/server/trust/auth"
 )
@@ -36,7 +36,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	if !stale {
 		err := toStatus(c.Leader.Fresh(ctx))
 		switch {
-		case problem.Is(err, problem.NoLeader):
+		case rpcerror.Is(err, rpcerror.NoLeader):
 			// This member may be unable to reach a leader that still leads the others.
 			leader, known := c.Raft.Leader()
 			stale, askLeader = true, known && len(c.unreachedBy(leader)) > 0

@@ -13,7 +13,7 @@ import (
 	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/parallel"
+	"roster/server/channel"
 	"roster/server/raftnode"
 	"roster/server/status"
 )
@@ -140,7 +140,7 @@ func (p *Peer) WaitApplied(ctx context.Context, r *peerv1.WaitAppliedRequest) (*
 func (c *Cluster) haveApplied(ctx context.Context, index uint64, members []string, options ...grpc.CallOption) map[string]bool {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
-	answers := parallel.Ask(members, func(id string) *peerv1.WaitAppliedResponse {
+	answers := channel.AskAll(members, func(id string) *peerv1.WaitAppliedResponse {
 		if id == c.Self {
 			return &peerv1.WaitAppliedResponse{Applied: true}
 		}

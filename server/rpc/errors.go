@@ -10,14 +10,14 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/leader"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/authority"
 )
 
 var (
-	errExternalAuthority = problem.New(codes.FailedPrecondition, problem.NoAuthority, "%s", authority.ErrExternal)
-	errNoTopology        = problem.New(codes.FailedPrecondition, problem.NoTopology, "no topology was applied yet: give a file")
+	errExternalAuthority = rpcerror.New(codes.FailedPrecondition, rpcerror.NoAuthority, "%s", authority.ErrExternal)
+	errNoTopology        = rpcerror.New(codes.FailedPrecondition, rpcerror.NoTopology, "no topology was applied yet: give a file")
 )
 
 // toStatus maps the errors of Raft and of contexts to gRPC errors.
@@ -26,24 +26,24 @@ func toStatus(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, raftnode.ErrNotLeader):
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member does not lead")
+		return rpcerror.New(codes.Unavailable, rpcerror.NotLeader, "this member does not lead")
 	case errors.Is(err, raftnode.ErrUnknownOutcome):
-		return problem.New(codes.Unavailable, problem.UnknownOutcome,
+		return rpcerror.New(codes.Unavailable, rpcerror.UnknownOutcome,
 			"leadership was lost in the middle: the change may or may not have happened; the same request id is safe to send again")
 	case errors.Is(err, raftnode.ErrStopping):
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member is stopping")
+		return rpcerror.New(codes.Unavailable, rpcerror.NotLeader, "this member is stopping")
 	case errors.Is(err, raftnode.ErrUnknownMember):
-		return problem.New(codes.NotFound, problem.NotFound, "%s: `roster member list` shows them", err)
+		return rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s: `roster member list` shows them", err)
 	case errors.Is(err, raftnode.ErrLastVoter):
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "%s: let another member join first", err)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.NoQuorum, "%s: let another member join first", err)
 	case errors.Is(err, raftnode.ErrNotHandedOver):
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "%s", err)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.NoQuorum, "%s", err)
 	case errors.Is(err, raftnode.ErrTooLarge):
-		return problem.Invalid("%s: send less at once", err)
+		return rpcerror.Invalid("%s: send less at once", err)
 	case errors.Is(err, raftnode.ErrWrongCluster):
-		return problem.New(codes.FailedPrecondition, problem.WrongCluster, "%s", err)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.WrongCluster, "%s", err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem.New(codes.DeadlineExceeded, problem.Deadline, "the deadline passed before the members answered")
+		return rpcerror.New(codes.DeadlineExceeded, rpcerror.Deadline, "the deadline passed before the members answered")
 	case errors.Is(err, context.Canceled):
 		return status.FromContextError(err).Err()
 	}
@@ -56,7 +56,7 @@ func toStatus(err error) error {
 // Accepted returns the result of a proposal. It turns a failure or a refusal into a gRPC
 // error.
 func Accepted(result *storev1.Result, err error) (*storev1.Result, error) {
-	if err := cmp.Or(toStatus(err), problem.FromRefusal(result.GetRefusal())); err != nil {
+	if err := cmp.Or(toStatus(err), rpcerror.FromRefusal(result.GetRefusal())); err != nil {
 		return nil, err
 	}
 	return result, nil
@@ -67,13 +67,13 @@ func planError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return problem.FromRefusal(leader.Fault(err))
+	return rpcerror.FromRefusal(leader.Fault(err))
 }
 
 func unknownNode(id string) error {
-	return problem.New(codes.NotFound, problem.NotFound, "there is no node %q: `roster node list` shows those that registered", id)
+	return rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no node %q: `roster node list` shows those that registered", id)
 }
 
 func unknownMember(id string) error {
-	return problem.New(codes.NotFound, problem.NotFound, "there is no member %q: `roster member list` shows them", id)
+	return rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no member %q: `roster member list` shows them", id)
 }

@@ -17,7 +17,7 @@ import (
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/channel"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // Events implements EventService.
@@ -58,7 +58,7 @@ func (e *Events) ListEvents(ctx context.Context, r *v1.ListEventsRequest) (*v1.L
 
 func compacted(err error, oldest uint64) error {
 	if errors.Is(err, fsm.ErrCompacted) {
-		return problem.New(codes.OutOfRange, problem.Compacted, "events that far back are no longer kept: the oldest one has index %d", oldest)
+		return rpcerror.New(codes.OutOfRange, rpcerror.Compacted, "events that far back are no longer kept: the oldest one has index %d", oldest)
 	}
 	return err
 }
@@ -79,7 +79,7 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 		state := e.Machine.State()
 		now := state.Cluster().GetEpoch()
 		if epoch != 0 && epoch != now {
-			return problem.New(codes.OutOfRange, problem.Compacted, "the cluster was restored or recovered, so its events have changed: watch from the beginning")
+			return rpcerror.New(codes.OutOfRange, rpcerror.Compacted, "the cluster was restored or recovered, so its events have changed: watch from the beginning")
 		}
 		epoch = now
 		events, oldest, err := state.Events(after, eventsAtOnce)

@@ -13,8 +13,8 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/scale"
 	"roster/server/load"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 )
 
 // Figures returns the newest figures of all nodes from the leader, by node. They may include
@@ -52,7 +52,7 @@ func askForFigures[R, A any](ctx context.Context, m *Member, r *R, here func(*fi
 		return err
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, problem.New(codes.FailedPrecondition, problem.OldLeader,
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.OldLeader,
 			"the leader runs a version of Roster that has no figures; fix: upgrade all members, which `roster member list` shows")
 	} else if err != nil {
 		return nil, toStatus(err)
@@ -99,7 +99,7 @@ func (f *figures) GetScaled(ctx context.Context, _ *peerv1.GetScaledRequest) (*p
 	if scaled := board.Scaled(); scaled != nil {
 		return scaled, nil
 	}
-	return nil, problem.New(codes.ResourceExhausted, problem.Busy, "this member has just become the leader, and has not added up the figures yet")
+	return nil, rpcerror.New(codes.ResourceExhausted, rpcerror.Busy, "this member has just become the leader, and has not added up the figures yet")
 }
 
 // ReadLoad implements FigureService.

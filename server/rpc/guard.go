@@ -15,7 +15,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -37,7 +37,7 @@ func freezeID(caller, requestID string) string {
 // CreateFreeze implements FreezeService.
 func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (*v1.CreateFreezeResponse, error) {
 	if r.GetDuration() == nil {
-		return nil, problem.Invalid("duration is missing: say how long, from 1s to %s, as `--for 2h`", duration.Text(longestFreeze))
+		return nil, rpcerror.Invalid("duration is missing: say how long, from 1s to %s, as `--for 2h`", duration.Text(longestFreeze))
 	}
 	if err := cmp.Or(checkDuration("duration", r.GetDuration(), longestFreeze), requireReason(r.GetReason(), "storage is moved")); err != nil {
 		return nil, err
@@ -65,9 +65,9 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 func (g *Freezes) DeleteFreeze(ctx context.Context, r *v1.DeleteFreezeRequest) (*v1.DeleteFreezeResponse, error) {
 	switch {
 	case r.GetId() != "" && r.GetScope() != "":
-		return nil, problem.Invalid("id and scope are both given: name one of them")
+		return nil, rpcerror.Invalid("id and scope are both given: name one of them")
 	case r.GetId() == "" && r.GetScope() == "":
-		return nil, problem.Invalid("name the freeze to end by its id, or by its scope, as `all` or `node:ID`: `roster status` shows both")
+		return nil, rpcerror.Invalid("name the freeze to end by its id, or by its scope, as `all` or `node:ID`: `roster status` shows both")
 	}
 	result, err := g.Leader.write(ctx, r.GetRequestId(), &storev1.DeleteFreezes{
 		Id: r.GetId(), Scope: r.GetScope(),

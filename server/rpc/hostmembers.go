@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/internal/host/samehost"
 	"roster/internal/slice"
+	"roster/internal/thishost"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
-	"roster/server/parallel"
+	"roster/server/channel"
 )
 
 // reportsHostMembers is the capability from which agents report Node.host_members.
@@ -53,11 +53,11 @@ func machinesOf(ctx context.Context, hosts []string) map[string][]string {
 	hosts = slices.Compact(slices.Sorted(slices.Values(hosts)))
 	hosts = slices.DeleteFunc(hosts, func(host string) bool { return hostport.Machine(host) == "" })
 	resolve := func(host string) []string {
-		found, _ := samehost.Resolve(ctx, host)
+		found, _ := thishost.Resolve(ctx, host)
 		return append(slice.Map(found, netip.Addr.String), hostport.Machine(host))
 	}
 	machines := map[string][]string{}
-	for i, spellings := range parallel.Ask(hosts, resolve) {
+	for i, spellings := range channel.AskAll(hosts, resolve) {
 		machines[hosts[i]] = spellings
 	}
 	return machines

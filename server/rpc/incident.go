@@ -14,7 +14,7 @@ import (
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/status/incident"
 )
 
@@ -55,7 +55,7 @@ func (s *incidentServer) GetIncident(ctx context.Context, r *v1.GetIncidentReque
 	}
 	at := slices.IndexFunc(all, func(i *v1.Incident) bool { return i.GetId() == r.GetId() })
 	if at < 0 {
-		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no incident %d; fix: `roster incident list` shows the numbers", r.GetId())
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no incident %d; fix: `roster incident list` shows the numbers", r.GetId())
 	}
 	steps, omitted := incident.Timeline(all[at], allEvents(state, func(e *v1.Event) bool { return incident.During(all[at], e) }))
 	return &v1.GetIncidentResponse{Incident: all[at], Steps: steps, OmittedSteps: uint32(omitted), Time: timestamppb.New(s.Leader.timeOf(state))}, nil
@@ -74,7 +74,7 @@ func (s *incidentServer) incidents(ctx context.Context, stale bool) (*fsm.State,
 	}
 	state := s.Machine.State()
 	if old := state.MembersBelow(incidentSchema); len(old) > 0 {
-		return nil, nil, problem.New(codes.FailedPrecondition, problem.OldLeader,
+		return nil, nil, rpcerror.New(codes.FailedPrecondition, rpcerror.OldLeader,
 			"the cluster records no incidents before schema %d; fix: upgrade %s, without --max-schema, or use `roster event list`", incidentSchema, english.And(old))
 	}
 	all := incident.In(allEvents(state, func(e *v1.Event) bool { return e.GetIncident() != nil }))

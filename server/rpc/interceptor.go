@@ -17,7 +17,7 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -68,7 +68,7 @@ func (i interceptor) headers() metadata.MD {
 func (i interceptor) finish(ctx context.Context, method string, panicked any, err error) error {
 	if panicked != nil {
 		i.log.Error("a handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
-		err = problem.New(codes.Internal, problem.Internal, "internal error in Roster; see the log of this member: %v", panicked)
+		err = rpcerror.New(codes.Internal, rpcerror.Internal, "internal error in Roster; see the log of this member: %v", panicked)
 	}
 	switch status.Code(err) {
 	case codes.Internal, codes.Unknown, codes.DataLoss:

@@ -18,8 +18,8 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 	"roster/server/trust/authority"
 	"roster/server/trust/party"
@@ -60,7 +60,7 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 	response := &v1.JoinResponse{Certificate: certificate, Cluster: state.Cluster().GetName(), ClusterId: state.Cluster().GetId(), Members: state.MemberAddresses()}
 	if request.Identity.Role == identity.Member {
 		if response.UnsealKey, err = c.Signer.UnsealKey(); err != nil {
-			return nil, problem.New(codes.Unavailable, problem.Internal, "%s", err)
+			return nil, rpcerror.New(codes.Unavailable, rpcerror.Internal, "%s", err)
 		}
 	}
 	return response, nil
@@ -78,7 +78,7 @@ func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 	default:
 	}
 	if err := request.Validate(); err != nil {
-		return request, problem.Invalid("%s", err)
+		return request, rpcerror.Invalid("%s", err)
 	}
 	return request, nil
 }
@@ -94,7 +94,7 @@ func (c *Certificates) refuseToken(r *v1.JoinRequest) *storev1.Refusal {
 // its last use.
 func (c *Certificates) checkToken(ctx context.Context, r *v1.JoinRequest) error {
 	if source := auth.SourceOf(ctx); c.refuseToken(r) != nil && !c.attempts.Allow(source, time.Now()) {
-		return problem.New(codes.ResourceExhausted, problem.Busy, "a join token from %s was refused a moment ago: try again in %s", source, refusedEvery)
+		return rpcerror.New(codes.ResourceExhausted, rpcerror.Busy, "a join token from %s was refused a moment ago: try again in %s", source, refusedEvery)
 	}
 	// This member may not know yet that the token was created or revoked.
 	if err := c.Leader.Fresh(ctx); err != nil {
@@ -127,7 +127,7 @@ func checkJoining(state *fsm.State, r *v1.JoinRequest) error {
 		return nil
 	}
 	if was, is := joining.GetEpoch(), state.Cluster().GetEpoch(); was != 0 && was != is {
-		return problem.New(codes.FailedPrecondition, problem.WrongCluster,
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.WrongCluster,
 			"the data folder was made before the cluster was recovered or restored; fix: move the folder away and run this again")
 	}
 	if old := joining.GetReplaces(); old != "" && state.Member(old) == nil && slice.Find(state.Members(), (*v1.Member).GetName, old) == nil {
@@ -136,9 +136,9 @@ func checkJoining(state *fsm.State, r *v1.JoinRequest) error {
 	record := proto.CloneOf(cmp.Or(joining.GetRecord(), &v1.Member{}))
 	record.Id, record.Name = cmp.Or(record.GetId(), raftnode.NewMemberID()), r.GetName()
 	if err := errors.Join(checkAddress("raft_address", record.GetRaftAddress()), checkAddress("address", record.GetAddress())); err != nil {
-		return problem.Invalid("member %s cannot join: %s", r.GetName(), err)
+		return rpcerror.Invalid("member %s cannot join: %s", r.GetName(), err)
 	}
-	return problem.FromRefusal(state.RefuseMember(record))
+	return rpcerror.FromRefusal(state.RefuseMember(record))
 }
 
 // revokeFormer revokes the certificates of a new member's name, if a member of a lost
@@ -229,5 +229,5 @@ func (c *Certificates) refuse(ctx context.Context, r *v1.JoinRequest, refusal *s
 			c.sourceEvents.Forget(source) // it must not count against the source
 		}
 	}
-	return problem.FromRefusal(refusal)
+	return rpcerror.FromRefusal(refusal)
 }

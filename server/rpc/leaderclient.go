@@ -16,8 +16,8 @@ import (
 	"roster/proto/reasons"
 	"roster/server/leader"
 	"roster/server/moment"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -196,7 +196,7 @@ func (l *LeaderClient) Fresh(ctx context.Context) error {
 	defer cancel()
 	err = l.raft.WaitApplied(limited, index)
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member lags behind the leader and did not catch up within %s: ask another one", leaderTimeout)
+		return rpcerror.New(codes.Unavailable, rpcerror.NotLeader, "this member lags behind the leader and did not catch up within %s: ask another one", leaderTimeout)
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // largestPage is the maximum size of a page, in bytes. It leaves room for the texts of
@@ -59,7 +59,7 @@ func itemsFrom[T any](items []T, key func(T) string, first string) []T {
 func lastSent(r listRequest) (string, error) {
 	key, err := base64.RawURLEncoding.DecodeString(r.GetPageToken())
 	if err != nil || r.GetPageSize() < 0 {
-		return "", problem.Invalid("page_size or page_token is wrong: send the next_page_token of the answer before, and a size of 0 or more")
+		return "", rpcerror.Invalid("page_size or page_token is wrong: send the next_page_token of the answer before, and a size of 0 or more")
 	}
 	return string(key), nil
 }

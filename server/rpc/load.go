@@ -10,7 +10,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/load"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // loads implements LoadService.
@@ -22,7 +22,7 @@ type loads struct {
 // ListLoad implements LoadService.
 func (l *loads) ListLoad(ctx context.Context, r *v1.ListLoadRequest) (*v1.ListLoadResponse, error) {
 	if d := r.GetHistoryDuration(); d != nil && (d.CheckValid() != nil || d.AsDuration() < 0) {
-		return nil, problem.Invalid("history_duration must not be negative: give one such as 3600s")
+		return nil, rpcerror.Invalid("history_duration must not be negative: give one such as 3600s")
 	}
 	if err := checkDuration("step_duration", r.GetStepDuration(), 24*time.Hour); err != nil {
 		return nil, err

@@ -7,14 +7,14 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -37,10 +37,10 @@ func (s *maintenances) PlanMaintenance(ctx context.Context, r *v1.PlanMaintenanc
 func (s *maintenances) plan(ctx context.Context, state *fsm.State, selectors []string, asked *v1.MaintenanceSettings) (*v1.PlanMaintenanceResponse, error) {
 	settings, err := maintenance.Settings(asked)
 	if err != nil {
-		return nil, problem.Invalid("%s", err)
+		return nil, rpcerror.Invalid("%s", err)
 	}
 	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.StartMaintenance{Settings: settings})); refused != nil {
-		return nil, problem.FromRefusal(refused.GetRefusal())
+		return nil, rpcerror.FromRefusal(refused.GetRefusal())
 	}
 	nodes, err := selectNodes(state, selectors)
 	if err != nil {
@@ -96,7 +96,7 @@ const askEvery = 3 * time.Second
 // NextMaintenanceNodes implements MaintenanceService.
 func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaintenanceNodesRequest) (*v1.NextMaintenanceNodesResponse, error) {
 	if r.GetRun() == 0 {
-		return nil, problem.Invalid("run is missing; fix: send the number that StartMaintenance or ResumeMaintenance returned")
+		return nil, rpcerror.Invalid("run is missing; fix: send the number that StartMaintenance or ResumeMaintenance returned")
 	}
 	state, err := s.read(ctx, false)
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 		return nil, precondition(reasons.New(reasons.MaintenanceResumed, "actor", m.GetActor()))
 	case !maintenance.Active(m):
 	case r.GetLeave() || !maintenance.Asked(m, now.Add(maintenance.ConnectedFor-askEvery)):
-		if _, err := s.Leader.writeOnce(ctx, &storev1.AskMaintenance{Run: r.GetRun(), Leave: r.GetLeave()}); err != nil && !problem.Is(err, reasons.NoMaintenance) {
+		if _, err := s.Leader.writeOnce(ctx, &storev1.AskMaintenance{Run: r.GetRun(), Leave: r.GetLeave()}); err != nil && !rpcerror.Is(err, reasons.NoMaintenance) {
 			return nil, err
 		}
 	}
@@ -124,7 +124,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 // ReportMaintenanceNode implements MaintenanceService.
 func (s *maintenances) ReportMaintenanceNode(ctx context.Context, r *v1.ReportMaintenanceNodeRequest) (*v1.ReportMaintenanceNodeResponse, error) {
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ReportMaintenance{
-		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), NoReboot: r.GetNoReboot(), Detail: errtext.Line(r.GetDetail(), fsm.MaxText),
+		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), NoReboot: r.GetNoReboot(), Detail: diagnosis.OneLine(r.GetDetail(), fsm.MaxText),
 	})
 	return &v1.ReportMaintenanceNodeResponse{Index: result.GetIndex()}, err
 }
@@ -156,7 +156,7 @@ func (s *maintenances) AbortMaintenance(ctx context.Context, r *v1.AbortMaintena
 
 // precondition returns the error for a request that the state does not allow.
 func precondition(why *v1.Reason) error {
-	return problem.FromRefusal(&storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: why})
+	return rpcerror.FromRefusal(&storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: why})
 }
 
 // MaintenanceMembers returns what a maintenance must know about the members, as m sees them.

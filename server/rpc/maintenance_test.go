@@ -12,7 +12,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 var byCommand = &v1.MaintenanceSettings{Work: maintenance.Command}
@@ -90,8 +90,8 @@ func (noHostMembers) On(context.Context, *fsm.State, ...*v1.Node) []string { ret
 func TestARunFromAfterTheSnapshotIsNotCalledResumed(t *testing.T) {
 	l, api := granted(t, true)
 	run := l.log.Machine.State().Maintenance().GetRun()
-	for asked, want := range map[uint64]problem.Reason{run - 1: reasons.MaintenanceResumed, run + 100: reasons.NoMaintenance} {
-		if _, err := api.NextMaintenanceNodes(t.Context(), &v1.NextMaintenanceNodesRequest{Run: asked}); !problem.Is(err, want) {
+	for asked, want := range map[uint64]rpcerror.Reason{run - 1: reasons.MaintenanceResumed, run + 100: reasons.NoMaintenance} {
+		if _, err := api.NextMaintenanceNodes(t.Context(), &v1.NextMaintenanceNodesRequest{Run: asked}); !rpcerror.Is(err, want) {
 			t.Errorf("run %d beside run %d: %v", asked, run, err)
 		}
 	}

@@ -10,12 +10,11 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/session"
 	"roster/server/traffic/backends"
 	"roster/server/trust/authority"
-	"roster/server/trust/expiry"
 	"roster/server/trust/party"
 )
 
@@ -40,7 +39,7 @@ type Member struct {
 	// Signer issues certificates. It is nil if the cluster's authority is external.
 	Signer *authority.Signer
 	// Expiry knows the certificates that this member has seen. It may be nil.
-	Expiry *expiry.Watcher
+	Expiry *authority.ExpiryWatcher
 	// Backends has the rule of who gets clients. It may be nil.
 	Backends *backends.Source
 }
@@ -88,7 +87,7 @@ func (m *Member) refuseMemberCall(who identity.Identity, method string) error {
 	case party.IsMember(state, who.Name):
 		return nil
 	case m.Signer != nil && party.Former(state, who.Name):
-		return problem.New(codes.Unauthenticated, problem.Revoked,
+		return rpcerror.New(codes.Unauthenticated, rpcerror.Revoked,
 			"the certificate of %s is from before the last restore or recovery; fix: run `roster join` with a new token and an empty data folder", who)
 	case slices.Contains(joinCalls, method):
 		return nil
@@ -97,5 +96,5 @@ func (m *Member) refuseMemberCall(who identity.Identity, method string) error {
 }
 
 func notAMember(who identity.Identity) error {
-	return problem.New(codes.PermissionDenied, problem.WrongRole, "%s is not a member of this cluster: `roster member list` shows the members", who)
+	return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole, "%s is not a member of this cluster: `roster member list` shows the members", who)
 }

@@ -17,8 +17,8 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -28,7 +28,7 @@ import (
 func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.JoinMemberResponse, error) {
 	m := r.GetMember()
 	if m.GetId() == "" {
-		return nil, problem.Invalid("a member that joins names its id")
+		return nil, rpcerror.Invalid("a member that joins names its id")
 	}
 	// A caller with a member certificate may add only itself. An admin may add any member.
 	if auth.Caller(ctx).Role == identity.Member {
@@ -42,7 +42,7 @@ func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.
 	// Check this before the record is written. Otherwise the record of a refused
 	// member would remain.
 	if err := errors.Join(checkAddress("raft_address", m.GetRaftAddress()), checkAddress("address", m.GetAddress())); err != nil {
-		return nil, problem.Invalid("member %s cannot join: %s", m.GetId(), err)
+		return nil, rpcerror.Invalid("member %s cannot join: %s", m.GetId(), err)
 	}
 	if _, err := c.Leader.write(ctx, r.GetRequestId(), &storev1.PutMember{Member: m}); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 		return nil
 	}
 	if len(voters) == 1 {
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "member %s is the only one with a vote: let another join first", leaving)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.NoQuorum, "member %s is the only one with a vote: let another join first", leaving)
 	}
 	state, fix := c.Machine.State(), "Bring them back, or remove those first"
 	q := maintenance.Quorum{Members: state.Members(), Voters: voters, Unavailable: c.unavailable(ctx, voters), Granted: maintenance.MayStop(state.Maintenance(), state.Node)}
@@ -88,7 +88,7 @@ func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 	case slices.Contains(q.Unavailable, leaving):
 		fix = "Bring them back" // removing another unavailable voter would be refused too
 	}
-	return problem.New(codes.FailedPrecondition, problem.NoQuorum, "%s. %s", reasons.Text(why), fix)
+	return rpcerror.New(codes.FailedPrecondition, rpcerror.NoQuorum, "%s. %s", reasons.Text(why), fix)
 }
 
 // TransferLeadership implements ClusterService.
@@ -115,7 +115,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadersh
 			return nil, toStatus(ctx.Err())
 		case <-changed:
 		case <-late:
-			return nil, problem.New(codes.Unavailable, problem.UnknownOutcome,
+			return nil, rpcerror.New(codes.Unavailable, rpcerror.UnknownOutcome,
 				"leadership was handed over, and the new leader has not answered yet: see `roster member list`")
 		}
 	}
@@ -173,7 +173,7 @@ func (c *Cluster) Retire(ctx context.Context, caller, requestID, id string) (*st
 		// Check this before the vote is removed, since a refused request must change
 		// nothing.
 		state := c.Machine.State()
-		if err := problem.FromRefusal(state.CheckRequestID(caller, requestID, command, c.Leader.timeOf(state))); err != nil {
+		if err := rpcerror.FromRefusal(state.CheckRequestID(caller, requestID, command, c.Leader.timeOf(state))); err != nil {
 			return nil, err
 		}
 	}

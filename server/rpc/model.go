@@ -10,7 +10,7 @@ import (
 	"roster/internal/load/metric"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // maxTotals is the largest number of entries in the load of a request.
@@ -33,7 +33,7 @@ func (m *modelServer) CompareModels(ctx context.Context, r *v1.CompareModelsRequ
 	}
 	c := planner.Cluster(state, state.Effective(), m.Leader.timeOf(state))
 	if len(c.Nodes) == 0 {
-		return nil, problem.New(codes.NotFound, problem.NotFound,
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound,
 			"no node has registered yet: `roster topology compare --nodes 10` compares the models for example nodes")
 	}
 	var figures map[string][]*v1.Figure
@@ -52,7 +52,7 @@ func (m *modelServer) CompareModels(ctx context.Context, r *v1.CompareModelsRequ
 // checkTotals returns an error for the first fault in the load of a request.
 func checkTotals(load []*v1.ServiceTotal) error {
 	if len(load) > maxTotals {
-		return problem.Invalid("load has %d entries: give at most %d, one for each service and metric", len(load), maxTotals)
+		return rpcerror.Invalid("load has %d entries: give at most %d, one for each service and metric", len(load), maxTotals)
 	}
 	for i, total := range load {
 		same := func(other *v1.ServiceTotal) bool {
@@ -60,13 +60,13 @@ func checkTotals(load []*v1.ServiceTotal) error {
 		}
 		switch {
 		case total.GetService() == "":
-			return problem.Invalid("load[%d].service is empty: name a service, such as imap", i)
+			return rpcerror.Invalid("load[%d].service is empty: name a service, such as imap", i)
 		case !slices.Contains(metric.OfClients(), total.GetMetric()):
-			return problem.Invalid("load[%d].metric is %.40q: write %s", i, total.GetMetric(), english.Or(metric.OfClients()))
+			return rpcerror.Invalid("load[%d].metric is %.40q: write %s", i, total.GetMetric(), english.Or(metric.OfClients()))
 		case !metric.ValidValue(total.GetMetric(), total.GetValue()):
-			return problem.Invalid("load[%d].value is %g: give a number from 0 to %g", i, total.GetValue(), metric.MaxValue)
+			return rpcerror.Invalid("load[%d].value is %g: give a number from 0 to %g", i, total.GetValue(), metric.MaxValue)
 		case slices.ContainsFunc(load[:i], same):
-			return problem.Invalid("load[%d] repeats the service and the metric of an earlier entry: give their sum once", i)
+			return rpcerror.Invalid("load[%d] repeats the service and the metric of an earlier entry: give their sum once", i)
 		}
 	}
 	return nil

@@ -17,9 +17,9 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/rpc/values"
-	"roster/server/status/grades"
+	"roster/server/status"
 	"roster/server/trust/auth"
 )
 
@@ -50,13 +50,13 @@ func (n *Nodes) GetNode(ctx context.Context, r *v1.GetNodeRequest) (*v1.GetNodeR
 	if node == nil {
 		return nil, unknownNode(r.GetId())
 	}
-	return &v1.GetNodeResponse{Node: node, Index: state.Index(), Health: grades.OfNode(node)}, nil
+	return &v1.GetNodeResponse{Node: node, Index: state.Index(), Health: status.HealthOf(node)}, nil
 }
 
 // UpdateNode implements NodeService.
 func (n *Nodes) UpdateNode(ctx context.Context, r *v1.UpdateNodeRequest) (*v1.UpdateNodeResponse, error) {
 	if why := faultOf(r); why != "" {
-		return nil, problem.Invalid("%s", why)
+		return nil, rpcerror.Invalid("%s", why)
 	}
 	result, err := n.Leader.write(ctx, r.GetRequestId(), updateCommand(r))
 	return &v1.UpdateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -81,7 +81,7 @@ func updateCommand(r *v1.UpdateNodeRequest) *storev1.UpdateNode {
 // UpdateNodes implements NodeService.
 func (n *Nodes) UpdateNodes(ctx context.Context, r *v1.UpdateNodesRequest) (*v1.UpdateNodesResponse, error) {
 	if len(r.GetUpdates()) == 0 || len(r.GetUpdates()) > fsm.MaxBatch {
-		return nil, problem.Invalid("updates holds %d changes: send 1 to %d", len(r.GetUpdates()), fsm.MaxBatch)
+		return nil, rpcerror.Invalid("updates holds %d changes: send 1 to %d", len(r.GetUpdates()), fsm.MaxBatch)
 	}
 	caller := auth.Caller(ctx).URI()
 	envelopes := make([]*storev1.Envelope, 0, len(r.GetUpdates()))
@@ -133,7 +133,7 @@ func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.Re
 			return nil, err
 		}
 		if mail := node.Stranded(state.Node(r.GetId())); mail != nil {
-			return nil, problem.New(codes.FailedPrecondition, reasons.MailStranded, "%s; if the mail is lost, add --force", reasons.Text(mail))
+			return nil, rpcerror.New(codes.FailedPrecondition, reasons.MailStranded, "%s; if the mail is lost, add --force", reasons.Text(mail))
 		}
 	}
 	result, err := n.Leader.write(ctx, r.GetRequestId(), &storev1.RemoveNode{Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce()})

@@ -12,9 +12,9 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/leader"
-	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/reach"
+	"roster/server/rpc/rpcerror"
 	"roster/server/traffic/dns"
 	"roster/server/trust/auth"
 	"roster/server/trust/party"
@@ -138,7 +138,7 @@ func (p *Peer) Relay(stream peerv1.PeerService_RelayServer) error {
 		return err
 	case <-lost:
 		// When Relay returns, the stream ends, and Receive returns too.
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member lost the lead")
+		return rpcerror.New(codes.Unavailable, rpcerror.NotLeader, "this member lost the lead")
 	}
 }
 
@@ -150,7 +150,7 @@ func (p *Peer) HashState(ctx context.Context, r *peerv1.HashStateRequest) (*peer
 	}
 	state := p.Leader.machine.Compared()
 	if state == nil || state.Index() != r.GetIndex() {
-		return nil, problem.New(codes.NotFound, problem.Compacted, "this member has not kept the state of index %d", r.GetIndex())
+		return nil, rpcerror.New(codes.NotFound, rpcerror.Compacted, "this member has not kept the state of index %d", r.GetIndex())
 	}
 	return &peerv1.HashStateResponse{Hash: state.Hash()}, nil
 }
@@ -189,7 +189,7 @@ func (p *Peer) checkForwarded(ctx context.Context, envelopes []*storev1.Envelope
 		same := proto.CloneOf(wanted)
 		same.Index = record.GetIndex()
 		if wanted.GetName() != record.GetName() || !proto.Equal(same, record) && !p.isAt(ctx, record, wanted.GetAddress()) {
-			return problem.New(codes.PermissionDenied, problem.WrongRole,
+			return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole,
 				"%s may not change the record of member %s: only that member may, and it does not answer at %s", who, record.GetName(), wanted.GetAddress())
 		}
 	}

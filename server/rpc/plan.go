@@ -18,7 +18,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/load"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -68,7 +68,7 @@ func (p *Plans) GetPlan(ctx context.Context, r *v1.GetPlanRequest) (*v1.GetPlanR
 	}
 	plan := slice.Find(plans, (*v1.ProposedPlan).GetId, r.GetId())
 	if plan == nil {
-		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no plan %s: %s", r.GetId(), proposedAdvice(plans))
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no plan %s: %s", r.GetId(), proposedAdvice(plans))
 	}
 	return &v1.GetPlanResponse{Plan: plan, Index: state.Index()}, nil
 }
@@ -105,16 +105,16 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	plan := slice.Find(plans, (*v1.ProposedPlan).GetId, id)
 	switch {
 	case plan == nil:
-		return 0, problem.New(codes.Aborted, problem.StalePlan, "plan %s is not what is proposed now: %s", id, proposedAdvice(plans))
+		return 0, rpcerror.New(codes.Aborted, rpcerror.StalePlan, "plan %s is not what is proposed now: %s", id, proposedAdvice(plans))
 	case plan.GetState() == v1.PlanState_PLAN_STATE_OFF:
-		return 0, problem.New(codes.FailedPrecondition, problem.NotAsked,
+		return 0, rpcerror.New(codes.FailedPrecondition, rpcerror.NotAsked,
 			"policy.%s is off, so plan %s is only shown: set it to `approve` or `auto` in the topology", enum.Word(plan.GetCause()), id)
 	}
 	result, err := p.Leader.write(ctx, requestID, &storev1.DecidePlan{
 		Approval: &v1.Approval{Id: id, Cause: plan.GetCause(), Rejected: rejected, Moves: movesOf(plan.GetPlan()), Reason: reasons.Quote(reason)},
 		Service:  plan.GetSessions().GetService(),
 	})
-	if problem.Is(err, problem.RequestIDReused) && p.Leader.Fresh(ctx) == nil {
+	if rpcerror.Is(err, rpcerror.RequestIDReused) && p.Leader.Fresh(ctx) == nil {
 		// The same request came twice at the same time. The two commands differ only in
 		// the reasons of their moves.
 		if index, ok := decided(p.Machine.State(), caller, requestID, id, rejected); ok {

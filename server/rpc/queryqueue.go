@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -78,7 +78,7 @@ func (q *QueryQueue) begin(ctx context.Context) (end func(), err error) {
 	caller := auth.Caller(ctx).URI()
 	own := q.callers.admit(caller)
 	if own == nil {
-		return nil, problem.New(codes.ResourceExhausted, problem.Busy,
+		return nil, rpcerror.New(codes.ResourceExhausted, rpcerror.Busy,
 			"this member already has %d such queries of yours, and runs them one at a time: ask again in a while, or ask another one", q.callers.most)
 	}
 	select {

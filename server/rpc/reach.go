@@ -22,7 +22,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/status"
 	"roster/server/trust/auth"
 )
@@ -137,7 +137,7 @@ func (p *Peer) Announce(ctx context.Context, r *peerv1.AnnounceRequest) (*peerv1
 	}
 	// A copy of a data folder must not take the member's place.
 	if run := p.Raft.RunAt(ctx, record.GetId(), record.GetRaftAddress()); run != "" && run != r.GetRun() {
-		return nil, problem.New(codes.FailedPrecondition, problem.NodeTaken, "another process runs as member %s at %s: stop it first", record.GetName(), record.GetRaftAddress())
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.NodeTaken, "another process runs as member %s at %s: stop it first", record.GetName(), record.GetRaftAddress())
 	}
 	_, err = p.Leader.writeOnce(ctx, &storev1.PutMember{Member: moved})
 	return &peerv1.AnnounceResponse{}, err
@@ -147,7 +147,7 @@ func (p *Peer) Announce(ctx context.Context, r *peerv1.AnnounceRequest) (*peerv1
 func (p *Peer) ownRecord(ctx context.Context, member string) (*v1.Member, error) {
 	record := p.Leader.machine.State().Member(member)
 	if record == nil {
-		return nil, problem.New(codes.NotFound, problem.NotFound, "this member does not know member %q", member)
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "this member does not know member %q", member)
 	}
 	return record, auth.CheckMember(ctx, record.GetName())
 }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // writeRequest is a request that can have a request id.
@@ -45,9 +45,9 @@ func newRequestID(now time.Time) string {
 
 // withoutRequestID replaces the advice to repeat a write, for a caller who has sent no id.
 func withoutRequestID(err error) error {
-	if !problem.Is(err, problem.UnknownOutcome) {
+	if !rpcerror.Is(err, rpcerror.UnknownOutcome) {
 		return err
 	}
-	return problem.New(codes.Unavailable, problem.UnknownOutcome,
+	return rpcerror.New(codes.Unavailable, rpcerror.UnknownOutcome,
 		"the leader was lost in the middle: the change may or may not have happened; it had no request_id, so look before you send it again")
 }

@@ -12,8 +12,8 @@ import (
 	"roster/client"
 	peerv1 "roster/proto/roster/peer/v1"
 	"roster/server/channel"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 )
 
 const (
@@ -66,12 +66,12 @@ func (l *LeaderClient) withLeader(caller context.Context, policy retryPolicy, do
 				return nil
 			}
 		}
-		unknown := errors.Is(err, raftnode.ErrUnknownOutcome) || problem.Is(err, problem.UnknownOutcome)
+		unknown := errors.Is(err, raftnode.ErrUnknownOutcome) || rpcerror.Is(err, rpcerror.UnknownOutcome)
 		broke := unknown || leader != nil && unreachable(err) || errors.Is(err, errReplaced)
 		if policy != reads {
 			maybe = maybe || unknown || sent() && (broke || ctx.Err() != nil)
 		}
-		again := broke && !(maybe && policy == once) || errors.Is(err, raftnode.ErrNotLeader) || problem.Is(err, problem.NotLeader)
+		again := broke && !(maybe && policy == once) || errors.Is(err, raftnode.ErrNotLeader) || rpcerror.Is(err, rpcerror.NotLeader)
 		switch {
 		case maybe && (!again || ctx.Err() != nil):
 			return unknownOutcome(policy, err)
@@ -79,9 +79,9 @@ func (l *LeaderClient) withLeader(caller context.Context, policy retryPolicy, do
 			return fmt.Errorf("ask the leader: %w", caller.Err())
 		case ctx.Err() != nil:
 			return l.noLeader()
-		case leader != nil && problem.Is(err, problem.Revoked):
+		case leader != nil && rpcerror.Is(err, rpcerror.Revoked):
 			// This member was removed. Its caller must not take that for a fault of its own certificate.
-			return problem.New(codes.Unavailable, problem.NoLeader, "the leader no longer accepts this member: nothing was written; ask another one (%s)", client.Sentence(err))
+			return rpcerror.New(codes.Unavailable, rpcerror.NoLeader, "the leader no longer accepts this member: nothing was written; ask another one (%s)", client.Sentence(err))
 		case !again:
 			return err
 		}
@@ -141,15 +141,15 @@ func (l *LeaderClient) WaitForOtherLeader(ctx context.Context, leader string) bo
 // unreachable reports whether the leader could not be reached, or was lost during the
 // call. Errors that the leader itself returned do not count.
 func unreachable(err error) bool {
-	return status.Code(err) == codes.Unavailable && !problem.Is(err, problem.NotLeader) && !problem.Is(err, problem.NoLeader)
+	return status.Code(err) == codes.Unavailable && !rpcerror.Is(err, rpcerror.NotLeader) && !rpcerror.Is(err, rpcerror.NoLeader)
 }
 
 func (l *LeaderClient) noLeader() error {
 	if id, ok := l.raft.Leader(); ok {
-		return problem.New(codes.Unavailable, problem.NoLeader,
+		return rpcerror.New(codes.Unavailable, rpcerror.NoLeader,
 			"member %s leads, and did not confirm it within %s: nothing was written; nodes keep serving. See `roster status` on each member", id, leaderTimeout)
 	}
-	return problem.New(codes.Unavailable, problem.NoLeader,
+	return rpcerror.New(codes.Unavailable, rpcerror.NoLeader,
 		"the members have had no leader for %s or more: nothing was written; nodes keep serving. See `roster status` on each member", leaderTimeout)
 }
 
@@ -158,7 +158,7 @@ func unknownOutcome(policy retryPolicy, err error) error {
 	if policy == once {
 		advice = "look before you ask for it again"
 	}
-	return problem.New(codes.Unavailable, problem.UnknownOutcome,
+	return rpcerror.New(codes.Unavailable, rpcerror.UnknownOutcome,
 		"the leader was lost in the middle: the change may or may not have happened; %s (%s)", advice, client.Sentence(err))
 }
 

@@ -21,8 +21,8 @@ import (
 	"roster/client"
 	"roster/fsm"
 	"roster/integration/rig/fixture"
-	"roster/server/problem"
 	"roster/server/raftnode"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }
@@ -133,28 +133,28 @@ func TestAnUnknownOutcomeIsNeverReportedAsAFailure(t *testing.T) {
 		leader  string
 		id      string // request id
 		answers answers
-		reason  problem.Reason // empty: done
-		asked   int            // 0: any
+		reason  rpcerror.Reason // empty: done
+		asked   int             // 0: any
 	}{
 		{"done at once", self, "id", answers{says(nil)}, "", 1},
 		{"forwarded", other, "id", answers{says(nil)}, "", 1},
-		{"no leader", "", "id", answers{says(nil)}, problem.NoLeader, 0},
-		{"this member was removed", other, "", answers{says(problem.New(codes.Unauthenticated, problem.Revoked, "revoked"))}, problem.NoLeader, 1},
-		{"never led", self, "id", answers{says(raftnode.ErrNotLeader)}, problem.NoLeader, 0},
+		{"no leader", "", "id", answers{says(nil)}, rpcerror.NoLeader, 0},
+		{"this member was removed", other, "", answers{says(rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "revoked"))}, rpcerror.NoLeader, 1},
+		{"never led", self, "id", answers{says(raftnode.ErrNotLeader)}, rpcerror.NoLeader, 0},
 		{"the leader moved", other, "id", answers{says(toStatus(raftnode.ErrNotLeader)), says(nil)}, "", 2},
 		{"lost in the middle, and done again under its id", self, "id", answers{says(unknown()), says(nil)}, "", 2},
-		{"lost in the middle, without an id", self, "", answers{says(unknown()), says(nil)}, problem.UnknownOutcome, 1},
-		{"lost in the middle, then stopping", self, "id", answers{says(unknown()), says(raftnode.ErrStopping)}, problem.UnknownOutcome, 2},
-		{"lost in the middle, then nobody leads", self, "id", answers{says(unknown()), says(raftnode.ErrNotLeader)}, problem.UnknownOutcome, 0},
+		{"lost in the middle, without an id", self, "", answers{says(unknown()), says(nil)}, rpcerror.UnknownOutcome, 1},
+		{"lost in the middle, then stopping", self, "id", answers{says(unknown()), says(raftnode.ErrStopping)}, rpcerror.UnknownOutcome, 2},
+		{"lost in the middle, then nobody leads", self, "id", answers{says(unknown()), says(raftnode.ErrNotLeader)}, rpcerror.UnknownOutcome, 0},
 		{"broken after it was sent, with an id", other, "id", answers{broken, says(nil)}, "", 2},
-		{"broken after it was sent, without one", other, "", answers{broken, says(nil)}, problem.UnknownOutcome, 1},
+		{"broken after it was sent, without one", other, "", answers{broken, says(nil)}, rpcerror.UnknownOutcome, 1},
 		{"broken before it was sent, without one", other, "", answers{says(refusesNoLeader), says(nil)}, "", 2},
-		{"never reached", other, "id", answers{says(refusesNoLeader)}, problem.NoLeader, 0},
-		{"broken after it was sent, then never reached", other, "id", answers{broken, says(refusesNoLeader)}, problem.UnknownOutcome, 0},
-		{"broken after it was sent, then too large", other, "id", answers{broken, says(toStatus(raftnode.ErrTooLarge))}, problem.UnknownOutcome, 2},
-		{"the leader does not know", other, "", answers{says(toStatus(unknown()))}, problem.UnknownOutcome, 1},
-		{"sent and never answered", other, "id", answers{sentAndHangs}, problem.UnknownOutcome, 1},
-		{"too large", other, "id", answers{says(toStatus(raftnode.ErrTooLarge))}, problem.InvalidArgument, 1},
+		{"never reached", other, "id", answers{says(refusesNoLeader)}, rpcerror.NoLeader, 0},
+		{"broken after it was sent, then never reached", other, "id", answers{broken, says(refusesNoLeader)}, rpcerror.UnknownOutcome, 0},
+		{"broken after it was sent, then too large", other, "id", answers{broken, says(toStatus(raftnode.ErrTooLarge))}, rpcerror.UnknownOutcome, 2},
+		{"the leader does not know", other, "", answers{says(toStatus(unknown()))}, rpcerror.UnknownOutcome, 1},
+		{"sent and never answered", other, "id", answers{sentAndHangs}, rpcerror.UnknownOutcome, 1},
+		{"too large", other, "id", answers{says(toStatus(raftnode.ErrTooLarge))}, rpcerror.InvalidArgument, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestAReadIsBoundedEvenIfTheLeaderHangs(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			err := leaderClientOf(t, &fakeGroup{leader: leader, answers: answers{hangs}}).Fresh(t.Context())
-			if !problem.Is(err, problem.NoLeader) || time.Since(began) > leaderTimeout+time.Second {
+			if !rpcerror.Is(err, rpcerror.NoLeader) || time.Since(began) > leaderTimeout+time.Second {
 				t.Errorf("leader %q: after %s: %v", leader, time.Since(began), err)
 			}
 		})
@@ -193,10 +193,10 @@ func TestAReadIsBoundedEvenIfTheLeaderHangs(t *testing.T) {
 func TestAMemberThatHasHadNoLeaderForAWhileSaysSoAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		toLeader, began := leaderClientOf(t, &fakeGroup{leaderless: leaderTimeout}), time.Now()
-		if err := toLeader.Fresh(t.Context()); !problem.Is(err, problem.NoLeader) {
+		if err := toLeader.Fresh(t.Context()); !rpcerror.Is(err, rpcerror.NoLeader) {
 			t.Errorf("a read: %v", err)
 		}
-		if _, err := toLeader.Propose(t.Context(), fixture.User, "id", &storev1.Command{}); !problem.Is(err, problem.NoLeader) {
+		if _, err := toLeader.Propose(t.Context(), fixture.User, "id", &storev1.Command{}); !rpcerror.Is(err, rpcerror.NoLeader) {
 			t.Errorf("a write: %v", err)
 		}
 		if waited := time.Since(began); waited != 0 {
@@ -206,7 +206,7 @@ func TestAMemberThatHasHadNoLeaderForAWhileSaysSoAtOnce(t *testing.T) {
 }
 
 func TestACallToASuspendedLeaderGoesToTheNextOne(t *testing.T) {
-	for id, want := range map[string]problem.Reason{"id": "", "": problem.UnknownOutcome} {
+	for id, want := range map[string]rpcerror.Reason{"id": "", "": rpcerror.UnknownOutcome} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fakeGroup{leader: other, next: self, replaced: make(chan struct{}), answers: answers{sentAndHangs, says(nil)}}
 			time.AfterFunc(time.Second, func() { close(f.replaced) })

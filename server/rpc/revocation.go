@@ -13,8 +13,8 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
-	"roster/server/parallel"
-	"roster/server/problem"
+	"roster/server/channel"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/party"
 )
 
@@ -62,7 +62,7 @@ func neverIssued(name string, known []string) error {
 	if near, ok := spelling.Nearest(name, known); ok {
 		hint = " (did you mean " + near + "?)"
 	}
-	return problem.New(codes.NotFound, problem.NotFound,
+	return rpcerror.New(codes.NotFound, rpcerror.NotFound,
 		"the revocation is stored, but the cluster has issued no certificate to %s%s; fix: look up the name with `roster user list`, `roster node list` or `roster member list`, or add --force", name, hint)
 }
 
@@ -75,7 +75,7 @@ func (s *Revocations) waitForMembers(ctx context.Context, index uint64) (unconfi
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	members := s.Machine.State().Members()
-	for i, confirms := range parallel.Ask(members, func(m *v1.Member) bool { return s.confirms(ctx, m, index) }) {
+	for i, confirms := range channel.AskAll(members, func(m *v1.Member) bool { return s.confirms(ctx, m, index) }) {
 		if !confirms {
 			unconfirmed = append(unconfirmed, members[i].GetName())
 		}

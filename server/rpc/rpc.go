@@ -32,7 +32,7 @@ import (
 	"roster/fsm"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/contact"
+	"roster/server/reach"
 	"roster/server/trust/auth"
 )
 
@@ -179,5 +179,5 @@ func (m *Member) isCurrent() bool {
 	if m.Peer == nil || m.Peer.Table == nil {
 		return m.Raft.HearsLeader()
 	}
-	return contact.WithLeader(m.Self, m.Raft, m.Peer.Table)
+	return reach.InContactWithLeader(m.Self, m.Raft, m.Peer.Table)
 }

@@ -13,7 +13,7 @@ import (
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // selectNodes returns the nodes that the selectors name, sorted by id. Without selectors, these
@@ -24,24 +24,24 @@ func selectNodes(state *fsm.State, selectors []string) ([]*v1.Node, error) {
 		selectors = []string{"all"}
 	}
 	if len(selectors) > maintenance.MaxNodes {
-		return nil, problem.Invalid("nodes has %d entries; at most %d", len(selectors), maintenance.MaxNodes)
+		return nil, rpcerror.Invalid("nodes has %d entries; at most %d", len(selectors), maintenance.MaxNodes)
 	}
 	chosen := map[*v1.Node]bool{}
 	for _, selector := range selectors {
 		matches, err := matcherOf(state, selector)
 		if err != nil {
-			return nil, problem.Invalid("nodes %.80q: %s", selector, err)
+			return nil, rpcerror.Invalid("nodes %.80q: %s", selector, err)
 		}
 		found := slice.Filter(hosts, matches)
 		if len(found) == 0 {
-			return nil, problem.New(codes.NotFound, problem.NotFound, "no node matches %.80q; fix: choose from `roster node list`", selector)
+			return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "no node matches %.80q; fix: choose from `roster node list`", selector)
 		}
 		for _, n := range found {
 			chosen[n] = true
 		}
 	}
 	if len(chosen) > maintenance.MaxNodes {
-		return nil, problem.Invalid("%d nodes are chosen, and a maintenance has at most %d; fix: choose fewer, such as one zone", len(chosen), maintenance.MaxNodes)
+		return nil, rpcerror.Invalid("%d nodes are chosen, and a maintenance has at most %d; fix: choose fewer, such as one zone", len(chosen), maintenance.MaxNodes)
 	}
 	return slices.DeleteFunc(hosts, func(n *v1.Node) bool { return !chosen[n] }), nil
 }

@@ -15,7 +15,7 @@ import (
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -44,7 +44,7 @@ func (m *Member) answerRead(ctx context.Context, request any, info *grpc.UnarySe
 		return handler(ctx, request)
 	}
 	if m.knowsNewerRevocation(ctx) {
-		return nil, problem.New(codes.Unauthenticated, problem.Revoked, "the member that passes this call on has missed a revocation of its caller")
+		return nil, rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "the member that passes this call on has missed a revocation of its caller")
 	}
 	if m.ownStateIsUnwanted(ctx) {
 		if answer := m.passOn(ctx, info.FullMethod, read); answer != nil {
@@ -52,7 +52,7 @@ func (m *Member) answerRead(ctx context.Context, request any, info *grpc.UnarySe
 		}
 	}
 	if read.GetStale() && m.Machine.State().Cluster() == nil && !slices.Contains(worksWithoutState, info.FullMethod) {
-		return nil, problem.New(codes.Unavailable, problem.NoLeader,
+		return nil, rpcerror.New(codes.Unavailable, rpcerror.NoLeader,
 			"this member has not found a leader since it started, so it does not know the cluster yet: ask another one, or start the other members")
 	}
 	answer, err := handler(ctx, request)
@@ -99,7 +99,7 @@ func (m *Member) catchUp(ctx context.Context) error {
 			if m.currentMember(ctx) == nil {
 				return nil
 			}
-			return problem.New(codes.Unavailable, problem.NoLeader, "this member has an old state and finds no leader, but another member has one: ask that")
+			return rpcerror.New(codes.Unavailable, rpcerror.NoLeader, "this member has an old state and finds no leader, but another member has one: ask that")
 		}
 		if !pause.For(ctx, catchUpPause) {
 			return toStatus(ctx.Err())

@@ -17,7 +17,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // Topology implements TopologyService.
@@ -39,7 +39,7 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 	plan, err := runQueued(ctx, t.Leader.plans, func() (*v1.Plan, error) {
 		c, err := planner.Cluster(state, state.Effective(), t.Leader.timeOf(state)).WithDrains(r.GetDrain(), r.GetUndrain())
 		if err != nil {
-			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
+			return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s: `roster node list` shows those that registered", err)
 		}
 		plan, err := c.Plan(wanted.GetTopology())
 		return plan, planError(err)
@@ -78,11 +78,11 @@ func parse(state *fsm.State, fileName string, source []byte) (*v1.Topology, erro
 	fileName = cmp.Or(fileName, "topology")
 	parsed, err := topology.ParseFor(fileName, source, state.Cluster().GetName())
 	if err != nil {
-		why := &v1.Reason{Code: string(problem.BadTopology), Text: err.Error()}
+		why := &v1.Reason{Code: string(rpcerror.BadTopology), Text: err.Error()}
 		if first, is := errors.AsType[*topology.Error](err); is {
 			why.Args = first.Args()
 		}
-		return nil, problem.FromRefusal(&storev1.Refusal{Code: uint32(codes.InvalidArgument), Reason: why})
+		return nil, rpcerror.FromRefusal(&storev1.Refusal{Code: uint32(codes.InvalidArgument), Reason: why})
 	}
 	return parsed, nil
 }
@@ -90,7 +90,7 @@ func parse(state *fsm.State, fileName string, source []byte) (*v1.Topology, erro
 // ApplyTopology implements TopologyService.
 func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest) (*v1.ApplyTopologyResponse, error) {
 	if len(r.GetSource()) == 0 {
-		return nil, problem.Invalid("source is empty: give the file")
+		return nil, rpcerror.Invalid("source is empty: give the file")
 	}
 	state, err := t.read(ctx, false)
 	if err != nil {
@@ -120,7 +120,7 @@ func basisIndex(basis string, wanted *v1.Topology) (uint64, error) {
 	}
 	index, ok := whatif.Pinned(basis, wanted)
 	if !ok {
-		return 0, problem.New(codes.Aborted, problem.StaleBasis, "%.80q is not the basis of a plan for this topology; plan again", basis)
+		return 0, rpcerror.New(codes.Aborted, rpcerror.StaleBasis, "%.80q is not the basis of a plan for this topology; plan again", basis)
 	}
 	return index, nil
 }
@@ -128,7 +128,7 @@ func basisIndex(basis string, wanted *v1.Topology) (uint64, error) {
 // RollbackTopology implements TopologyService.
 func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyRequest) (*v1.RollbackTopologyResponse, error) {
 	if r.GetRevision() == 0 {
-		return nil, problem.Invalid("revision is missing: name the one to go back to (see `roster topology history`)")
+		return nil, rpcerror.Invalid("revision is missing: name the one to go back to (see `roster topology history`)")
 	}
 	state, err := t.read(ctx, false)
 	if err != nil {
@@ -160,7 +160,7 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 		return nil, err
 	}
 	if revision == nil {
-		return nil, problem.New(codes.NotFound, problem.NoTopology, "no topology was applied yet: `roster topology apply -f FILE`")
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NoTopology, "no topology was applied yet: `roster topology apply -f FILE`")
 	}
 	effective := topology.Effective(revision.GetTopology())
 	return &v1.GetTopologyResponse{Revision: revision, Effective: effective, EffectiveSource: topology.Format(effective)}, nil
@@ -177,9 +177,9 @@ func storedRevision(state *fsm.State, number uint64) (*v1.TopologyRevision, erro
 	}
 	kept := state.Revisions()
 	if len(kept) == 0 {
-		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no revision %d: no topology was applied yet", number)
+		return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no revision %d: no topology was applied yet", number)
 	}
-	return nil, problem.New(codes.NotFound, problem.NotFound, "there is no revision %d: kept are %d to %d",
+	return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "there is no revision %d: kept are %d to %d",
 		number, kept[len(kept)-1].GetRevision(), kept[0].GetRevision())
 }
 

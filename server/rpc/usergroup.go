@@ -10,7 +10,7 @@ import (
 	"roster/fsm/planner"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // userGroupServer implements UserGroupService.
@@ -22,7 +22,7 @@ type userGroupServer struct {
 // ExplainUser implements UserGroupService.
 func (u *userGroupServer) ExplainUser(ctx context.Context, r *v1.ExplainUserRequest) (*v1.ExplainUserResponse, error) {
 	if strings.TrimSpace(r.GetUser()) == "" {
-		return nil, problem.Invalid("the user's name is missing; fix: give one such as ann@example.org")
+		return nil, rpcerror.Invalid("the user's name is missing; fix: give one such as ann@example.org")
 	}
 	state, err := u.read(ctx, r.GetStale())
 	if err != nil {
@@ -30,7 +30,7 @@ func (u *userGroupServer) ExplainUser(ctx context.Context, r *v1.ExplainUserRequ
 	}
 	places := planner.Cluster(state, state.Effective(), state.Later(time.Now())).Users().Places(r.GetUser())
 	if len(places) == 0 {
-		return nil, problem.New(codes.FailedPrecondition, problem.Conflict, "users have no fixed node; fix: give the pool of Dovecot `users: by-name`")
+		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.Conflict, "users have no fixed node; fix: give the pool of Dovecot `users: by-name`")
 	}
 	return &v1.ExplainUserResponse{Places: places, Index: state.Index()}, nil
 }

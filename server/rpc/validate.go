@@ -11,13 +11,13 @@ import (
 	"roster/client/identity"
 	"roster/proto/duration"
 	"roster/proto/hostport"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // requireID returns an error if a request does not name its node or plan.
 func requireID(noun, id string) error {
 	if id == "" {
-		return problem.Invalid("id is missing: name a %s, as `roster %s list` shows them", noun, noun)
+		return rpcerror.Invalid("id is missing: name a %s, as `roster %s list` shows them", noun, noun)
 	}
 	return nil
 }
@@ -26,7 +26,7 @@ func requireID(noun, id string) error {
 // reason in the status.
 func requireReason(reason, example string) error {
 	if strings.TrimSpace(reason) == "" {
-		return problem.Invalid("reason is missing: tell other operators why, for example `--reason %q`", example)
+		return rpcerror.Invalid("reason is missing: tell other operators why, for example `--reason %q`", example)
 	}
 	return nil
 }
@@ -34,7 +34,7 @@ func requireReason(reason, example string) error {
 // checkDuration returns an error if d is set and is outside the range [1s, most].
 func checkDuration(field string, d *durationpb.Duration, most time.Duration) error {
 	if d != nil && (d.CheckValid() != nil || d.AsDuration() < time.Second || d.AsDuration() > most) {
-		return problem.Invalid("%s is %s: give one from %s to %s", field, duration.Text(d.AsDuration()), duration.Text(time.Second), duration.Text(most))
+		return rpcerror.Invalid("%s is %s: give one from %s to %s", field, duration.Text(d.AsDuration()), duration.Text(time.Second), duration.Text(most))
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func checkAddress(what, address string) error {
 func checkParty(party string) error {
 	kind, name, _ := strings.Cut(party, "/")
 	if !slices.Contains([]string{"user", "agent", "member"}, kind) || identity.ValidateName(name) != nil {
-		return problem.Invalid("party %q is wrong: write user/NAME, agent/NODE or member/NAME", party)
+		return rpcerror.Invalid("party %q is wrong: write user/NAME, agent/NODE or member/NAME", party)
 	}
 	return nil
 }

@@ -16,8 +16,8 @@ import (
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/scale"
-	"roster/server/problem"
-	"roster/server/status/grades"
+	"roster/server/rpc/rpcerror"
+	"roster/server/status"
 )
 
 // WhatIf implements WhatIfService, which answers questions about possible changes.
@@ -96,7 +96,7 @@ func (w *WhatIf) simulated(ctx context.Context, r simulationRequest) (*whatif.Cl
 		}
 	}
 	if len(nodes) == 0 {
-		return nil, nil, problem.Invalid("none of the nodes is registered: `roster node list` shows all")
+		return nil, nil, rpcerror.Invalid("none of the nodes is registered: `roster node list` shows all")
 	}
 	simulated, err := whatif.Offline(nodes, nil, c.Now)
 	if err == nil {
@@ -123,12 +123,12 @@ func withVotes(ctx context.Context, members []*v1.Member, from voterStatus) []*v
 // Simulate implements WhatIfService.
 func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.SimulateResponse, error) {
 	if len(r.GetFail()) == 0 {
-		return nil, problem.Invalid("fail is empty: name what fails, as `node-3`, `zone:a1`, `region:b` or `member:m2`")
+		return nil, rpcerror.Invalid("fail is empty: name what fails, as `node-3`, `zone:a1`, `region:b` or `member:m2`")
 	}
 	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SimulateResponse, error) {
 		answer, err := c.Simulate(r.GetFail(), r.GetWithReturn())
 		if err != nil && !errors.Is(err, placement.ErrImpossible) {
-			return nil, problem.Invalid("%s", err.Error())
+			return nil, rpcerror.Invalid("%s", err.Error())
 		}
 		return answer, planError(err)
 	})
@@ -142,7 +142,7 @@ func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.Survive
 			return nil, toStatus(ctx.Err())
 		}
 		if len(r.GetNodes()) == 0 { // named nodes lose their reports
-			answer.Spares = grades.Spares(c)
+			answer.Spares = status.Spares(c)
 		}
 		if len(r.GetSource()) == 0 && len(r.GetNodes()) == 0 { // figures exist only for the cluster as it is
 			answer.Warnings = scale.LossWarnings(c.Topology, c.Nodes, w.figuresFor(ctx, c.Sizes))
@@ -154,7 +154,7 @@ func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.Survive
 // Explain implements WhatIfService.
 func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.ExplainResponse, error) {
 	if ofPool := r.GetPool() != ""; ofPool != (r.GetService() == "") || ofPool != (r.GetNode() == "") {
-		return nil, problem.Invalid("service and node are needed, or only a pool: `roster explain imap node-3`")
+		return nil, rpcerror.Invalid("service and node are needed, or only a pool: `roster explain imap node-3`")
 	}
 	c, top, err := w.cluster(ctx, r.GetSource(), r.GetFileName(), r.GetStale())
 	if err != nil {
@@ -170,11 +170,11 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 		answer, err := c.Answer(r)
 		switch {
 		case errors.Is(err, whatif.ErrUnknownPool):
-			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster topology get` shows the pools", err)
+			return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s: `roster topology get` shows the pools", err)
 		case errors.Is(err, placement.ErrUnknownNode):
-			return nil, problem.New(codes.NotFound, problem.NotFound, "%s", err)
+			return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s", err)
 		case errors.Is(err, placement.ErrUnknownService):
-			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: no pool of the topology has it, and no node serves it", err)
+			return nil, rpcerror.New(codes.NotFound, rpcerror.NotFound, "%s: no pool of the topology has it, and no node serves it", err)
 		}
 		if err == nil && top == nil { // figures exist only for the cluster as it is
 			answer.Load = w.judgement().Explain(w.Machine.State(), r, c.Now)

@@ -7,7 +7,7 @@ import (
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestAValueThatFilesRefuseIsAcceptedOnlyIfTheAgentRanWithIt(t *testing.T) {
@@ -23,10 +23,10 @@ func TestAValueThatFilesRefuseIsAcceptedOnlyIfTheAgentRanWithIt(t *testing.T) {
 					spoil(h.Claims)
 					return h
 				}
-				d.open(d.hub, spoiled("new")).failsWith(codes.InvalidArgument, client.Reason(problem.Invalid("any")))
+				d.open(d.hub, spoiled("new")).failsWith(codes.InvalidArgument, client.Reason(rpcerror.Invalid("any")))
 
 				d.Register("changed", "imap")
-				d.open(d.hub, spoiled("changed")).failsWith(codes.InvalidArgument, client.Reason(problem.Invalid("any")))
+				d.open(d.hub, spoiled("changed")).failsWith(codes.InvalidArgument, client.Reason(rpcerror.Invalid("any")))
 
 				upgraded := spoiled("upgraded")
 				d.RegisterAs("upgraded", upgraded.GetInstance(), upgraded.GetClaims())

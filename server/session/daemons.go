@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -81,7 +81,7 @@ func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
 		}
 		starting := &v1.DaemonReport{StoreUse: use}
 		if conflict := all.storeUsers().Conflict(node.GetId(), starting); conflict != nil || use.GetAdmitted() {
-			answers = append(answers, &v1.StoreAnswer{Ticket: use.GetTicket(), Refusal: errtext.Line(reasons.Text(conflict), fsm.MaxText)})
+			answers = append(answers, &v1.StoreAnswer{Ticket: use.GetTicket(), Refusal: diagnosis.OneLine(reasons.Text(conflict), fsm.MaxText)})
 		}
 	}
 	return answers

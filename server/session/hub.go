@@ -14,8 +14,8 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader"
-	"roster/server/loglimit"
 	"roster/server/traffic/backends"
+	"roster/server/trust/accept"
 )
 
 // Proposer sends a command to the leader, which may be another member.
@@ -69,7 +69,7 @@ type Hub struct {
 	// member's own heartbeats.
 	registering chan struct{}
 	// refusalLog limits how often recordSecondAgent writes to the Raft log for one node.
-	refusalLog loglimit.Limiter
+	refusalLog accept.LogLimiter
 	refused    refusedAgents
 	sets       setRate
 	spare      spareGoroutines

@@ -15,7 +15,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -24,10 +24,10 @@ import (
 func (h *Hub) checkCluster(hello *v1.Hello) error {
 	cluster := h.cfg.Machine.State().Cluster()
 	if cluster == nil {
-		return problem.New(codes.Unavailable, problem.NoLeader, "this member has not reached its cluster yet: try another member")
+		return rpcerror.New(codes.Unavailable, rpcerror.NoLeader, "this member has not reached its cluster yet: try another member")
 	}
 	if id := hello.GetClusterId(); id != "" && id != cluster.GetId() {
-		return problem.New(codes.FailedPrecondition, problem.WrongCluster,
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.WrongCluster,
 			"the agent of %s belongs to cluster %s, this is %s (%s): point it at its own members, or give it an empty data folder",
 			hello.GetNode(), id, cluster.GetId(), cluster.GetName())
 	}
@@ -49,7 +49,7 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 		return err
 	}
 	if pause := h.writes.take(hello.GetNode(), time.Now()); pause > 0 {
-		return problem.New(codes.Unavailable, problem.Busy,
+		return rpcerror.New(codes.Unavailable, rpcerror.Busy,
 			"node %s registered too often in the last seconds, each time as another agent or with another config: try again", hello.GetNode())
 	}
 	if err := h.awaitFormerName(ctx, command); err != nil {
@@ -107,7 +107,7 @@ func (h *Hub) proposeRegistration(ctx context.Context, c *storev1.RegisterNode) 
 	}
 	result, err := h.cfg.Proposer.Propose(limited, auth.Caller(ctx).URI(), "", fsm.Command(c))
 	if err == nil && result.GetRefusal() != nil {
-		return problem.FromRefusal(result.GetRefusal())
+		return rpcerror.FromRefusal(result.GetRefusal())
 	}
 	if err == nil {
 		err = h.waitApplied(limited, result.GetIndex())
@@ -122,7 +122,7 @@ func (h *Hub) proposeRegistration(ctx context.Context, c *storev1.RegisterNode) 
 	default:
 		// Whatever the error was, the agent can safely try again, with this member or another
 		// one.
-		return problem.New(codes.Unavailable, problem.NoLeader, "node %s was not registered: %v: try another member", c.GetId(), err)
+		return rpcerror.New(codes.Unavailable, rpcerror.NoLeader, "node %s was not registered: %v: try another member", c.GetId(), err)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"roster/integration/rig/fixture"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestARenamedNodeHasTheTrustHashOfItsAgentInEverySchema(t *testing.T) {
@@ -37,7 +37,7 @@ func TestARenamedHostWaitsUntilItsLastNameIsNotUp(t *testing.T) {
 	hub := newHub(t, log, log.Machine)
 	for _, rename := range []struct{ from, to string }{{"first", "second"}, {"second", "first"}} {
 		hello := &v1.Hello{Node: rename.to, Instance: "i", Claims: fixture.Claims("imap"), Generation: 1}
-		if err := hub.register(ctx, hello); client.Reason(err) != string(problem.Busy) {
+		if err := hub.register(ctx, hello); client.Reason(err) != string(rpcerror.Busy) {
 			t.Fatalf("%s registers while %s is up: %v", rename.to, rename.from, err)
 		}
 		log.SetState(rename.from, v1.NodeState_NODE_STATE_SUSPECT)

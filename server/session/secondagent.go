@@ -14,7 +14,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/channel"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -100,5 +100,5 @@ func (h *Hub) awaitFormerName(ctx context.Context, c *storev1.RegisterNode) erro
 	if old.GetState() != v1.NodeState_NODE_STATE_UP || h.awaitSessionEnd(ctx, old.GetId()) || h.refused.lasts(c, provenAfter*h.cfg.Heartbeat, time.Now()) {
 		return nil
 	}
-	return problem.New(codes.Unavailable, problem.Busy, "the agent's folder is that of node %s, which still counts as up: try again", old.GetId())
+	return rpcerror.New(codes.Unavailable, rpcerror.Busy, "the agent's folder is that of node %s, which still counts as up: try again", old.GetId())
 }

@@ -14,7 +14,7 @@ import (
 	"roster/internal/node"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // sender has the fields of a session that only send uses.
@@ -51,13 +51,13 @@ func (c *agentSession) send(ctx context.Context) error {
 	node := state.Node(c.node)
 	switch {
 	case node == nil:
-		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
 	case node.GetInstance() != c.instance, node.GetProcess() != c.process:
 		return nodeTakenError(c.node, node.GetInstance())
 	case node.GetRenamedTo() != "":
-		return problem.New(codes.Unavailable, problem.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
+		return rpcerror.New(codes.Unavailable, rpcerror.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
 	case state.Retired(c.node, c.instance):
-		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
+		return rpcerror.New(codes.FailedPrecondition, rpcerror.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
 	}
 	c.reportAfterReturn(node)
 	now := updateOf(state, node, all.freezes)

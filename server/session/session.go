@@ -23,7 +23,7 @@ import (
 	"roster/fsm"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -128,7 +128,7 @@ func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
 	case <-ctx.Done():
 		return nil, sessionError(ctx)
 	case <-time.After(helloWithin):
-		return nil, problem.New(codes.DeadlineExceeded, problem.Deadline, "no Hello within %s", helloWithin)
+		return nil, rpcerror.New(codes.DeadlineExceeded, rpcerror.Deadline, "no Hello within %s", helloWithin)
 	}
 }
 
@@ -189,7 +189,7 @@ func (c *agentSession) receive() error {
 		}
 		beat := m.GetHeartbeat()
 		if beat == nil {
-			return problem.Invalid("after the Hello, a session takes heartbeats only")
+			return rpcerror.Invalid("after the Hello, a session takes heartbeats only")
 		}
 		c.hub.takeFigures(c.entry, beat)
 		if err := sanitize(m); err != nil {
@@ -210,14 +210,14 @@ func (c *agentSession) receive() error {
 }
 
 var (
-	errBusy     = problem.New(codes.Unavailable, problem.Busy, "busy, try another member")
-	errReplaced = problem.New(codes.Aborted, problem.Replaced, "the agent opened another session")
-	errSlow     = problem.New(codes.ResourceExhausted, problem.SlowReader, "the agent does not read")
-	errSilent   = problem.New(codes.Unavailable, problem.Silent, "the agent has not reported for %d heartbeats", maxMissedHeartbeats)
+	errBusy     = rpcerror.New(codes.Unavailable, rpcerror.Busy, "busy, try another member")
+	errReplaced = rpcerror.New(codes.Aborted, rpcerror.Replaced, "the agent opened another session")
+	errSlow     = rpcerror.New(codes.ResourceExhausted, rpcerror.SlowReader, "the agent does not read")
+	errSilent   = rpcerror.New(codes.Unavailable, rpcerror.Silent, "the agent has not reported for %d heartbeats", maxMissedHeartbeats)
 )
 
 func nodeTakenError(node, instance string) error {
-	return problem.New(codes.AlreadyExists, problem.NodeTaken, "node %s now belongs to another agent (instance %s)", node, instance)
+	return rpcerror.New(codes.AlreadyExists, rpcerror.NodeTaken, "node %s now belongs to another agent (instance %s)", node, instance)
 }
 
 // sessionError returns the error with which a session ends.

@@ -9,7 +9,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/rpc/values"
 )
 
@@ -47,7 +47,7 @@ func sanitize(m *v1.SessionRequest) error {
 		hello.Version = readable.Line(hello.GetVersion(), fsm.MaxText)
 	}
 	if size := proto.Size(m); size > fsm.MaxClaims {
-		return problem.Invalid(
+		return rpcerror.Invalid(
 			"the agent sent a message of %d bytes; at most %d: configure fewer labels, services or endpoints on this node", size, fsm.MaxClaims)
 	}
 	return nil
@@ -85,10 +85,10 @@ func complete(beat *v1.Heartbeat) bool {
 func checkHello(first *v1.SessionRequest) error {
 	hello := first.GetHello()
 	if hello == nil {
-		return problem.Invalid("a session begins with a Hello")
+		return rpcerror.Invalid("a session begins with a Hello")
 	}
 	if hello.GetNode() == "" || hello.GetInstance() == "" {
-		return problem.Invalid("a Hello names its node and its instance")
+		return rpcerror.Invalid("a Hello names its node and its instance")
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func checkValues(stored *v1.Node, hello *v1.Hello) error {
 	accepted := values.OfClaims(stored.GetClaims())
 	for _, fault := range values.OfClaims(hello.GetClaims()) {
 		if !slices.Contains(accepted, fault) {
-			return problem.Invalid("the config of node %s: %s", readable.Line(hello.GetNode(), fsm.MaxText), fault)
+			return rpcerror.Invalid("the config of node %s: %s", readable.Line(hello.GetNode(), fsm.MaxText), fault)
 		}
 	}
 	return nil

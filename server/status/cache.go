@@ -11,7 +11,6 @@ import (
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-	"roster/server/status/grades"
 	"roster/server/traffic/backends"
 )
 
@@ -59,7 +58,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 			c.last.poolsWithSpares = poolsWithSpares(view, c.last.target)
 			c.last.withoutNode = usersWithoutNode(cluster)
 			c.last.emptyPlaces = placement.EmptyPlaces(view)
-			c.last.spares = grades.Spares(cluster)
+			c.last.spares = Spares(cluster)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
 			c.last.plans = cluster.Proposed(c.last.target)

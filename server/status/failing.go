@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/agenttext"
 	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -91,7 +90,7 @@ func (t *sources) failingDaemon(failures []serviceFailure) *loss {
 		"sick", reasons.Flag(t.allAre(reasons.WordSick, failures)), "stopped", reasons.Flag(t.allAre(reasons.WordStopped, failures)),
 		"agent_gone", reasons.Flag(health.EndedWithAgent(first.report))), message.Quote())
 	l.Actions = t.nextAttempts(first)
-	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !agenttext.NamesCommand(message)}
+	l.Fix = problems.Fix{Command: run(agentCheck, "on", l.nodes()[0]), Checks: !diagnosis.NamesCommand(message)}
 	if message.Fix == "" && t.sharesStore(l) {
 		reasons.With(l.Fix.Command, reasons.New(reasons.FixSharedStore))
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/agenttext"
 	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -121,7 +120,7 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 		unseen = sortedList(explain.Nodes(cause))
 	}
 	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen, "routes", reasons.Flag(k.ofRoutes)))
-	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !agenttext.NamesCommand(diagnosis.Quoted(cause))}
+	p.Fix = problems.Fix{Command: k.commandFor(cause), Checks: !k.onlyWithoutAdvice && !diagnosis.NamesCommand(diagnosis.Quoted(cause))}
 	return p
 }
 

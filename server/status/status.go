@@ -17,9 +17,8 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/load"
-	"roster/server/status/grades"
 	"roster/server/status/problems"
-	"roster/server/trust/expiry"
+	"roster/server/trust/authority"
 )
 
 // Compute returns the status.
@@ -52,12 +51,12 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	s.Freezes = freezesInForce(in.State.Freezes(), in.Now)
 	s.Nodes = nodeRows(nodes, s.GetFreezes(), in.Now)
 	for i, n := range nodes {
-		s.Nodes[i].Health = grades.NotGood(n)
+		s.Nodes[i].Health = HealthNotGood(n)
 	}
 	s.Endpoints = countEndpoints(nodes)
 	s.Members = memberRows(in)
 	s.Survival = survival(s.GetMembers(), in)
-	s.ExpiringCertificates = expiry.Soon(in.State, in.Now)
+	s.ExpiringCertificates = authority.ExpiringSoon(in.State, in.Now)
 	countServices(s, in.State.Effective(), nodes)
 	for name, floor := range in.State.Floors() {
 		if s.Services[name] != nil {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"roster/agent/host/jsonfile"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/redact"
 	"roster/proto/readable"
 )
@@ -62,7 +62,7 @@ func LastLine(text []byte) string {
 	lines := strings.Split(strings.TrimSpace(readable.Text(string(text))), "\n")
 	last := lines[len(lines)-1]
 	const most = 200
-	return errtext.Line(strings.TrimSpace(last), most)
+	return diagnosis.OneLine(strings.TrimSpace(last), most)
 }
 
 const recordFile = "daemon.json"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/integration/rig/loopback"
+	"roster/internal/thishost"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -112,8 +112,12 @@ func Spec(t *testing.T, services ...string) daemon.Spec {
 			n = 2
 		}
 		s := &v1.ServiceClaim{Name: name}
-		for _, port := range loopback.Ports(t, n) {
-			s.Endpoints = append(s.Endpoints, &v1.Endpoint{Service: name, Host: loopback.Host, Port: uint32(port)})
+		for range n {
+			port, err := thishost.ReservePorts(1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.Endpoints = append(s.Endpoints, &v1.Endpoint{Service: name, Host: "127.0.0.1", Port: uint32(port)})
 		}
 		spec.Services = append(spec.Services, s)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/host/procfs"
-	"roster/integration/rig/await"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -35,7 +34,13 @@ func (t *fixture) must(what string, err error) {
 
 func (t *fixture) eventually(what string, check func() error) {
 	t.Helper()
-	await.Within(t, waitTimeout, 5*time.Millisecond, what, check)
+	deadline := time.Now().Add(waitTimeout)
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			t.Fatalf("%s: still not after %v: %v", what, waitTimeout, err)
+		}
+		time.Sleep(5 * time.Millisecond) // a driver has no other way to tell
+	}
 }
 
 // all returns a set with the same mode for every service.

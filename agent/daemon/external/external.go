@@ -19,7 +19,6 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/ownconn"
 	"roster/agent/host/pidwatch"
 	"roster/internal/diagnosis"
 	"roster/proto/hostport"
@@ -99,7 +98,7 @@ func accepts(ctx context.Context, e *v1.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, "tcp", hostport.Join(e.GetHost(), e.GetPort()))
 	if err == nil {
-		ownconn.Note(conn)
+		sockets.NoteOwn(conn)
 		_ = conn.Close()
 	}
 	return err == nil

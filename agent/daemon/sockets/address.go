@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/internal/slice"
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -32,7 +32,7 @@ func Addresses(host string) []netip.Addr {
 	var here []netip.Addr
 	for _, ip := range found {
 		ip = ip.Unmap().WithZone("")
-		if ip.IsLoopback() && loopback.Host(host) || slices.Contains(local(), ip) {
+		if ip.IsLoopback() && hostport.IsLoopbackHost(host) || slices.Contains(local(), ip) {
 			here = append(here, ip)
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"roster/agent/health/checkrecord"
 	"roster/agent/health/probe"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
@@ -175,7 +174,7 @@ func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 		return nil, diagnosis.Errorf("check: no service of this daemon has an endpoint where users log in; fix: write a command instead of user and password_file")
 	}
 	if cfg.Record != "" {
-		lastPassed, err := checkrecord.Read(cfg.Record)
+		lastPassed, err := ReadRecord(cfg.Record)
 		if err != nil {
 			return nil, err
 		}

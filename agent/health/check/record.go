@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"time"
 
-	"roster/agent/health/checkrecord"
 	"roster/agent/host/jsonfile"
 )
 
 // The names of the files beside Config.Record end with these suffixes.
 const (
 	refusedSuffix = "-refused"
-	failedSuffix  = checkrecord.FailedSuffix
+	failedSuffix  = FailedSuffix
 )
 
 // loadFailures restores the failure or the hold that an earlier agent process saved, unless the
@@ -46,7 +45,7 @@ func (c *Check) save() error {
 		c.stored = c.history
 	}
 	if c.passed && !c.saved {
-		if err := checkrecord.Write(c.cfg.Record, c.fingerprint()); err != nil {
+		if err := WriteRecord(c.cfg.Record, c.fingerprint()); err != nil {
 			return err
 		}
 		c.saved = true
@@ -56,7 +55,7 @@ func (c *Check) save() error {
 
 // fingerprint returns a hash of the check's config.
 func (c *Check) fingerprint() string {
-	return checkrecord.Fingerprint(c.cfg.Command, c.cfg.User, c.cfg.PasswordFile)
+	return Fingerprint(c.cfg.Command, c.cfg.User, c.cfg.PasswordFile)
 }
 
 func hash(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

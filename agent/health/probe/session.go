@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"roster/agent/host/ownconn"
+	"roster/agent/daemon/sockets"
 	"roster/internal/mail/mailclient"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
@@ -38,7 +38,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	noted := func(ctx context.Context, network, address string) (net.Conn, error) {
 		raw, err := dial(ctx, network, address)
 		if err == nil {
-			ownconn.Note(raw)
+			sockets.NoteOwn(raw)
 		}
 		return raw, err
 	}

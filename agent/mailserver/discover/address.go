@@ -6,7 +6,7 @@ import (
 	"slices"
 	"syscall"
 
-	"roster/internal/host/samehost"
+	"roster/internal/thishost"
 )
 
 // ownAddresses returns the lasting addresses that belong to this host alone, the best one first.
@@ -20,7 +20,7 @@ func ownAddresses() (own []netip.Addr) {
 		}
 	}
 	if len(own) == 0 {
-		return samehost.Own()
+		return thishost.Addresses()
 	}
 	return own
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"roster/agent/health/envelope"
-	"roster/agent/mailserver/dovecot/databases"
 	"roster/agent/mailserver/dovecot/mailstore"
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
@@ -21,7 +20,7 @@ const (
 
 // CheckParts implements mailserver.Checker.
 func (s *Server) CheckParts() []checkpart.Part {
-	userdbs := databases.OfUsers(filepath.Join(s.daemon.Spec.Dir, checkpart.ServersFile))
+	userdbs := askerOfUsers(filepath.Join(s.daemon.Spec.Dir, checkpart.ServersFile))
 	store := mailstore.New(mailstore.Config{
 		Node: s.daemon.Spec.Node, Record: filepath.Join(s.daemon.Spec.Dir, checkpart.RecordFile), Finder: &finder{server: s, users: userdbs},
 	})
@@ -30,9 +29,9 @@ func (s *Server) CheckParts() []checkpart.Part {
 		return checkpart.Part{Name: name, Does: does, Try: l.try, Interval: lookupInterval, StallAfter: lookupStallsAfter, Timeout: lookupWithin}
 	}
 	users := lookupPart(checkpart.UserLookup, "the user database answers for a new name",
-		&lookup{what: "users", asker: userdbs, allowed: databases.Setup.UserLookup})
+		&lookup{what: "users", asker: userdbs, allowed: databaseSetup.UserLookup})
 	passwords := lookupPart(checkpart.PasswordLookup, "the password database answers for a new name",
-		&lookup{what: "passwords", asker: databases.OfPasswords(), allowed: databases.Setup.PasswordLookup})
+		&lookup{what: "passwords", asker: askerOfPasswords(), allowed: databaseSetup.PasswordLookup})
 	passwords.MayNotFit = true // a directory may answer only together with a password
 	login := checkpart.WithoutLogin("")
 	login.Does += ", but not in a pool with `users`"
@@ -41,17 +40,17 @@ func (s *Server) CheckParts() []checkpart.Part {
 
 var errAsksDatabases = errors.New("the parts " + checkpart.UserLookup + " and " + checkpart.PasswordLookup + " ask the databases instead")
 
-// Envelope implements envelope.Adviser. A recipient would make LMTP send lookups that package databases avoids.
+// Envelope implements envelope.Adviser. A recipient would make LMTP send lookups that databaseSetup avoids.
 func (s *Server) Envelope(context.Context, *v1.Endpoint) envelope.Advice {
 	return envelope.Advice{Forbidden: errAsksDatabases}
 }
 
 // databases returns the passdbs and userdbs of the config on disk.
-func (s *Server) databases(ctx context.Context) (databases.Setup, error) {
+func (s *Server) databases(ctx context.Context) (databaseSetup, error) {
 	named, err := s.conf().Named(ctx, "base_dir") // Dovecot 2.4 prints its default only in this way
 	if err != nil {
-		return databases.Setup{}, err
+		return databaseSetup{}, err
 	}
 	all, err := s.conf().All(ctx)
-	return databases.Read(filepath.Join(named.Get("base_dir"), "auth-userdb"), all), err
+	return readDatabases(filepath.Join(named.Get("base_dir"), "auth-userdb"), all), err
 }

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"roster/agent/health/check"
-	"roster/agent/mailserver/dovecot/databases"
 	"roster/agent/mailserver/dovecot/mailstore"
 	"roster/internal/diagnosis"
 	"roster/internal/health/checkpart"
@@ -30,14 +29,14 @@ type lookup struct {
 	server *Server
 	// what is "users" or "passwords".
 	what    string
-	asker   *databases.Asker
-	allowed func(s databases.Setup, asRoot bool) error
+	asker   *databaseAsker
+	allowed func(s databaseSetup, asRoot bool) error
 	// knownUser returns a real user, or "". A database may need the domain of a name.
 	knownUser func() string
 	// domain is from a session. It is used if knownUser has none, or after that one has failed alone.
 	domain string
 	// setup is from the last config that could be read. A broken file does not harm a running Dovecot.
-	setup databases.Setup
+	setup databaseSetup
 }
 
 func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
@@ -106,15 +105,15 @@ func (l *lookup) ask(ctx context.Context, domain string) error {
 	}
 	answer, err := l.asker.Lookup(ctx, l.setup, name)
 	switch {
-	case errors.Is(err, databases.ErrServerUnknown):
+	case errors.Is(err, errServerUnknown):
 		return err
-	case errors.Is(err, databases.ErrServerAway):
+	case errors.Is(err, errServerAway):
 		return fmt.Errorf("%w: %w", check.ErrUnhealthy, err)
 	case errors.Is(err, fs.ErrPermission):
 		return checkpart.NotTried("the agent may not open %s; run it as root", l.setup.Socket)
 	case err != nil:
 		return fmt.Errorf("%w: its auth process does not answer: %w", check.ErrUnhealthy, err)
-	case !answer.Failed, databases.IsRefusal(answer):
+	case !answer.Failed, isRefusalOfGuard(answer):
 		return nil
 	case strings.Contains(answer.Reason, "don't support"):
 		return checkpart.NotTried("the password database answers only a login")

@@ -13,7 +13,6 @@ import (
 	"roster/agent/health/filetrial"
 	"roster/agent/host/hosttool"
 	"roster/agent/host/memo"
-	"roster/agent/mailserver/dovecot/databases"
 	"roster/agent/mailserver/dovecot/doveconf"
 	"roster/agent/mailserver/dovecot/mailstore"
 )
@@ -26,7 +25,7 @@ var errLookupFailed = errors.New("the lookup of a user has failed")
 // finder implements mailstore.Finder.
 type finder struct {
 	server *Server
-	users  *databases.Asker
+	users  *databaseAsker
 	// listed has some users of the database. A listing is costly, so it is kept.
 	listed    []string
 	hasListed bool
@@ -80,7 +79,7 @@ func (f *finder) Listed(ctx context.Context, refresh bool) []string {
 }
 
 // setup returns the databases, if the agent may ask them for real users.
-func (f *finder) setup(ctx context.Context) (databases.Setup, error) {
+func (f *finder) setup(ctx context.Context) (databaseSetup, error) {
 	setup, err := f.server.databases(ctx)
 	if err == nil && (os.Geteuid() != 0 || !setup.MayLookUpRealUser()) {
 		return setup, mailstore.ErrNoLookups

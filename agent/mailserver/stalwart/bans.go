@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"roster/agent/mailserver/stalwart/control"
-	"roster/internal/host/samehost"
 	"roster/internal/slice"
+	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -33,7 +33,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		return Bans{}, fmt.Errorf("daemon %s: %w", d.local.Spec.Name, err)
 	}
 	var found Bans
-	for _, ip := range samehost.Own() {
+	for _, ip := range thishost.Addresses() {
 		has := func(p netip.Prefix) bool { return p.Contains(ip) }
 		if slices.ContainsFunc(blocked, has) {
 			found.Banned = append(found.Banned, ip)

@@ -35,7 +35,7 @@ import (
 	"roster/agent/mailserver/stalwart/local"
 	v016 "roster/agent/mailserver/stalwart/v016"
 	"roster/internal/health/checkpart"
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -201,7 +201,7 @@ func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env [
 	// Check that the port is free. If another program had it, Stalwart would
 	// only log that, and the driver would send the password to that program.
 	port := strconv.Itoa(d.local.Port(i.Name))
-	if _, err := freeport.Check("127.0.0.1:" + port); err != nil {
+	if _, err := thishost.FreePort("127.0.0.1:" + port); err != nil {
 		return nil, nil, fmt.Errorf("port %s is for Stalwart's management: %w; set `stalwart.management_port` in this agent's config to a free port whose next one is free too", port, err)
 	}
 	if err := d.local.PrepareUser(d.local.Current(ctx)); err != nil {

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/errtext"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -204,13 +203,13 @@ func countStays(entries []entry, stay func(entry) *Stay) []*v1.QueueStay {
 			key += " allowable"
 		}
 		if byCause[key] == nil {
-			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: errtext.Line(s.Detail, mostText), Allowable: s.Allowable}
+			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: diagnosis.OneLine(s.Detail, mostText), Allowable: s.Allowable}
 		}
 		count := byCause[key]
 		namesASetting := s.Cause == TLS || s.Cause == Transport
 		if namesASetting && len(details[key]) < mostSettings && !slices.Contains(details[key], s.Detail) {
 			details[key] = append(details[key], s.Detail)
-			count.Detail = errtext.Line(strings.Join(details[key], " or "), mostText)
+			count.Detail = diagnosis.OneLine(strings.Join(details[key], " or "), mostText)
 		}
 		if count.Messages++; len(count.GetIds()) < mostIDs {
 			count.Ids = append(count.Ids, e.id)

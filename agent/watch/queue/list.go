@@ -16,7 +16,7 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/watch/queue/mailflow"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/redact"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
@@ -111,7 +111,7 @@ func readListing(r io.Reader) (l listing, err error) {
 		}
 		for _, to := range m.Recipients {
 			domain := Domain(to.Address)
-			e.reasons[domain] = cmp.Or(errtext.Line(redact.Addresses(to.Reason), mostText), e.reasons[domain])
+			e.reasons[domain] = cmp.Or(diagnosis.OneLine(redact.Addresses(to.Reason), mostText), e.reasons[domain])
 		}
 		l.entries = append(l.entries, e)
 	}

@@ -11,7 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/watch"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -31,7 +31,7 @@ const (
 func runForNode(ctx context.Context, c Config, spec daemon.Spec, words []string, node string) (string, error) {
 	argv := slice.Map(words, func(word string) string { return strings.ReplaceAll(word, FencedNode, node) })
 	output, err := command.Runner{Spec: spec, Within: c.FenceLimit()}.Output(ctx, argv) // Run would write to the daemon's log
-	return errtext.Line(strings.Join(strings.Fields(output), " "), longestFenceOutput), err
+	return diagnosis.OneLine(strings.Join(strings.Fields(output), " "), longestFenceOutput), err
 }
 
 // fenceCommand returns the function that runs such a command for a keeper, or nil without a command.

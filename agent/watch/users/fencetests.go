@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
@@ -83,7 +83,7 @@ func (f *fenceTests) publishResults() {
 		}
 		works[h.GetNode()] = result.works
 		if !result.works && firstError == "" {
-			firstError = errtext.Line(result.err.Error(), longestTestError)
+			firstError = diagnosis.OneLine(result.err.Error(), longestTestError)
 		}
 	}
 	f.update(func(r *v1.UserReport) { r.FenceTests, r.FenceTestError = works, firstError })

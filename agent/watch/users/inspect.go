@@ -5,7 +5,6 @@ import (
 
 	"roster/agent/mailserver"
 	"roster/agent/watch"
-	"roster/agent/watch/users/peerports"
 	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -47,7 +46,7 @@ func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
 func inspectPeerPorts(ctx context.Context, h watch.Host, c *filev1.DaemonCheck, place Config) {
 	fix := "write `protect_peer_ports: true` in the agent's config, unless your firewall admits only the nodes"
 	if h.ProtectPeerPorts {
-		if peerports.Open(h.Dir).InForce(ctx) {
+		if OpenPeerPorts(h.Dir).InForce(ctx) {
 			return
 		}
 		fix = "install nftables, reload the agent, activate its node, and check again as root"

@@ -10,7 +10,6 @@ import (
 	"roster/agent/health/report"
 	"roster/agent/mailserver"
 	"roster/agent/watch"
-	"roster/agent/watch/users/peerports"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/users/usergroup"
@@ -56,7 +55,7 @@ func open(d watch.Daemon) watch.Watcher {
 		c.Fence = nil
 	}
 	if d.Host.ProtectPeerPorts {
-		c.Admit = admitPeers(c, peerports.Open(d.Host.Dir))
+		c.Admit = admitPeers(c, OpenPeerPorts(d.Host.Dir))
 	}
 	return New(c)
 }
@@ -86,7 +85,7 @@ func callsOf(callers []mailserver.Caller) func(context.Context) []usergroup.Call
 }
 
 // admitPeers returns the value of Config.Admit.
-func admitPeers(c Config, table *peerports.Table) func(context.Context, []string) error {
+func admitPeers(c Config, table *PeerPorts) func(context.Context, []string) error {
 	return func(ctx context.Context, addresses []string) error {
 		// An agent that may not act closes no port. But it keeps existing rules current, or they would refuse a new node.
 		if !c.Acts() && !table.Saved() {

@@ -14,7 +14,6 @@ import (
 	"roster/agent/host/procfs"
 	"roster/agent/mailserver"
 	"roster/agent/watch"
-	"roster/agent/watch/versions/dpkg"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,7 +25,7 @@ var Kind = watch.Kind{Open: open}
 type watcher struct {
 	daemon   watch.Daemon
 	versions *Watch
-	packages *dpkg.Hold
+	packages *dpkgHold
 	// ports finds the process if the driver does not know it.
 	ports    pidwatch.Search
 	listener procfs.ID
@@ -50,7 +49,7 @@ func open(d watch.Daemon) watch.Watcher {
 		return nil
 	}
 	w := &watcher{daemon: d, versions: New(configOf(d))}
-	w.packages = &dpkg.Hold{Database: dpkg.Database, Files: w.packagedFiles}
+	w.packages = &dpkgHold{Database: dpkgDatabase, Files: w.packagedFiles}
 	if d.NeedsPermit() {
 		w.permit = NewPermit(d.Spec.Dir, d.SharedStore, func(use *v1.StoreUse) {
 			d.Health.PutReport(func(r *v1.DaemonReport) { r.StoreUse = use })

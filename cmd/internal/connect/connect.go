@@ -1,7 +1,6 @@
-// Package connect owns the flags that select a cluster, and the connection that
-// is made from them. It must not know any command. Begin reading at Flags. Only
-// the goroutine that parses the flags may use them; a Link is safe for
-// concurrent use.
+// Package connect selects a cluster and connects to it. Flags select one, or a context: a name with addresses
+// and certificates, in the file of the user or of the host. The package must not know any command. Begin reading
+// at Flags. Only the goroutine that parses the flags may use them; a Link is safe for concurrent use.
 package connect
 
 import (

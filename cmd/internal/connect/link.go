@@ -14,7 +14,6 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/contexts"
 	"roster/proto/readable"
 )
 
@@ -88,7 +87,7 @@ func (f *Flags) useContext() error {
 	if f.noContext {
 		return nil
 	}
-	known, err := contexts.Load()
+	known, err := LoadContexts()
 	if err != nil {
 		return err
 	}

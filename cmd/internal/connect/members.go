@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"roster/client"
-	"roster/cmd/internal/contexts"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -29,7 +28,7 @@ type knownMembers struct {
 }
 
 func keptUnder(c *filev1.Context) *knownMembers {
-	return &knownMembers{under: c, learned: contexts.Learned(c)}
+	return &knownMembers{under: c, learned: Learned(c)}
 }
 
 func (k *knownMembers) get() []string {
@@ -48,7 +47,7 @@ func (k *knownMembers) keep(members []string) {
 	if k.under == nil {
 		return
 	}
-	if err := contexts.Learn(k.under, members); err != nil && k.log != nil {
+	if err := Learn(k.under, members); err != nil && k.log != nil {
 		k.log.Warn("the cluster's members were not saved, so a restart may find none", "error", err)
 	}
 }

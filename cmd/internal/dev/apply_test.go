@@ -10,7 +10,7 @@ import (
 	"roster/client"
 	"roster/integration/rig/fakemember"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestAFirstTopologyThatTooFewNodesFillIsAppliedAgainOnlyIfANodeWasMissed(t *testing.T) {
@@ -37,10 +37,10 @@ func TestAFirstTopologyThatTooFewNodesFillIsAppliedAgainOnlyIfANodeWasMissed(t *
 			}
 			defer func() { _ = api.Close() }()
 			member.Answer("ListNodes", nodes(up, 1), c.after, nodes(up, 4))
-			member.Refuse("ApplyTopology", codes.FailedPrecondition, string(problem.Shortage), "there are too few nodes for this topology")
+			member.Refuse("ApplyTopology", codes.FailedPrecondition, string(rpcerror.Shortage), "there are too few nodes for this topology")
 			member.Add("ApplyTopology", &v1.ApplyTopologyResponse{})
 			err = Session{Timeout: time.Minute}.apply(t.Context(), api, 2)
-			if c.again != (err == nil) || !c.again && client.Reason(err) != string(problem.Shortage) {
+			if c.again != (err == nil) || !c.again && client.Reason(err) != string(rpcerror.Shortage) {
 				t.Errorf("the result is %v after %d calls", err, len(member.Calls("ApplyTopology")))
 			}
 		})

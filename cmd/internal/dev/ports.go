@@ -6,7 +6,7 @@ import (
 	"net"
 	"strconv"
 
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 )
 
 // These ports are below the range that the kernel uses for outgoing
@@ -69,7 +69,7 @@ func (p *ports) claim(port int) bool {
 }
 
 func free(port int) bool {
-	_, err := freeport.Check(loopback(port))
+	_, err := thishost.FreePort(loopback(port))
 	return err == nil
 }
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	ownhost "roster/proto/loopback"
+	"roster/proto/hostport"
 )
 
 // Each running `roster dev` has a control socket, and beside it a file that describes the
@@ -108,7 +108,7 @@ func registered(dir string) map[string]registration {
 // has reports whether one of the cluster's members is at an address.
 func (r registration) has(address string) bool {
 	_, port, _ := net.SplitHostPort(address)
-	return ownhost.Address(address) && slices.Contains(r.Members, net.JoinHostPort("127.0.0.1", port))
+	return hostport.IsLoopback(address) && slices.Contains(r.Members, net.JoinHostPort("127.0.0.1", port))
 }
 
 func (r registration) hasAll(addresses []string) bool {

@@ -13,12 +13,12 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
-	"roster/cmd/internal/ask"
+	"roster/cmd/internal/terminal"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // Describe returns an error as scripts get it. guessed is as for Advice.
@@ -39,7 +39,7 @@ func classify(err error) *filev1.CommandError {
 		return described
 	}
 	code, reason := kindOf(err)
-	described.Code = problem.CodeWord(code)
+	described.Code = rpcerror.CodeWord(code)
 	described.Reason = cmp.Or(reason, strings.ToUpper(described.GetCode())) // as over HTTP
 	maps.Copy(described.Args, memberArgs(err))
 	return described
@@ -53,16 +53,16 @@ func kindOf(err error) (code codes.Code, reason string) {
 	case client.Reason(err) != "":
 		return answer.Code(), client.Reason(err)
 	case errors.Is(err, client.ErrUnknownOutcome):
-		return answer.Code(), string(problem.UnknownOutcome)
+		return answer.Code(), string(rpcerror.UnknownOutcome)
 	case unanswered && answer.Code() == codes.Unavailable:
 		return codes.Unavailable, Unreachable
 	case client.ExitCode(err) == Deadline:
-		return codes.DeadlineExceeded, string(problem.Deadline)
+		return codes.DeadlineExceeded, string(rpcerror.Deadline)
 	case fromGRPC:
 		return answer.Code(), ""
 	case errors.Is(err, context.Canceled):
 		return codes.Canceled, ""
-	case errors.Is(err, ask.ErrNoTerminal), errors.Is(err, ask.ErrDeclined):
+	case errors.Is(err, terminal.ErrNoTerminal), errors.Is(err, terminal.ErrDeclined):
 		return codes.FailedPrecondition, NotConfirmed
 	case len(fileArgs(err)) > 0:
 		return codes.InvalidArgument, BadFile

@@ -9,7 +9,7 @@ import (
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // These are the reasons of errors that do not come from a member. docs/reference/api.md lists them.
@@ -38,7 +38,7 @@ func Because(code codes.Code, why *v1.Reason, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &reasoned{err, &filev1.CommandError{Code: problem.CodeWord(code), Reason: why.GetCode(), Args: why.GetArgs(), Details: why.GetDetails()}}
+	return &reasoned{err, &filev1.CommandError{Code: rpcerror.CodeWord(code), Reason: why.GetCode(), Args: why.GetArgs(), Details: why.GetDetails()}}
 }
 
 // Usage marks err as a mistake in the command line. It returns nil if err is nil.
@@ -51,7 +51,7 @@ func Usagef(format string, a ...any) error { return Usage(fmt.Errorf(format, a..
 
 // NotFoundf returns the error for a name that the cluster does not have.
 func NotFoundf(format string, a ...any) error {
-	return Because(codes.NotFound, &v1.Reason{Code: string(problem.NotFound)}, fmt.Errorf(format, a...))
+	return Because(codes.NotFound, &v1.Reason{Code: string(rpcerror.NotFound)}, fmt.Errorf(format, a...))
 }
 
 // BlockedBy returns the error of a wait that cannot end until an operator acts. why is the obstacle.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
+	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/internal/explain"
@@ -36,7 +36,7 @@ type Size struct {
 }
 
 // Render returns the lines of a frame. They fit the size.
-func Render(frame Frame, size Size, p paint.Paint) []string {
+func Render(frame Frame, size Size, p terminal.Paint) []string {
 	look := view.Look{Paint: p, Width: size.Columns}
 	top := head(frame, look)
 	notes := foot(frame, look)

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/terminal"
 	"roster/internal/slice"
@@ -22,7 +21,7 @@ import (
 // Screen draws frames. Each one replaces the last.
 type Screen struct {
 	out      io.Writer
-	paint    paint.Paint
+	paint    terminal.Paint
 	terminal bool
 	drawn    int
 	log      changeLog
@@ -33,7 +32,7 @@ type Screen struct {
 // New returns a Screen that writes to out. It writes nothing before the first
 // Draw.
 func New(out io.Writer) *Screen {
-	return &Screen{out: out, paint: paint.For(out), terminal: terminal.Is(out)}
+	return &Screen{out: out, paint: terminal.PaintFor(out), terminal: terminal.Is(out)}
 }
 
 // InPlace reports whether each frame replaces the last one. Otherwise, only

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/table"
+	"roster/cmd/internal/terminal"
 	"roster/integration/rig/fakemember"
 	"roster/integration/rig/golden"
 	"roster/proto/reasons"
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-var terminal = screen.Size{Columns: 80, Lines: 40}
+var usualSize = screen.Size{Columns: 80, Lines: 40}
 
 func text(lines []string) string { return strings.Join(lines, "\n") + "\n" }
 
@@ -35,18 +35,18 @@ func notes() []string {
 
 func TestTenNodesReadWellInEightyColumns(t *testing.T) {
 	frame := screen.Frame{Status: fakemember.Sample(), Events: fakemember.Events()[2:], Notes: notes()}
-	golden.Compare(t, "testdata/sample.golden", text(screen.Render(frame, terminal, paint.Paint{})))
+	golden.Compare(t, "testdata/sample.golden", text(screen.Render(frame, usualSize, terminal.Paint{})))
 }
 
 func TestBackoffStandsOut(t *testing.T) {
 	frame := screen.Frame{Status: fakemember.Broken(), Events: fakemember.Events(), Notes: notes(), LastError: "no member answers: 127.0.0.1:7101 refused the connection"}
-	golden.Compare(t, "testdata/broken.golden", text(screen.Render(frame, terminal, paint.Paint{})))
+	golden.Compare(t, "testdata/broken.golden", text(screen.Render(frame, usualSize, terminal.Paint{})))
 }
 
 func TestColoursTakeNoWidth(t *testing.T) {
 	frame := screen.Frame{Status: fakemember.Broken(), Events: fakemember.Events(), Notes: notes()}
-	plain := screen.Render(frame, terminal, paint.Paint{})
-	painted := screen.Render(frame, terminal, paint.Always())
+	plain := screen.Render(frame, usualSize, terminal.Paint{})
+	painted := screen.Render(frame, usualSize, terminal.AlwaysPaint())
 	if len(plain) != len(painted) {
 		t.Fatalf("%d lines without colours, %d with", len(plain), len(painted))
 	}
@@ -72,7 +72,7 @@ func bigger(nodes int) *v1.Status {
 
 func TestManyNodesAreTakenTogetherByZone(t *testing.T) {
 	frame := screen.Frame{Status: bigger(500), Events: fakemember.Events(), Notes: notes()}
-	golden.Compare(t, "testdata/zones.golden", text(screen.Render(frame, terminal, paint.Paint{})))
+	golden.Compare(t, "testdata/zones.golden", text(screen.Render(frame, usualSize, terminal.Paint{})))
 }
 
 func TestNothingIsDrawnOutsideTheTerminal(t *testing.T) {
@@ -80,7 +80,7 @@ func TestNothingIsDrawnOutsideTheTerminal(t *testing.T) {
 		for columns := 1; columns <= 130; columns += 7 {
 			for lines := 1; lines <= 60; lines += 3 {
 				frame := screen.Frame{Status: status, Events: fakemember.Events(), Notes: notes(), LastError: "lastError"}
-				got := screen.Render(frame, screen.Size{Columns: columns, Lines: lines}, paint.Always())
+				got := screen.Render(frame, screen.Size{Columns: columns, Lines: lines}, terminal.AlwaysPaint())
 				if len(got) > lines {
 					t.Fatalf("%d lines drawn on %d", len(got), lines)
 				}
@@ -105,7 +105,7 @@ func TestWhatRestrainsRosterIsDrawnAboveTheNodes(t *testing.T) {
 	s.Nodes[2].Drained, s.Nodes[2].Cordoned = true, true
 	s.Nodes[3].Services, s.Nodes[3].StandIns = []string{"imap", "jmap"}, []string{"imap"}
 	s.Services["imap"].Nodes, s.Services["imap"].StandIns = append(s.Services["imap"].Nodes, "node-4"), []string{"node-4"}
-	got := screen.Render(screen.Frame{Status: s}, terminal, paint.Paint{})
+	got := screen.Render(screen.Frame{Status: s}, usualSize, terminal.Paint{})
 	golden.Compare(t, "testdata/restrained.golden", text(got))
 	// Without a terminal, the line must have the freeze too, because `apply
 	// --wait` may be waiting only for its end.

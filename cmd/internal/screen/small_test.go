@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/screen"
+	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/integration/rig/fakemember"
 	"roster/proto/reasons"
@@ -29,7 +29,7 @@ func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 			s.Sentences = []*v1.Reason{reasons.With(reasons.New(reasons.NodeDown, "nodes", reasons.List(down)), reasons.New(reasons.FixStartAgents, "nodes", reasons.List(down)))}
 
 			status := view.Status(view.Look{Width: 80, Lines: 24}, s, false)
-			watch := screen.Render(screen.Frame{Status: s, Events: fakemember.Events()}, screen.Size{Columns: 80, Lines: 24}, paint.Paint{})
+			watch := screen.Render(screen.Frame{Status: s, Events: fakemember.Events()}, screen.Size{Columns: 80, Lines: 24}, terminal.Paint{})
 			for name, lines := range map[string][]string{"status": strings.Split(status, "\n"), "status --watch": watch} {
 				var rows []string
 				for _, line := range lines {
@@ -51,7 +51,7 @@ func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 func TestTheNotesStayOnAFullScreen(t *testing.T) {
 	for lines := 8; lines <= 24; lines++ {
 		frame := screen.Frame{Status: fakemember.Broken(), Events: fakemember.Events(), Notes: []string{"Web page", "export"}, LastError: "no answer"}
-		got := screen.Render(frame, screen.Size{Columns: 80, Lines: lines}, paint.Paint{})
+		got := screen.Render(frame, screen.Size{Columns: 80, Lines: lines}, terminal.Paint{})
 		if !strings.HasSuffix(strings.Join(got, "\n"), " Web page\n export") {
 			t.Errorf("%d lines do not end with the notes:\n%s", lines, strings.Join(got, "\n"))
 		}

@@ -6,8 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
+	"roster/cmd/internal/terminal"
 )
 
 func TestColumnsAreAsWideAsTheirWidestCell(t *testing.T) {
@@ -28,8 +28,8 @@ func TestColoursDoNotMoveColumns(t *testing.T) {
 	plain, painted := table.New("A", "B"), table.New("A", "B")
 	for _, p := range []struct {
 		tab   *table.Table
-		paint paint.Paint
-	}{{plain, paint.Paint{}}, {painted, paint.Always()}} {
+		paint terminal.Paint
+	}{{plain, terminal.Paint{}}, {painted, terminal.AlwaysPaint()}} {
 		p.tab.Row(table.Paint(p.paint.Good, "up"), "x")
 		p.tab.Row(table.Paint(p.paint.Bad, "suspect"), "y")
 	}
@@ -61,7 +61,7 @@ func TestNothingCutIsWiderThanAsked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(rapid.SampledFrom([]rune("ab ä●…"))).Draw(t, "text")
 		if rapid.Bool().Draw(t, "painted") {
-			text = paint.Always().Good(text) + text
+			text = terminal.AlwaysPaint().Good(text) + text
 		}
 		width := rapid.IntRange(1, 12).Draw(t, "width")
 		cut := table.Cut(text, width)

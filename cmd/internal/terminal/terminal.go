@@ -1,5 +1,5 @@
-// Package terminal finds out whether a stream is a terminal, and its size, and reads the
-// key that quits. It draws nothing. All functions but UntilQuit are safe for concurrent use.
+// Package terminal deals with the person at a terminal: its size, its colours, questions before a change,
+// passphrases, and the key that quits. It must not know any command or message.
 package terminal
 
 import (

@@ -7,7 +7,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -111,7 +111,7 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 	for _, signal := range impaired.texts {
 		message := messages[signal]
 		if !whole && !look.inPipe() {
-			message = errtext.Line(message, look.Width)
+			message = diagnosis.OneLine(message, look.Width)
 		}
 		label := "Spares with a warning: "
 		if reasons.ServiceWord(health.Impaired, signal) == reasons.WordSick {

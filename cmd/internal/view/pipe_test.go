@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/cmd/internal/paint"
+	"roster/cmd/internal/terminal"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -103,7 +103,7 @@ func TestAPipeGetsARowForEachServiceAndEvent(t *testing.T) {
 func TestAPlanHasItsBasisAtTheStartOfALine(t *testing.T) {
 	start := &v1.Move{Node: "mail-1", Service: "imap", Action: v1.Action_ACTION_START}
 	plan := &v1.PlanTopologyResponse{Plan: &v1.Plan{Basis: "b-20", Waves: []*v1.Wave{{Moves: []*v1.Move{start}}}}}
-	for _, look := range []Look{{}, {Width: 80, Paint: paint.Always()}} {
+	for _, look := range []Look{{}, {Width: 80, Paint: terminal.AlwaysPaint()}} {
 		text := Plan(look, plan, false)
 		if rows := rowsWith(text, 0, "Basis:"); len(rows) != 1 || !slices.Equal(rows[0][1:], []string{"b-20"}) {
 			t.Errorf("with %d columns:\n%s", look.Width, text)

@@ -1,7 +1,7 @@
 // Package view makes the tables that people read. It has one file per noun,
 // and each function turns a message into text. It knows the API's messages, and
 // must not know any connection or clock. All functions are safe for concurrent
-// use. Begin reading at Look and Status.
+// use. Print chooses between a table, JSON and YAML. Begin reading at Look and Status.
 package view
 
 import (
@@ -11,14 +11,14 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
+	"roster/cmd/internal/terminal"
 	v1 "roster/proto/roster/v1"
 )
 
 // Look says how to draw a table.
 type Look struct {
-	Paint paint.Paint
+	Paint terminal.Paint
 	// Width is the width of the terminal in columns. It is 0 for a file or a pipe, which has no limit.
 	Width int
 	// Lines is the height of the terminal. 0 means no limit.

@@ -6,33 +6,16 @@ package loopback
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"strconv"
-	"sync"
 	"testing"
 
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 )
 
 // Host is the address on which servers of tests listen.
 const Host = "127.0.0.1"
-
-// Ports are below the range that the kernel uses for outgoing connections, and below
-// the ports of `roster dev`. So neither takes a port that is closed for a moment.
-const (
-	firstPort = 12000
-	lastPort  = 19999
-)
-
-// held keeps a UDP socket on each port number until the process ends. So no other
-// process gets a port while its owner is not listening, for example during the restart
-// of a member. Neither Roster nor the mail daemons use UDP.
-var (
-	mu   sync.Mutex
-	held []net.PacketConn
-)
 
 // Ports returns n ports on which no process listens.
 func Ports(t testing.TB, n int) []int {
@@ -47,32 +30,11 @@ func Ports(t testing.TB, n int) []int {
 // Range returns the first of n consecutive ports on which no process listens.
 func Range(t testing.TB, n int) int {
 	t.Helper()
-	for range 1000 {
-		first, free := firstPort+rand.IntN(lastPort-firstPort+2-n), 0
-		for free < n && reserve(first+free) {
-			free++
-		}
-		if free == n {
-			return first
-		}
-	}
-	t.Fatalf("found no %d free ports in a row", n)
-	return 0
-}
-
-func reserve(port int) bool {
-	mu.Lock()
-	defer mu.Unlock()
-	claim, err := net.ListenPacket("udp", Address(port))
+	first, err := thishost.ReservePorts(n)
 	if err != nil {
-		return false
+		t.Fatal(err)
 	}
-	if _, err := freeport.Check(Address(port)); err != nil {
-		_ = claim.Close() // another program listens on this port
-		return false
-	}
-	held = append(held, claim)
-	return true
+	return first
 }
 
 // FreeAddress returns host:port with a port on which no process listens.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 )
 
 // Settings gives access to the settings of a cluster, which all nodes read from
@@ -31,7 +31,7 @@ type Object = map[string]any
 // to the settings. The environment has the variables that the program needs, as
 // NAME=value.
 func (p Program) Prepare(file, password string, environment []string, do func(Settings) error) error {
-	port, err := freeport.Check("127.0.0.1:0")
+	port, err := thishost.FreePort("127.0.0.1:0")
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"roster/integration/rig/await"
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 )
 
 // Stores are where nodes keep their data.
@@ -59,8 +59,8 @@ func StartStores(host string) (s Stores, stop func(), err error) {
 		return s, nil, err
 	}
 	s = Stores{Host: host, Database: "postgres"}
-	if s.PostgreSQL, err = freeport.Check(net.JoinHostPort(host, "0")); err == nil {
-		s.Redis, err = freeport.Check(net.JoinHostPort(host, "0"))
+	if s.PostgreSQL, err = thishost.FreePort(net.JoinHostPort(host, "0")); err == nil {
+		s.Redis, err = thishost.FreePort(net.JoinHostPort(host, "0"))
 	}
 	running := []*exec.Cmd{
 		as(filepath.Join(binaries[0], "postgres"), "-D", data, "-k", "", "-h", host, "-p", strconv.Itoa(s.PostgreSQL), "-c", "fsync=off", "-c", "max_connections=1000"),

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -40,7 +40,7 @@ func TestNoOutputStaysWhereverATextWasCut(t *testing.T) {
 			t.Errorf("%s becomes %s", text, got)
 		}
 		for most := 10; most <= len(text); most++ {
-			if got := leftOut(errtext.Line(text, most)); strings.Contains(got, "¤") {
+			if got := leftOut(diagnosis.OneLine(text, most)); strings.Contains(got, "¤") {
 				t.Fatalf("%s becomes %s", text, got)
 			}
 		}

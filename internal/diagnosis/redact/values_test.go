@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 )
 
 func without(text string, secrets ...string) string {
@@ -46,7 +46,7 @@ func TestNoPieceOfAValueStaysBesideACut(t *testing.T) {
 	text := "the first words " + secret + " and the last words"
 	for first := 10; first <= len(text); first++ {
 		for second := 10; second <= first; second++ {
-			got := without(errtext.Line(errtext.Line(text, first), second), secret)
+			got := without(diagnosis.OneLine(diagnosis.OneLine(text, first), second), secret)
 			for i := range len(secret) - shortest {
 				if strings.Contains(got, secret[i:i+shortest+1]) {
 					t.Fatalf("with %d and %d bytes, it is %s", first, second, got)

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"roster/internal/diagnosis/errtext"
+	"roster/internal/diagnosis"
 )
 
 const queryFix = "save the answer of Prometheus' /api/v1/query_range to `" + Query + "`"
@@ -96,7 +96,7 @@ func (a *answers) refusal() error {
 	if err := a.Decode(&text); err != nil || text == "" {
 		return err
 	}
-	return fault(0, "correct the query, and save its answer again", "Prometheus refused the query: %s", errtext.Line(text, 200))
+	return fault(0, "correct the query, and save its answer again", "Prometheus refused the query: %s", diagnosis.OneLine(text, 200))
 }
 
 func (a *answers) values(d *json.Decoder, o origin) error {

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/internal/diagnosis"
-	"roster/internal/diagnosis/agenttext"
 	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -104,7 +103,7 @@ func sameCause(a, b *v1.Reason) bool {
 	if a.GetCode() != b.GetCode() {
 		return false
 	}
-	if strings.EqualFold(agenttext.Fault(diagnosis.Quoted(a), nil), agenttext.Fault(diagnosis.Quoted(b), nil)) {
+	if strings.EqualFold(diagnosis.SharedFault(diagnosis.Quoted(a), nil), diagnosis.SharedFault(diagnosis.Quoted(b), nil)) {
 		return true
 	}
 	if isFailedCheck(a) && isFailedCheck(b) {

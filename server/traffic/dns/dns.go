@@ -19,7 +19,6 @@ import (
 
 	"roster/fsm"
 	"roster/internal/slice"
-	"roster/server/loglimit"
 	"roster/server/trust/accept"
 )
 
@@ -43,7 +42,7 @@ type Server struct {
 	current atomic.Pointer[prepared]
 	// turn rotates the order of addresses.
 	turn     atomic.Uint32
-	warnings loglimit.Limiter
+	warnings accept.LogLimiter
 }
 
 // New opens the port for UDP and TCP. The server keeps its last zone in the folder dir.

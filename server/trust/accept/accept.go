@@ -1,6 +1,6 @@
 // Package accept limits the connections to a member's ports. One limit is for each
 // source address, and applies until the caller has proven its identity. After that, a
-// limit for each caller applies.
+// limit for each caller applies. A LogLimiter keeps refused callers from filling the log.
 //
 // A Listener always accepts new connections. If a source has too many, the Listener
 // closes the oldest. So idle connections never block other callers. With one limit for all
@@ -23,8 +23,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"roster/server/loglimit"
 )
 
 const (
@@ -45,7 +43,7 @@ const (
 type Listener struct {
 	net.Listener
 	log      *slog.Logger
-	warnings loglimit.Limiter
+	warnings LogLimiter
 
 	mu       sync.Mutex
 	bySource connLimit

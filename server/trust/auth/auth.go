@@ -32,8 +32,8 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
-	"roster/server/loglimit"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
+	"roster/server/trust/accept"
 )
 
 // LocalUser is the name of every caller if there are no certificates.
@@ -96,7 +96,7 @@ type Guard struct {
 	config Config
 	log    *slog.Logger
 	// denied limits how often the log reports the same denied call of one caller.
-	denied loglimit.Limiter
+	denied accept.LogLimiter
 	// open counts the calls that admit has allowed. requested counts the calls of agents as
 	// soon as their headers arrive, see Tap.
 	open, requested calls
@@ -209,7 +209,7 @@ func (g *Guard) identify(ctx context.Context) (identity.Identity, error) {
 	}
 	if g.config.RevokedAt != nil {
 		if err := identity.CheckRevoked(state.PeerCertificates[0], g.config.RevokedAt); err != nil {
-			return who, problem.New(codes.Unauthenticated, problem.Revoked, "%s", err)
+			return who, rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "%s", err)
 		}
 	}
 	return who, nil
@@ -231,7 +231,7 @@ func forwardedIdentity(ctx context.Context) (identity.Identity, error) {
 // authorise returns an error if the caller may not make this call.
 func (g *Guard) authorise(ctx context.Context, method string, who identity.Identity) error {
 	if who.Cluster != g.config.ClusterName {
-		return problem.New(codes.PermissionDenied, problem.WrongCluster,
+		return rpcerror.New(codes.PermissionDenied, rpcerror.WrongCluster,
 			"%s is of another cluster, this is %q: use a certificate of this cluster", who, g.config.ClusterName)
 	}
 	if table[method] == nil || g.config.Secure {
@@ -255,7 +255,7 @@ func (g *Guard) checkClusterID(ctx context.Context) error {
 	ours := g.config.ClusterID()
 	for _, id := range meant {
 		if ours != "" && id != ours {
-			return problem.New(codes.FailedPrecondition, problem.WrongCluster,
+			return rpcerror.New(codes.FailedPrecondition, rpcerror.WrongCluster,
 				"the call is for cluster id %s, this is %s (%s): check the members' addresses", id, ours, g.config.ClusterName)
 		}
 	}

@@ -31,7 +31,7 @@ import (
 	"roster/integration/rig/await"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/auth"
 )
 
@@ -233,7 +233,7 @@ func TestARefusalNamesTheMissingRole(t *testing.T) {
 		if status.Code(err) != tt.code || !strings.Contains(client.Sentence(err), tt.say) {
 			t.Errorf("%s %s: %v, want %s %q", tt.role, tt.what, err, tt.code, tt.say)
 		}
-		if tt.code == codes.PermissionDenied && !problem.Is(err, problem.WrongRole) {
+		if tt.code == codes.PermissionDenied && !rpcerror.Is(err, rpcerror.WrongRole) {
 			t.Errorf("%s %s: reason %q", tt.role, tt.what, client.Reason(err))
 		}
 	}
@@ -250,7 +250,7 @@ func TestAnAgentSpeaksForItsOwnNodeOnly(t *testing.T) {
 	}
 	for _, other := range []string{"n2", "", "N1", "n1 ", "n11"} {
 		_, err := session(t, conn, other)
-		if status.Code(err) != codes.PermissionDenied || !problem.Is(err, problem.WrongNode) {
+		if status.Code(err) != codes.PermissionDenied || !rpcerror.Is(err, rpcerror.WrongNode) {
 			t.Errorf("node %q: %v", other, err)
 		}
 	}
@@ -304,7 +304,7 @@ func TestACallForAnotherClusterIsRefused(t *testing.T) {
 		if status.Code(err) != tt.code {
 			t.Errorf("%q: %v", tt.ids, err)
 		}
-		if tt.code == codes.FailedPrecondition && !problem.Is(err, problem.WrongCluster) {
+		if tt.code == codes.FailedPrecondition && !rpcerror.Is(err, rpcerror.WrongCluster) {
 			t.Errorf("%q: reason %q", tt.ids, client.Reason(err))
 		}
 	}

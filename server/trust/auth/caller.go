@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"roster/client/identity"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 	"roster/server/trust/accept"
 )
 
@@ -69,7 +69,7 @@ func CheckMember(ctx context.Context, name string) error {
 	case !c.proven, c.identity.Role == identity.Member && c.identity.Name == name:
 		return nil
 	}
-	return problem.New(codes.PermissionDenied, problem.WrongRole, "%s may not speak for member %q: only its own certificate may", c.identity, name)
+	return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole, "%s may not speak for member %q: only its own certificate may", c.identity, name)
 }
 
 // CheckNode returns an error unless the caller may act as the agent of node. If the
@@ -84,10 +84,10 @@ func CheckNode(ctx context.Context, node string) error {
 	case !c.proven, isAgent && own == node:
 		return nil
 	case isAgent:
-		return problem.New(codes.PermissionDenied, problem.WrongNode,
+		return rpcerror.New(codes.PermissionDenied, rpcerror.WrongNode,
 			"%s may not speak for node %q: an agent's certificate has the name of its own node", c.identity, node)
 	}
-	return problem.New(codes.PermissionDenied, problem.WrongRole,
+	return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole,
 		"%s may not speak for node %q: its role is %s, needed is agent", c.identity, node, c.identity.Role)
 }
 
@@ -118,5 +118,5 @@ func peerAddress(ctx context.Context) string {
 }
 
 func unauthenticated(why string) error {
-	return problem.New(codes.Unauthenticated, problem.Unauthenticated, "%s", why)
+	return rpcerror.New(codes.Unauthenticated, rpcerror.Unauthenticated, "%s", why)
 }

@@ -13,7 +13,7 @@ import (
 
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // These constants bound how many calls one certificate may have open at once, including
@@ -87,7 +87,7 @@ func (g *Guard) begin(who identity.Identity) (end func(), err error) {
 	}
 	name := who.URI()
 	if !g.open.begin(name, most) {
-		return nil, problem.New(codes.ResourceExhausted, problem.Busy,
+		return nil, rpcerror.New(codes.ResourceExhausted, rpcerror.Busy,
 			"%s has %d calls open on this member, as many as one certificate may have: end some of its watches, or use one certificate for each program", who, most)
 	}
 	return func() { g.open.end(name) }, nil
@@ -117,6 +117,6 @@ func (g *Guard) checkLeader(who identity.Identity, method string, req any) error
 	if r, ok := req.(interface{ GetStale() bool }); ok && r.GetStale() {
 		return nil
 	}
-	return problem.New(codes.Unavailable, problem.NoLeader,
+	return rpcerror.New(codes.Unavailable, rpcerror.NoLeader,
 		"this member has had no leader for more than %s, and may not know the newest revocations: nothing was done; nodes keep serving. Ask another member; reads work with --stale", leaderlessFor)
 }

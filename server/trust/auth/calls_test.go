@@ -12,7 +12,7 @@ import (
 
 	"roster/client/identity"
 	"roster/integration/rig/await"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 func TestOneCertificateHasABoundedNumberOfCallsOpen(t *testing.T) {
@@ -32,7 +32,7 @@ func TestOneCertificateHasABoundedNumberOfCallsOpen(t *testing.T) {
 		err := watch(watching)
 		if err == nil {
 			open++
-		} else if status.Code(err) != codes.ResourceExhausted || !problem.Is(err, problem.Busy) {
+		} else if status.Code(err) != codes.ResourceExhausted || !rpcerror.Is(err, rpcerror.Busy) {
 			t.Fatal(err)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"roster/client/identity"
-	"roster/server/loglimit"
 	"roster/server/trust/accept"
 )
 
@@ -29,14 +28,14 @@ func Credentials(config *tls.Config, log *slog.Logger, refused func(who identity
 		}
 		return choose(hello)
 	}
-	return &loggingCredentials{credentials.NewTLS(config), log, &loglimit.Limiter{}, refused}
+	return &loggingCredentials{credentials.NewTLS(config), log, &accept.LogLimiter{}, refused}
 }
 
 type loggingCredentials struct {
 	credentials.TransportCredentials
 	log *slog.Logger
 	// denied limits how often the log reports denied connections of one address.
-	denied  *loglimit.Limiter
+	denied  *accept.LogLimiter
 	refused func(who identity.Identity, what, source string)
 }
 

@@ -11,7 +11,7 @@ import (
 	"roster/proto/english"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc/rpcerror"
 )
 
 // These are sets of roles that may call a method.
@@ -202,9 +202,9 @@ func CheckRole(method string, who identity.Identity) error {
 	roles := table[method]
 	switch {
 	case roles == nil:
-		return problem.New(codes.PermissionDenied, problem.WrongRole, "%s asked for %s, which nobody may call here", who, method)
+		return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole, "%s asked for %s, which nobody may call here", who, method)
 	case !slices.Contains(roles, who.Role):
-		return problem.New(codes.PermissionDenied, problem.WrongRole,
+		return rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole,
 			"%s may not call %s: its role is %s, needed is %s", who, method, who.Role, english.Or(roles))
 	}
 	return nil

@@ -1,5 +1,5 @@
 // Package authority issues the certificates of a cluster that has its own certificate
-// authority.
+// authority. In any cluster, it warns before a certificate expires.
 //
 // The replicated state has the authorities' certificates and their sealed (encrypted)
 // private keys. The unsealing key is a file on each member. It is never in the log or in

@@ -17,7 +17,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/mailserver/postfix/postconf"
 	"roster/agent/watch/queue/mailflow"
-	"roster/internal/host/samehost"
+	"roster/internal/thishost"
 )
 
 // Sampler implements queue.Sampler. It is not safe for concurrent use.
@@ -57,7 +57,7 @@ func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error)
 	defer closeAll(due)
 	all, err := s.read(ctx, due)
 	d = deliveriesOf(all)
-	d.Pause, d.OwnAddresses = longestRateDelay(settings), samehost.Own()
+	d.Pause, d.OwnAddresses = longestRateDelay(settings), thishost.Addresses()
 	services, _ := s.Conf.Services(ctx) // without them, mail from a filter before the queue is not counted
 	s.Intake.add(all, sitePolicy(settings, services, d.OwnAddresses))
 	return d, err

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"roster/proto/loopback"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -96,7 +96,7 @@ func (e *Entry) listen(host string) (net.Listener, error) {
 	if e.Postfix.Simulation != nil {
 		return e.Postfix.Simulation.Listen(Port)
 	}
-	if !loopback.Host(host) {
+	if !hostport.IsLoopbackHost(host) {
 		host = ""
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(Port)))

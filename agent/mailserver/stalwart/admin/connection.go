@@ -13,7 +13,7 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"roster/agent/host/ownconn"
+	"roster/agent/daemon/sockets"
 )
 
 // send sends a request. If Stalwart trusts this host as a proxy, it closes connections that
@@ -62,7 +62,7 @@ func (c Client) client(proxied bool) *http.Client {
 		if err != nil {
 			return nil, err
 		}
-		if ownconn.Note(conn); proxied {
+		if sockets.NoteOwn(conn); proxied {
 			loopback := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} // Roster's login works only from there
 			if _, err = proxyproto.HeaderProxyFromAddrs(1, loopback, loopback).WriteTo(conn); err != nil {
 				_ = conn.Close()

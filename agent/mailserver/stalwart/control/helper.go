@@ -23,8 +23,8 @@ import (
 	"roster/agent/mailserver/stalwart/registry"
 	"roster/internal/diagnosis"
 	"roster/internal/diagnosis/redact"
-	"roster/internal/host/freeport"
-	"roster/proto/loopback"
+	"roster/internal/thishost"
+	"roster/proto/hostport"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,11 +32,11 @@ import (
 // inRecovery runs Stalwart in its recovery mode until do returns. In 0.16, that mode opens
 // its port at all addresses, so the firewall refuses other hosts there.
 func (ctl *Control) inRecovery(ctx context.Context, host string, do func(api) error) error {
-	port, err := freeport.Check("127.0.0.1:0")
+	port, err := thishost.FreePort("127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(ctl.Spec.Endpoints(nil), func(e *v1.Endpoint) bool { return !loopback.Host(e.GetHost()) }) {
+	if slices.ContainsFunc(ctl.Spec.Endpoints(nil), func(e *v1.Endpoint) bool { return !hostport.IsLoopbackHost(e.GetHost()) }) {
 		// Without nftables, only the random port and password protect the helper.
 		if lift, err := gate.Shield(ctx, ctl.Spec.Dir, uint16(port)); err == nil {
 			defer lift()

@@ -9,7 +9,7 @@ import (
 	"roster/agent/mailserver/stalwart/local"
 	"roster/agent/mailserver/stalwart/registry"
 	"roster/internal/diagnosis"
-	"roster/internal/host/freeport"
+	"roster/internal/thishost"
 	"roster/proto/hostport"
 )
 
@@ -57,7 +57,7 @@ func (a api) tryCalls(ctx context.Context, series local.Series, name string) (er
 	if err := cmp.Or(a.verify(ctx, series), a.deleteTrial(ctx, name)); err != nil { // an earlier trial may have been killed
 		return err
 	}
-	port, err := freeport.Check("127.0.0.1:0")
+	port, err := thishost.FreePort("127.0.0.1:0")
 	if err != nil {
 		return err
 	}

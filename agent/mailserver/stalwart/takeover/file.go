@@ -13,7 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/host/formerunit"
-	"roster/internal/host/filelock"
+	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -107,5 +107,5 @@ func (h Host) withoutAgent(ctx context.Context, f file, do func(instance string)
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(instance), filelock.Release(lock))
+	return errors.Join(do(instance), thishost.Unlock(lock))
 }

@@ -22,7 +22,7 @@ import (
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/setup"
 	"roster/internal/diagnosis"
-	"roster/internal/host/samehost"
+	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -127,7 +127,7 @@ func planTrust(ctx context.Context, server stalwart.Running, allowed []string) (
 		}
 		balancers = append(balancers, address)
 	}
-	return server.PlanTrust(ctx, balancers, samehost.Own())
+	return server.PlanTrust(ctx, balancers, thishost.Addresses())
 }
 
 // reachable returns the settings with which a command finds the API of a daemon's running process.
