@@ -1,8 +1,6 @@
 package conventions
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,29 +10,47 @@ import (
 // mostEntries is how many folders a reader can take in at once.
 const mostEntries = 20
 
-func TestTheArchitecturePageNamesEachEntryOfTheTwoLargestInternalFolders(t *testing.T) {
-	text := page(t, "docs/develop/architecture.md")
-	for _, folder := range []string{"internal", "agent/internal"} {
-		_, section, _ := strings.Cut(text, "\n### In `"+folder+"`\n")
-		section, _, _ = strings.Cut(section, "\n#")
-		var listed []string
-		for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllStringSubmatch(section, -1) {
-			listed = append(listed, row[1])
+// A name in a row of the table is below that row's package. A row without a package continues the one above.
+func TestTheArchitecturePageNamesEachFolderBelowTheTopLevel(t *testing.T) {
+	_, table, _ := strings.Cut(page(t, "docs/develop/architecture.md"), "\n| package | owns |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	named, parent := map[string]bool{}, ""
+	for row := range strings.Lines(table) {
+		for i, name := range regexp.MustCompile("`([a-z0-9/]+)`").FindAllStringSubmatch(row, -1) {
+			if i == 0 && strings.HasPrefix(row, "| `") {
+				parent = name[1]
+			}
+			named[name[1]], named[parent+"/"+name[1]] = true, true
 		}
-		slices.Sort(listed)
-		entries, err := os.ReadDir(filepath.Join(root, folder))
-		if err != nil {
-			t.Fatal(err)
+	}
+	entries := map[string]map[string]bool{}
+	for _, s := range product(t) {
+		parts := strings.Split(s.dir, "/")
+		if len(parts) < 2 || parts[0] == "integration" || parts[0] == "scripts" {
+			continue
 		}
-		var existing []string
-		for _, entry := range entries {
-			existing = append(existing, entry.Name())
+		if entries[parts[0]] == nil {
+			entries[parts[0]] = map[string]bool{}
 		}
-		if !slices.Equal(listed, existing) {
-			t.Errorf("the page has rows for %v, but %s has %v; fix: give each entry one row", listed, folder, existing)
+		entries[parts[0]][parts[0]+"/"+parts[1]] = true
+	}
+	for top, folders := range entries {
+		for folder := range folders {
+			if !named[folder] {
+				t.Errorf("the table of packages lacks %s; fix: name it in the row for its job", folder)
+			}
 		}
-		if len(existing) > mostEntries {
-			t.Errorf("%s has %d entries; fix: put a new package below the entry for its job", folder, len(existing))
+		if len(folders) > mostEntries {
+			t.Errorf("%s has %d folders; fix: put a new package below the entry for its job", top, len(folders))
+		}
+	}
+}
+
+// Only the documented packages are promised, so no other one needs to hide.
+func TestNoFolderHidesPackagesByTheirAge(t *testing.T) {
+	for _, s := range product(t) {
+		if matches(s.dir, "agent/... server/... fsm/...") && slices.Contains(strings.Split(s.dir, "/"), "internal") {
+			t.Errorf("%s is below a folder internal; fix: put it below the entry for its job", s.dir)
 		}
 	}
 }
@@ -48,9 +64,9 @@ func TestHelpersOfTestsAreInTheRig(t *testing.T) {
 		}
 	}
 	for _, s := range all {
-		isInternal := slices.Contains(strings.Split(s.dir, "/"), "internal") && !within(s.dir, "integration")
+		isForOthers := matches(s.dir, "integration/... scripts/... agent/daemon/conformance")
 		isProgram := s.file.Name.Name == "main" // such as a generator; Go lets nothing import it
-		if isInternal && !isProgram && !slices.Contains(imported, s.dir) {
+		if !isForOthers && !isProgram && !slices.Contains(imported, s.dir) {
 			t.Errorf("no product code imports %s; fix: move it to %s, or delete it", s.dir, rig)
 		}
 	}

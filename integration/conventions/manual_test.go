@@ -54,7 +54,7 @@ func TestEachPageThatAFileNamesExists(t *testing.T) {
 // The pages for maintainers lead through the code by its paths.
 func TestEachPathInTheGuidesToTheCodeExists(t *testing.T) {
 	codePath := regexp.MustCompile("`((?:" + strings.Join(topLevel, "|") + ")/[a-z0-9_./-]+)`")
-	for _, name := range []string{"architecture.md", "extending.md", "decisions.md"} {
+	for _, name := range []string{"architecture.md", "tour.md", "extending.md", "decisions.md"} {
 		for _, m := range codePath.FindAllStringSubmatch(page(t, "docs/develop/"+name), -1) {
 			if !exists(t, m[1], "") {
 				t.Errorf("%s: there is no %s", name, m[1])
