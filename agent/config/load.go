@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"roster/agent/daemon/preset"
 	"roster/agent/daemon/systemd"
 	"roster/agent/link/setfile"
 	"roster/client/identity"
@@ -93,7 +92,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		Peers: Peers{FenceTest: raw.GetFenceTest(), FenceTimeout: raw.GetFenceTimeout().AsDuration(), ProtectPorts: raw.GetProtectPeerPorts()},
 	}
 	for _, d := range cfg.Daemons {
-		preset.Apply(d, systemd.Booted(), configFile) // findings reports an unknown preset
+		applyPreset(d, systemd.Booted(), configFile) // findings reports an unknown preset
 		if d.GetCheck() != nil {
 			d.Check.PasswordFile = under(d.GetCheck().GetPasswordFile())
 		}

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/preset"
 	"roster/internal/health/checkpart"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
@@ -65,7 +64,7 @@ func TestWrongPartsAndRecipientsAreRefused(t *testing.T) {
 func TestAProgramMayChangeTheIntervalOfAPresetsCheck(t *testing.T) {
 	for _, name := range []string{"dovecot", "postfix"} {
 		d := &filev1.DaemonConfig{Preset: name}
-		preset.Apply(d, false, &strictyaml.Schema{})
+		applyPreset(d, false, &strictyaml.Schema{})
 		if d.GetCheck() == nil {
 			t.Fatalf("%s has no section", name)
 		}

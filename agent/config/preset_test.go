@@ -4,19 +4,18 @@ import (
 	"strings"
 	"testing"
 
-	"roster/agent/daemon/preset"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAPresetNeedsOnlyItsNameAndServices(t *testing.T) {
-	for _, name := range preset.Names() {
+	for _, name := range PresetNames() {
 		for _, booted := range []bool{true, false} {
 			d := &filev1.DaemonConfig{
 				Preset: name, Storage: "local",
 				Services: []*filev1.ServiceConfig{{Name: "imap", Endpoints: []*filev1.EndpointConfig{{Host: "10.0.0.1", Port: 143}}}},
 			}
-			if !preset.Apply(d, booted, configFile) {
+			if !applyPreset(d, booted, configFile) {
 				t.Fatalf("there is no preset %s", name)
 			}
 			if want := map[bool]string{true: DriverSystemd, false: DriverProcess}[booted]; d.GetDriver() != want || d.GetChangeMode() != v1.ChangeMode_CHANGE_MODE_GATE {
@@ -32,12 +31,12 @@ func TestAPresetNeedsOnlyItsNameAndServices(t *testing.T) {
 
 func TestWhatTheOperatorWroteWinsOverThePreset(t *testing.T) {
 	d := &filev1.DaemonConfig{Preset: "postfix", Name: "out", Check: &filev1.CheckConfig{User: "ann"}, Systemd: &filev1.SystemdConfig{Unit: "postfix@out.service"}}
-	preset.Apply(d, false, configFile)
+	applyPreset(d, false, configFile)
 	if s := d.GetSystemd(); d.GetName() != "out" || d.GetDriver() != DriverSystemd || s.GetUnit() != "postfix@out.service" || len(s.GetQueue()) == 0 || d.GetProcess() != nil || len(d.GetCheck().GetCommand()) > 0 {
 		t.Fatalf("%v", d)
 	}
 	d = &filev1.DaemonConfig{Preset: "dovecot", Process: &filev1.ProcessConfig{Apply: []string{"/bin/true"}}}
-	preset.Apply(d, true, configFile)
+	applyPreset(d, true, configFile)
 	if d.GetDriver() != DriverProcess || d.GetChangeMode() != 0 || len(d.GetProcess().GetArgv()) == 0 {
 		t.Fatalf("%v", d)
 	}
@@ -47,7 +46,7 @@ func TestPostfixSendsMailAsLongAsItRuns(t *testing.T) {
 	d := &filev1.DaemonConfig{Preset: "postfix", Services: []*filev1.ServiceConfig{
 		{Name: "smtp-inbound", Endpoints: []*filev1.EndpointConfig{{Host: "10.0.0.1", Port: 25}}}, {Name: "smtp-outbound"},
 	}}
-	preset.Apply(d, true, configFile)
+	applyPreset(d, true, configFile)
 	for _, c := range Claims(Config{Daemons: []*filev1.DaemonConfig{d}}, map[string]ChosenMode{"postfix": {ChangeMode: d.GetChangeMode()}}).GetServices() {
 		if c.GetAlwaysOn() != (c.GetName() == "smtp-outbound") || !c.GetLocalQueue() {
 			t.Errorf("%v", c)

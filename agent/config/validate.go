@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/agent/daemon/preset"
 	"roster/internal/diagnosis"
 	traits "roster/internal/mail/service"
 	"roster/proto/hostport"
@@ -156,7 +155,7 @@ func (c *checker) neverStop(services []string) {
 // preset checks the name of the preset, and the settings that a preset cannot
 // provide.
 func (c *checker) preset(d *filev1.DaemonConfig, at strictyaml.Path) {
-	names := preset.Names()
+	names := PresetNames()
 	switch {
 	case d.GetPreset() == "":
 	case !slices.Contains(names, d.GetPreset()):

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/host/pidwatch"
 	"roster/agent/host/procfs"
+	"roster/agent/host/procwatch"
 )
 
 // forwarders hold the ports of a container, and do none of its work.
@@ -33,7 +33,7 @@ type CPU struct {
 	// Unit is true if the daemon has a control group of its own.
 	Unit bool
 
-	search pidwatch.Search
+	search procwatch.Search
 	// used is the processor time of process at a time.
 	process procfs.ID
 	used    time.Duration

@@ -7,7 +7,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/decide"
 	"roster/agent/host/procfs"
-	"roster/agent/host/progress"
+	"roster/agent/host/procwatch"
 	"roster/agent/mailserver"
 	v1 "roster/proto/roster/v1"
 )
@@ -45,5 +45,5 @@ func (w *Worker) startHasAdvanced() bool {
 		return false
 	}
 	id, err := procfs.Find(int(w.process.pid))
-	return err == nil && w.progress.Advanced(id) && !progress.Listens(id)
+	return err == nil && w.progress.Advanced(id) && !procwatch.Listens(id)
 }

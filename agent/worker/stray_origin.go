@@ -6,15 +6,15 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/decide"
-	"roster/agent/host/pidwatch"
 	"roster/agent/host/procfs"
+	"roster/agent/host/procwatch"
 )
 
 // StartOfProcess returns when the process of a daemon began, and who has started it. pid may be 0.
 func StartOfProcess(spec daemon.Spec, pid int64) decide.Start {
 	id, err := procfs.Find(int(pid))
 	if err != nil {
-		id = new(pidwatch.Search).Listener(spec)
+		id = new(procwatch.Search).Listener(spec)
 	}
 	if id.PID == 0 {
 		return decide.Start{}

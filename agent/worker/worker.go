@@ -22,7 +22,7 @@ import (
 	"roster/agent/host/formerunit"
 	"roster/agent/host/jsonfile"
 	"roster/agent/host/procfs"
-	"roster/agent/host/progress"
+	"roster/agent/host/procwatch"
 	"roster/agent/mailserver"
 	"roster/agent/measure"
 	"roster/agent/watch"
@@ -86,7 +86,7 @@ type Worker struct {
 	// savedFailure is the content of the StartFailureFile, or nil before the first step.
 	savedFailure *diagnosis.Text
 	// progress follows the process while it starts.
-	progress progress.Meter
+	progress procwatch.Progress
 	// process is the daemon's process at the last step. queued is the last count of its messages.
 	process processState
 	queued  *uint32

@@ -20,9 +20,7 @@ var toolFolders = map[string]string{
 }
 
 // mayNameHomes are the other files and folders that may name or import each home.
-var mayNameHomes = []string{
-	"agent/mailserver/known/known.go", "agent/mailserver/simulated", "agent/daemon/preset/released.go",
-}
+var mayNameHomes = []string{"agent/mailserver/known/known.go", "agent/mailserver/simulated"}
 
 // mayNameStalwart may also name that home, which has a driver of its own.
 var mayNameStalwart = []string{

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/daemon/preset"
+	"roster/agent/config"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
@@ -123,7 +123,7 @@ var subjects = map[string]subject{
 var observations = []string{"health", "sessions", "queue", "deliveries", "unit"}
 
 func TestTheTableHasEachPresetAndObservation(t *testing.T) {
-	for _, name := range slices.Concat(preset.Names(), []string{"process", "exec", "systemd", "builtin", "external", "stalwart", "stalwart-exec", "stalwart-systemd", "stalwart-external"}) {
+	for _, name := range slices.Concat(config.PresetNames(), []string{"process", "exec", "systemd", "builtin", "external", "stalwart", "stalwart-exec", "stalwart-systemd", "stalwart-external"}) {
 		for _, what := range observations {
 			if subjects[name].ways[what] == "" {
 				t.Errorf("%s has no way to make %s unknown, and no reason for that", name, what)

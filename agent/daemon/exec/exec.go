@@ -19,7 +19,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
-	"roster/agent/host/pidwatch"
+	"roster/agent/host/procwatch"
 	"roster/proto/pause"
 )
 
@@ -77,7 +77,7 @@ type runner struct {
 	commands command.Runner
 	// busy has one element while a script changes the daemon.
 	busy  chan struct{}
-	watch pidwatch.Watch
+	watch procwatch.End
 
 	mu   sync.Mutex
 	seen statusHistory

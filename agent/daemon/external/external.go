@@ -19,7 +19,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/pidwatch"
+	"roster/agent/host/procwatch"
 	"roster/internal/diagnosis"
 	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
@@ -34,7 +34,7 @@ type Driver struct {
 	control command.Control
 	// managed is true after the first Set. Until then the daemon can be taken over.
 	managed atomic.Bool
-	watch   pidwatch.Watch
+	watch   procwatch.End
 }
 
 var _ daemon.SelfStarter = (*Driver)(nil)

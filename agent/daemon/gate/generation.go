@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 )
 
 // reading is the content of the table in one generation of the host's rules.
@@ -15,7 +15,7 @@ type reading struct {
 
 // closed is like list, but starts no process while no rule of the host has changed.
 func (t *Table) closed(ctx context.Context) (closedAddresses, error) {
-	now := nft.Generation()
+	now := hosttool.NftGeneration()
 	if last := t.last.Load(); last != nil && last.generation == now {
 		return maps.Clone(last.closed), nil
 	}

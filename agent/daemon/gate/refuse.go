@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,7 +31,7 @@ func (d *driver) Refuse(ctx context.Context, want daemon.Set, lasts time.Duratio
 	foreign := d.foreign
 	d.mu.Unlock()
 	if lasts < time.Millisecond || foreign {
-		return nil, nft.DeleteTable(ctx, name)
+		return nil, hosttool.DeleteNftTable(ctx, name)
 	}
 	at := d.addresses()
 	below, closed, refused := at.below(daemon.Open, want), make(closedAddresses), make(map[string][]*v1.Endpoint)
@@ -45,7 +45,7 @@ func (d *driver) Refuse(ctx context.Context, want daemon.Set, lasts time.Duratio
 			}
 		}
 	}
-	if _, err := nft.Run(ctx, closed.expiringRules(name, lasts), "-f", "-"); err != nil {
+	if _, err := hosttool.RunNft(ctx, closed.expiringRules(name, lasts), "-f", "-"); err != nil {
 		return nil, err
 	}
 	return refused, nil
@@ -55,9 +55,9 @@ func (d *driver) Refuse(ctx context.Context, want daemon.Set, lasts time.Duratio
 // calls lift. It is for a short-lived process that cannot be told to listen on loopback.
 // dir is a folder that belongs to the caller; it gives the rules their name.
 func Shield(ctx context.Context, dir string, port uint16) (lift func(), err error) {
-	name := nft.TableName(dir) + "_shield"
+	name := hosttool.NftTable(dir) + "_shield"
 	closed := closedAddresses{netip.AddrPortFrom(netip.Addr{}, port): "shield"}
-	_, err = nft.Run(ctx, closed.rules(name), "-f", "-")
+	_, err = hosttool.RunNft(ctx, closed.rules(name), "-f", "-")
 	// If the rules stay, the next Shield replaces them.
-	return func() { _, _ = nft.Run(context.WithoutCancel(ctx), nil, "delete", "table", "inet", name) }, err
+	return func() { _, _ = hosttool.RunNft(context.WithoutCancel(ctx), nil, "delete", "table", "inet", name) }, err
 }

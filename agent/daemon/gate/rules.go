@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
 )
 
@@ -98,10 +98,10 @@ func (c closedAddresses) expiringRules(name string, lasts time.Duration) []byte 
 // list reads the closed addresses from the kernel. It returns nil if the table
 // is missing, or if another program changed it so that it must be replaced.
 func (t *Table) list(ctx context.Context) (closedAddresses, error) {
-	text, err := nft.Run(ctx, nil, "-j", "list", "table", "inet", t.name)
+	text, err := hosttool.RunNft(ctx, nil, "-j", "list", "table", "inet", t.name)
 	if err != nil {
 		// nft has no exit code for a missing table, so list the tables.
-		tables, otherwise := nft.Run(ctx, nil, "-j", "list", "tables", "inet")
+		tables, otherwise := hosttool.RunNft(ctx, nil, "-j", "list", "tables", "inet")
 		if otherwise != nil || bytes.Contains(tables, []byte(`"`+t.name+`"`)) {
 			return nil, err
 		}
@@ -170,7 +170,7 @@ func (e *element) UnmarshalJSON(text []byte) error {
 // else the reason with a fix. It changes nothing.
 func Works(ctx context.Context) error {
 	// With --check, the kernel validates the rules but does not apply them.
-	if _, err := nft.Run(ctx, make(closedAddresses).rules(nft.UsualName+"_check"), "--check", "-f", "-"); err != nil {
+	if _, err := hosttool.RunNft(ctx, make(closedAddresses).rules(hosttool.UsualNftTable+"_check"), "--check", "-f", "-"); err != nil {
 		return diagnosis.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
 	}
 	return sockets.CanDestroy()

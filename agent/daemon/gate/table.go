@@ -19,7 +19,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
@@ -48,7 +48,7 @@ type Table struct {
 // daemons that use the table. Open changes nothing. The next change of the table removes
 // the addresses of all other daemons.
 func Open(dir string, daemons []string) *Table {
-	return &Table{name: nft.TableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
+	return &Table{name: hosttool.NftTable(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
 }
 
 func (t *Table) addServices(services []*v1.ServiceClaim) {
@@ -78,7 +78,7 @@ func (t *Table) set(ctx context.Context, name string, closed []address) error {
 	}
 	if have == nil {
 		// The file may be missing or damaged. It is written again below.
-		_, _ = nft.Run(ctx, nil, "-f", t.file)
+		_, _ = hosttool.RunNft(ctx, nil, "-f", t.file)
 		if have, err = t.closed(ctx); err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func (t *Table) Forget(ctx context.Context, services []*v1.ServiceClaim) error {
 func (t *Table) replace(ctx context.Context, have, want closedAddresses) error {
 	text := want.rules(t.name)
 	if have == nil || !maps.Equal(have, want) {
-		if _, err := nft.Run(ctx, text, "-f", "-"); err != nil {
+		if _, err := hosttool.RunNft(ctx, text, "-f", "-"); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ func Remove(ctx context.Context, dir string) error {
 	if _, err := os.Stat(t.file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := nft.DeleteTable(ctx, t.name); err != nil {
+	if err := hosttool.DeleteNftTable(ctx, t.name); err != nil {
 		return err
 	}
 	return os.Remove(t.file)

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"roster/agent/daemon"
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 )
@@ -167,7 +167,7 @@ func TestTheUnitLoadsTheTableOfTheUsualFolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if table := Open("/var/lib/roster/agent"+"/", nil); table.name != nft.UsualName || !strings.Contains(string(unit), "nft -f "+table.file+"\n") {
+	if table := Open("/var/lib/roster/agent"+"/", nil); table.name != hosttool.UsualNftTable || !strings.Contains(string(unit), "nft -f "+table.file+"\n") {
 		t.Errorf("the unit does not load %s, with the table %s", table.file, table.name)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/host/progress"
+	"roster/agent/host/procwatch"
 	"roster/proto/pause"
 )
 
@@ -126,7 +126,7 @@ func (d *Driver) switchToNext(ctx context.Context) error {
 		return err
 	}
 	if served {
-		within, stop := progress.While(ctx, r.Next.ID, d.control.Spec.StartAdvanced)
+		within, stop := procwatch.WhileProgressing(ctx, r.Next.ID, d.control.Spec.StartAdvanced)
 		defer stop()
 		if err := d.awaitPorts(within, *r.Next, d.listensEverywhere); err != nil {
 			if ctx.Err() != nil {

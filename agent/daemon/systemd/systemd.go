@@ -28,7 +28,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
-	"roster/agent/host/pidwatch"
+	"roster/agent/host/procwatch"
 	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
@@ -121,7 +121,7 @@ func (d *Driver) Close() error {
 type runner struct {
 	units    Units
 	commands command.Runner
-	watch    pidwatch.Watch
+	watch    procwatch.End
 }
 
 // changeWithin is the timeout of a start or stop. The unit's own timeouts are

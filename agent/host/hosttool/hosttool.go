@@ -1,5 +1,6 @@
-// Package hosttool asks programs of this host questions that change nothing. It must not know a mail
-// server. All functions are safe for concurrent use.
+// Package hosttool runs programs of this host. It asks them questions, keeps their answers until the files
+// behind them change, and runs nft. It must not know a mail server, or the rules of a table. All of it is safe for
+// concurrent use.
 package hosttool
 
 import (

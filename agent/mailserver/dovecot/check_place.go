@@ -12,7 +12,6 @@ import (
 
 	"roster/agent/health/filetrial"
 	"roster/agent/host/hosttool"
-	"roster/agent/host/memo"
 	"roster/agent/mailserver/dovecot/doveconf"
 	"roster/agent/mailserver/dovecot/mailstore"
 )
@@ -35,7 +34,7 @@ type finder struct {
 // replaces the socket.
 func (f *finder) Stamp(ctx context.Context) string {
 	setup, _ := f.server.databases(ctx) // an invalid config names no socket
-	return f.server.conf().Stamp(ctx) + memo.Stamp(setup.Socket)
+	return f.server.conf().Stamp(ctx) + hosttool.Stamp(setup.Socket)
 }
 
 func (s *Server) doveadm(ctx context.Context, args ...string) (string, error) {

@@ -12,9 +12,7 @@ import (
 
 	"roster/agent/health/filetrial"
 	"roster/agent/host/hosttool"
-	"roster/agent/host/memo"
 	"roster/agent/mailserver"
-	"roster/agent/mailserver/postfix/deliveries"
 	"roster/agent/mailserver/postfix/handover"
 	"roster/agent/mailserver/postfix/postconf"
 	"roster/agent/watch/queue"
@@ -44,9 +42,9 @@ type Server struct {
 	// conf returns the reader of its settings. The first call may ask systemd for the instance.
 	conf func() *postconf.Reader
 	// tables has the answers of lookup tables.
-	tables *memo.Table[bool]
+	tables *hosttool.Answers[bool]
 	// intake has the mail that it has accepted lately.
-	intake deliveries.Intake
+	intake intake
 	// counts runs the quick counts of the queue.
 	counts filetrial.Runner
 }
@@ -54,12 +52,12 @@ type Server struct {
 // New returns the server of a daemon.
 func New(d mailserver.Daemon) *Server {
 	conf := func() *postconf.Reader { return postconf.New(folderOf(d.Config), hosttool.With(d.Runner())) }
-	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: memo.New[bool]()}
+	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: hosttool.NewAnswers[bool]()}
 }
 
 // Queue implements queue.Provider.
 func (s *Server) Queue(c queue.Config) queue.Config {
-	c.Sampler = &deliveries.Sampler{Runner: c.Runner, Conf: s.conf(), Intake: &s.intake}
+	c.Sampler = &deliverySampler{Runner: c.Runner, Conf: s.conf(), Intake: &s.intake}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 

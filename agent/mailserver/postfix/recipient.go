@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"roster/agent/health/envelope"
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/agent/mailserver/postfix/postconf"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,7 +29,7 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	}
 	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, AsksSQL: s.asksSQL(port.Values)}
 	started := filepath.Join(port.Values["queue_directory"], "pid", "master.pid")
-	advice.Stamp = memo.Stamp(append(s.conf().Files(), started)...)
+	advice.Stamp = hosttool.Stamp(append(s.conf().Files(), started)...)
 	if verifiesRecipients(port.Values) {
 		advice.Forbidden = errVerifies
 		return advice
@@ -104,7 +104,7 @@ func localDomain(v postconf.Values, inTable func(domain, table string) bool) str
 // tableHas reports whether a lookup table has a key. A table that fails counts as having it, so that the
 // check does not turn to a domain that needs no such table.
 func (s *Server) tableHas(ctx context.Context, port postconf.Values, table, key string) bool {
-	has, _ := s.tables.Get(ctx, memo.Stamp(s.conf().Files()...), table+" "+key, func() (bool, error) {
+	has, _ := s.tables.Get(ctx, hosttool.Stamp(s.conf().Files()...), table+" "+key, func() (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, tablesWithin)
 		defer cancel()
 		// The second table answers only if the first has answered "not found".

@@ -29,7 +29,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/control"
 	"roster/agent/mailserver/stalwart/local"
@@ -81,7 +81,7 @@ var (
 func newDriver(st *local.Stalwart) *Driver {
 	d := &Driver{local: st, control: control.New(st), opened: time.Now()}
 	d.v016 = v016.NewHearing(st, d.control.SwitchesTasks)
-	d.parts, d.unit.checks = d.checkParts(), memo.New[struct{}]()
+	d.parts, d.unit.checks = d.checkParts(), hosttool.NewAnswers[struct{}]()
 	return d
 }
 

@@ -12,7 +12,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
 	"roster/agent/host/formerunit"
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/agent/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
 	"roster/proto/pause"
@@ -53,7 +53,7 @@ func leavingToUnit(name string, mayStart func(context.Context, bool) error) func
 
 // unitState is what a driver knows about its unit. TryStart is for one goroutine.
 type unitState struct {
-	checks *memo.Table[struct{}]
+	checks *hosttool.Answers[struct{}]
 	// fault is the error of the last trial, which was beside the process tried. It holds until again.
 	fault    error
 	tried    local.Process
@@ -67,7 +67,7 @@ func (d *Driver) unitFault(ctx context.Context) error {
 	if unit == nil {
 		return nil
 	}
-	_, err := d.unit.checks.Get(ctx, memo.Stamp("/etc/systemd/system"), "", func() (none struct{}, err error) { return none, unit.Check() })
+	_, err := d.unit.checks.Get(ctx, hosttool.Stamp("/etc/systemd/system"), "", func() (none struct{}, err error) { return none, unit.Check() })
 	if err != nil && ctx.Err() == nil {
 		return diagnosis.Errorf("Stalwart gets its user and its limits from %w; fix: restore that unit", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/internal/slice"
 )
 
@@ -118,7 +118,7 @@ func (v *verifier) readRoots() {
 	if own := os.Getenv("SSL_CERT_FILE"); own != "" {
 		paths = []string{own}
 	}
-	stamp := memo.Stamp(paths...)
+	stamp := hosttool.Stamp(paths...)
 	if v.roots != nil && stamp == v.stamp {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
 )
 
@@ -28,7 +28,7 @@ type PeerPorts struct {
 
 // OpenPeerPorts returns the table of the agent with a data folder. It changes nothing.
 func OpenPeerPorts(dir string) *PeerPorts {
-	return &PeerPorts{name: nft.TableName(dir) + "_peers", file: filepath.Join(dir, "peers.nft")}
+	return &PeerPorts{name: hosttool.NftTable(dir) + "_peers", file: filepath.Join(dir, "peers.nft")}
 }
 
 // Admit refuses new connections to a number of ports, unless they come from this host or from a peer. own
@@ -40,7 +40,7 @@ func (t *PeerPorts) Admit(ctx context.Context, own string, ports int, peers []st
 	}
 	rules := t.rulesFor(first, ports, peers)
 	if !bytes.Equal(rules, t.rules) || t.changed(ctx) {
-		if _, err := nft.Run(ctx, rules, "-f", "-"); err != nil {
+		if _, err := hosttool.RunNft(ctx, rules, "-f", "-"); err != nil {
 			return err
 		}
 		t.rules, t.listed = rules, t.list(ctx)
@@ -88,7 +88,7 @@ func plain(a netip.AddrPort) netip.Addr { return a.Addr().Unmap().WithZone("") }
 
 // changed reports whether another program has changed or deleted the table.
 func (t *PeerPorts) changed(ctx context.Context) bool {
-	now := nft.Generation()
+	now := hosttool.NftGeneration()
 	if now != 0 && now == t.generation {
 		return false
 	}
@@ -101,7 +101,7 @@ func (t *PeerPorts) changed(ctx context.Context) bool {
 
 // list returns the table in the kernel, or nil.
 func (t *PeerPorts) list(ctx context.Context) []byte {
-	text, _ := nft.Run(ctx, nil, "list", "table", "inet", t.name)
+	text, _ := hosttool.RunNft(ctx, nil, "list", "table", "inet", t.name)
 	return text
 }
 
@@ -121,7 +121,7 @@ func (t *PeerPorts) Remove(ctx context.Context) error {
 	if !t.Saved() {
 		return nil
 	}
-	if err := nft.DeleteTable(ctx, t.name); err != nil {
+	if err := hosttool.DeleteNftTable(ctx, t.name); err != nil {
 		return err
 	}
 	return os.Remove(t.file)

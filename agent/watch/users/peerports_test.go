@@ -4,7 +4,7 @@ import (
 	"net"
 	"testing"
 
-	"roster/agent/host/nft"
+	"roster/agent/host/hosttool"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 )
@@ -60,7 +60,7 @@ func TestOnlyPeersAndTheHostItselfAreAdmitted(t *testing.T) {
 		want(false, other.Dial, "7430", "7435")
 		want(true, other.Dial, "7429", "7436")
 
-		must(nft.DeleteTable(t.Context(), table.name))
+		must(hosttool.DeleteNftTable(t.Context(), table.name))
 		if table.InForce(t.Context()) {
 			t.Error("a deleted table is in force")
 		}

@@ -10,8 +10,8 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/decide"
-	"roster/agent/host/pidwatch"
 	"roster/agent/host/procfs"
+	"roster/agent/host/procwatch"
 	"roster/agent/mailserver"
 	"roster/agent/watch"
 	"roster/internal/diagnosis"
@@ -27,7 +27,7 @@ type watcher struct {
 	versions *Watch
 	packages *dpkgHold
 	// ports finds the process if the driver does not know it.
-	ports    pidwatch.Search
+	ports    procwatch.Search
 	listener procfs.ID
 	// permit is nil unless the daemon needs one. refused is true if it allowed no start at the last observation.
 	permit  *Permit

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"roster/agent/host/hosttool"
-	"roster/agent/host/memo"
 )
 
 var errHeader = errors.New("doveconf does not print its version")
@@ -25,13 +24,13 @@ type Reader struct {
 	config   string
 	ask      hosttool.Ask
 	includes includes
-	program  *memo.Table[Program]
-	settings *memo.Table[*Section]
+	program  *hosttool.Answers[Program]
+	settings *hosttool.Answers[*Section]
 }
 
 // New returns the reader for a config file. "" stands for the default one.
 func New(config string, ask hosttool.Ask) *Reader {
-	return &Reader{config: config, ask: ask, program: memo.New[Program](), settings: memo.New[*Section]()}
+	return &Reader{config: config, ask: ask, program: hosttool.NewAnswers[Program](), settings: hosttool.NewAnswers[*Section]()}
 }
 
 // Config returns the config file, or "" for the default one.
@@ -110,4 +109,4 @@ func (r *Reader) Edited(ctx context.Context) time.Time {
 }
 
 // ProgramStamp returns a text that changes when another Dovecot is installed.
-func ProgramStamp() string { return memo.Stamp(hosttool.Path("doveconf")) }
+func ProgramStamp() string { return hosttool.Stamp(hosttool.Path("doveconf")) }

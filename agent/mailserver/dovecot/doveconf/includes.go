@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 )
 
 // includes knows what each config file includes. It reads a file again only after a change.
@@ -37,7 +37,7 @@ func (in *includes) stamp(config string) string {
 			continue
 		}
 		file := in.files[path]
-		if stamp := memo.Stamp(path); stamp != file.stamp {
+		if stamp := hosttool.Stamp(path); stamp != file.stamp {
 			file = configFile{stamp, patternsIn(path)}
 		}
 		seen[path] = file

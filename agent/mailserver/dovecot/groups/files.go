@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
 	"roster/internal/users/quotapolicy"
 	"roster/internal/users/usergroup"
@@ -191,7 +191,7 @@ func (s *Server) publish(ctx context.Context, file string, last *version, source
 
 // update is like publish, but does not wait.
 func (s *Server) update(file string, last *version, source any, render func() string) error {
-	if last.source != source || last.stamp != memo.Stamp(s.path(file)) {
+	if last.source != source || last.stamp != hosttool.Stamp(s.path(file)) {
 		changed, err := s.write(file, render())
 		if err != nil {
 			return diagnosis.Errorf("write Dovecot's file %s: %w; fix: run the agent as root, and let it write to %s", file, err, s.cfg.Dir)
@@ -199,7 +199,7 @@ func (s *Server) update(file string, last *version, source any, render func() st
 		if changed || last.seen.IsZero() { // an earlier agent may just have written it
 			last.seen = time.Now().Add(seenWithin)
 		}
-		last.source, last.stamp = source, memo.Stamp(s.path(file))
+		last.source, last.stamp = source, hosttool.Stamp(s.path(file))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -108,7 +108,7 @@ func (s *Server) current(ctx context.Context, own netip.AddrPort) (f finding, er
 	case err != nil:
 	case in.running():
 		f, err = s.running(ctx, in, own)
-	case os.Geteuid() != 0 && memo.Stamp(in.base+"/master.pid") != "":
+	case os.Geteuid() != 0 && hosttool.Stamp(in.base+"/master.pid") != "":
 		err = errHidden
 	default:
 		f, err = s.onDisk(ctx, in, own)

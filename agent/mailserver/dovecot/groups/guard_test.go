@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/integration/rig/require"
 )
 
@@ -197,7 +197,7 @@ func TestAFaultIsFoundAfterAReloadThatFailsHalfway(t *testing.T) {
 			return n.verdict().fault
 		}
 		opensPublic := func() bool {
-			return n.mustLogin("imap", ann).say("a CREATE all.news").ok() && memo.Stamp(n.dir+"/mail/all") != ""
+			return n.mustLogin("imap", ann).say("a CREATE all.news").ok() && hosttool.Stamp(n.dir+"/mail/all") != ""
 		}
 		n.child("config")
 		n.configure(correct() + public + "service pop3 {\nuser = no-such-account\n}\n")
@@ -226,14 +226,14 @@ func TestWithoutAChangeNothingRunsAndNothingIsWritten(t *testing.T) {
 	n := newNode(t, correct())
 	cfg := n.cfg
 	cfg.ReadOnly = true
-	if New(cfg).Guard(t.Context(), nil); memo.Stamp(cfg.Include)+memo.Stamp(cfg.Dir) != "" {
+	if New(cfg).Guard(t.Context(), nil); hosttool.Stamp(cfg.Include)+hosttool.Stamp(cfg.Dir) != "" {
 		t.Error("a check wrote a file")
 	}
 	round := func() [2]any {
 		n.own(all).routeTo(n, none).verdict()
 		var children syscall.Rusage
 		must(t, syscall.Getrusage(syscall.RUSAGE_CHILDREN, &children))
-		return [2]any{children, memo.Stamp(cfg.Include) + memo.Stamp(cfg.Dir)}
+		return [2]any{children, hosttool.Stamp(cfg.Include) + hosttool.Stamp(cfg.Dir)}
 	}
 	if first := round(); round() != first {
 		t.Error("something happened while Dovecot was stopped")

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"roster/agent/daemon/command"
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/agent/host/procfs"
 	"roster/agent/mailserver/dovecot/doveconf"
 )
@@ -85,7 +85,7 @@ func (s *Server) find(ctx context.Context) (instance, error) {
 		f.last = in
 	}
 	if f.last.running() {
-		f.last.generation = fmt.Sprint(f.last.master, memo.Stamp(f.last.base+"/config")) // a reload makes new sockets
+		f.last.generation = fmt.Sprint(f.last.master, hosttool.Stamp(f.last.base+"/config")) // a reload makes new sockets
 	}
 	f.last.unwritten = unwritten
 	return f.last, nil

@@ -20,7 +20,6 @@ import (
 
 	"roster/agent/daemon/command"
 	"roster/agent/host/hosttool"
-	"roster/agent/host/memo"
 	"roster/agent/host/procfs"
 	"roster/agent/mailserver/dovecot/doveconf"
 	"roster/integration/rig/await"
@@ -106,7 +105,7 @@ func newNode(t *testing.T, config string) *node {
 	require.Root(t)
 	require.Processes(t)
 	for _, program := range []string{"imap", "pop3", "managesieve", "submission", "lmtp"} {
-		if memo.Stamp("/usr/lib/dovecot/"+program) == "" {
+		if hosttool.Stamp("/usr/lib/dovecot/"+program) == "" {
 			t.Skipf("Dovecot's %s is not installed; run make setup", program)
 		}
 	}
@@ -232,10 +231,10 @@ func (n *node) spawn(cmd *exec.Cmd) procfs.ID {
 }
 
 func (n *node) reload() {
-	was := memo.Stamp(n.dir + "/run/config")
+	was := hosttool.Stamp(n.dir + "/run/config")
 	must(n.t, n.master.Process.Signal(syscall.SIGHUP))
 	eventually(n.t, "Dovecot reloads", func() bool {
-		if memo.Stamp(n.dir+"/run/config") == was {
+		if hosttool.Stamp(n.dir+"/run/config") == was {
 			return false
 		}
 		_, err := ask(n.dir+"/run/auth-userdb", "VERSION\t1\t0\n", askWithin, func(string) bool { return true })

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/sockets"
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 	"roster/agent/host/procfs"
 )
 
@@ -99,7 +99,7 @@ func (in instance) attribute(p process, parent procfs.ID, logs map[string]bool) 
 	if p.Name() == "doveadm" && slices.Contains(harmless, verb) {
 		return p, false
 	}
-	if memo.Stamp(in.base) != "" && !procfs.SameFile(proc(p.ID, "root")+resolved(in.base), in.base) {
+	if hosttool.Stamp(in.base) != "" && !procfs.SameFile(proc(p.ID, "root")+resolved(in.base), in.base) {
 		return p, false
 	}
 	// A title such as "dovecot/imap" or "doveadm [ann]" has replaced the arguments.

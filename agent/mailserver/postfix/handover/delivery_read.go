@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/host/memo"
+	"roster/agent/host/hosttool"
 )
 
 // lookupsLast is how long the result of a lookup is used for further messages, at most.
@@ -17,10 +17,12 @@ const lookupsLast = 10 * time.Second
 // deliveryReader asks one Postfix how it would deliver messages.
 type deliveryReader struct {
 	postfix Postfix
-	lookups *memo.Table[string]
+	lookups *hosttool.Answers[string]
 }
 
-func newDeliveryReader(p Postfix) deliveryReader { return deliveryReader{p, memo.New[string]()} }
+func newDeliveryReader(p Postfix) deliveryReader {
+	return deliveryReader{p, hosttool.NewAnswers[string]()}
+}
 
 // read returns the deliveries of a message, without the lookups for what may differ. hops has the
 // resolver's answer for each recipient. The error is a *Stay if Postfix cannot tell.

@@ -14,20 +14,19 @@ import (
 	"strings"
 
 	"roster/agent/host/hosttool"
-	"roster/agent/host/memo"
 )
 
 // Reader reads the settings of one instance.
 type Reader struct {
 	folder   string
 	ask      hosttool.Ask
-	values   *memo.Table[Values]
-	services *memo.Table[Services]
+	values   *hosttool.Answers[Values]
+	services *hosttool.Answers[Services]
 }
 
 // New returns the reader for a config folder.
 func New(folder string, ask hosttool.Ask) *Reader {
-	return &Reader{folder: folder, ask: ask, values: memo.New[Values](), services: memo.New[Services]()}
+	return &Reader{folder: folder, ask: ask, values: hosttool.NewAnswers[Values](), services: hosttool.NewAnswers[Services]()}
 }
 
 // Folder returns the config folder.
@@ -55,7 +54,7 @@ func (r *Reader) Of(ctx context.Context, s Service) (Values, error) {
 
 // Services returns the entries of master.cf.
 func (r *Reader) Services(ctx context.Context) (Services, error) {
-	return r.services.Get(ctx, memo.Stamp(r.Files()...), "", func() (Services, error) {
+	return r.services.Get(ctx, hosttool.Stamp(r.Files()...), "", func() (Services, error) {
 		entries, err := r.run(ctx, "-Mx")
 		if err != nil {
 			return nil, err
@@ -92,7 +91,7 @@ func (r *Reader) At(ctx context.Context, host string, port uint32) (Port, error)
 }
 
 func (r *Reader) read(ctx context.Context, args ...string) (Values, error) {
-	return r.values.Get(ctx, memo.Stamp(r.Files()...), strings.Join(args, "\n"), func() (Values, error) {
+	return r.values.Get(ctx, hosttool.Stamp(r.Files()...), strings.Join(args, "\n"), func() (Values, error) {
 		text, err := r.run(ctx, args...)
 		return parseValues(text), err
 	})

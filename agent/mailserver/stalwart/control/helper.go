@@ -18,7 +18,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/agent/host/formerunit"
 	"roster/agent/host/procfs"
-	"roster/agent/host/progress"
+	"roster/agent/host/procwatch"
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/registry"
 	"roster/internal/diagnosis"
@@ -80,7 +80,7 @@ func (ctl *Control) withHelper(ctx context.Context, port int, env []string, do f
 	if err != nil {
 		return err
 	}
-	working, stop := progress.While(ctx, id, ctl.Spec.StartAdvanced)
+	working, stop := procwatch.WhileProgressing(ctx, id, ctl.Spec.StartAdvanced)
 	defer stop()
 	// The end of the helper also ends the calls of do.
 	ended := make(chan struct{})
@@ -96,7 +96,7 @@ func (ctl *Control) withHelper(ctx context.Context, port int, env []string, do f
 		err = fmt.Errorf("Stalwart's start could not be prepared, because %w: %w", context.Cause(working), err)
 	}
 	// Only a helper runs in recovery mode, so the unit may still be able to start this program.
-	if (errors.Is(err, ErrHelperEnded) || errors.Is(err, progress.ErrStalled)) && ctl.Unit() != nil {
+	if (errors.Is(err, ErrHelperEnded) || errors.Is(err, procwatch.ErrStalled)) && ctl.Unit() != nil {
 		return diagnosis.Errorf("%w; fix: correct that, or %s", err, ctl.wayBack())
 	}
 	return err

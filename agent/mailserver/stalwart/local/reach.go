@@ -12,7 +12,7 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/host/procfs"
-	"roster/agent/host/progress"
+	"roster/agent/host/procwatch"
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/registry"
 	"roster/proto/hostport"
@@ -84,7 +84,7 @@ func (st *Stalwart) Port(instance string) int {
 // AwaitAPI waits until a new process answers at its management API. It returns
 // false if the process has ended.
 func (st *Stalwart) AwaitAPI(ctx context.Context) bool {
-	ctx, stop := progress.While(ctx, st.Current(ctx).ID, st.Spec.StartAdvanced)
+	ctx, stop := procwatch.WhileProgressing(ctx, st.Current(ctx).ID, st.Spec.StartAdvanced)
 	defer stop()
 	for tries := 0; ; tries++ {
 		r := st.Current(ctx)

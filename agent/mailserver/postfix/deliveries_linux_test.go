@@ -1,4 +1,4 @@
-package deliveries
+package postfix
 
 import (
 	"errors"
@@ -54,7 +54,7 @@ func TestOnlyAClientThatMustPassAllPoliciesIsAStranger(t *testing.T) {
 	} {
 		settings := postconf.Values{"mynetworks": "10.0.0.0/8, [2001:db8::7] hash:/etc/postfix/networks"}
 		services := postconf.Services{{Options: postconf.Values{"smtpd_proxy_filter": c.proxyFilter}}}
-		var intake Intake
+		var intake intake
 		all := parseEnvelopes(c.attributes+"*** MESSAGE FILE END one ***", map[string]queueFile{"one": {arrival: time.Unix(1, 0)}})
 		intake.add(all, sitePolicy(settings, services, []netip.Addr{netip.MustParseAddr("192.0.2.7")}))
 		if got := intake.Accepted(); got.FromClient.IsZero() == c.isClient || got.FromStranger.IsZero() == c.isStranger {

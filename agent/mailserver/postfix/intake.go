@@ -1,4 +1,4 @@
-package deliveries
+package postfix
 
 import (
 	"net/netip"
@@ -10,8 +10,8 @@ import (
 	"roster/agent/mailserver/postfix/postconf"
 )
 
-// Intake has what a Sampler has seen of the mail from other hosts. It is safe for concurrent use.
-type Intake struct {
+// intake has what a Sampler has seen of the mail from other hosts. It is safe for concurrent use.
+type intake struct {
 	mu   sync.Mutex
 	seen Accepted
 }
@@ -26,19 +26,19 @@ type Accepted struct {
 }
 
 // Accepted returns the newest messages.
-func (i *Intake) Accepted() Accepted {
+func (i *intake) Accepted() Accepted {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.seen
 }
 
-func (i *Intake) watched() {
+func (i *intake) watched() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.seen.Watched = true
 }
 
-func (i *Intake) add(all []envelope, p policy) {
+func (i *intake) add(all []queuedEnvelope, p policy) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for _, e := range all {

@@ -1,4 +1,4 @@
-package memo
+package hosttool
 
 import (
 	"context"
@@ -26,7 +26,7 @@ func TestAQuestionIsAskedAgainOnlyForAReason(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			table := New[int]()
+			table := NewAnswers[int]()
 			_, _ = table.Get(ctx, "", "", func() (int, error) {
 				if c.timesOut {
 					cancel()

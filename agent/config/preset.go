@@ -1,15 +1,4 @@
-// Package preset has the usual settings of well-known mail daemons, with the units
-// and programs that this host has. An operator names a preset and lists the services with their
-// endpoints. The preset adds all settings that the operator did not write.
-//
-// Each preset is a daemon's config in agent/mailserver/NAME/preset.yaml, with a section for the
-// driver systemd and one for the driver process. All presets use the gate to
-// change services, so no daemon is restarted, and the operator's files do not
-// change.
-//
-// The package owns how they are applied. It must not know any driver. Begin reading at
-// Apply. All functions are safe for concurrent use.
-package preset
+package config
 
 import (
 	"fmt"
@@ -25,8 +14,8 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// Names returns the names of all presets.
-func Names() (names []string) {
+// PresetNames returns the names of all presets.
+func PresetNames() (names []string) {
 	for _, home := range known.Homes() {
 		if home.Preset != "" {
 			names = append(names, home.Name)
@@ -35,11 +24,14 @@ func Names() (names []string) {
 	return names
 }
 
-// Apply adds the settings of the named preset to a daemon's config, and reports whether
-// the preset exists. If the config names no driver, Apply chooses the driver that has a
+// applyPreset adds the settings of the named preset to a daemon's config, and reports whether
+// the preset exists. If the config names no driver, it chooses the driver that has a
 // section in the config. Without a section, it chooses systemd if booted is true, and
 // otherwise process. schema describes a daemon's config.
-func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool {
+//
+// A preset is a daemon's config in agent/mailserver/NAME/preset.yaml, with a section for each of those two
+// drivers. All presets change services by the gate, so no daemon is restarted, and no file of the operator changes.
+func applyPreset(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool {
 	home := known.Home(d)
 	if home.Preset == "" {
 		return false
@@ -69,7 +61,7 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	}
 	adaptToHost(home, usual, d)
 	own := proto.CloneOf(d)
-	fill(d.ProtoReflect(), usual.ProtoReflect())
+	fillFromPreset(d.ProtoReflect(), usual.ProtoReflect())
 	if server, has := known.As[mailserver.Completer](d); has {
 		server.CompletePreset(own)
 	}
@@ -95,15 +87,15 @@ func installed(program string) bool {
 	return err == nil
 }
 
-// fill sets each unset field of `to` to its value in `from`. It merges nested messages,
+// fillFromPreset sets each unset field of `to` to its value in `from`. It merges nested messages,
 // but not lists or maps.
-func fill(to, from protoreflect.Message) {
+func fillFromPreset(to, from protoreflect.Message) {
 	for f, value := range from.Range {
 		switch {
 		case !to.Has(f):
 			to.Set(f, value)
 		case f.Message() != nil && !f.IsList() && !f.IsMap():
-			fill(to.Mutable(f).Message(), value.Message())
+			fillFromPreset(to.Mutable(f).Message(), value.Message())
 		}
 	}
 }

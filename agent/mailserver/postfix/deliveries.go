@@ -1,9 +1,4 @@
-// Package deliveries sees from whom a Postfix accepts mail, and to which domains it delivers. Postfix has no
-// counters, and a message usually leaves within milliseconds. So the package keeps some new queue files open,
-// and later lets postcat print their envelopes.
-//
-// It only reads, takes no lock, and must not know the format of a queue file. Begin reading at Sampler.Sample.
-package deliveries
+package postfix
 
 import (
 	"context"
@@ -20,12 +15,15 @@ import (
 	"roster/internal/thishost"
 )
 
-// Sampler implements queue.Sampler. It is not safe for concurrent use.
-type Sampler struct {
+// deliverySampler implements queue.Sampler. It sees from whom Postfix accepts mail, and to which domains it
+// delivers. Postfix has no counters, and a message usually leaves within milliseconds. So the sampler keeps some
+// new queue files open, and later lets postcat print their envelopes. It takes no lock on them, and must not know
+// their format. It is not safe for concurrent use.
+type deliverySampler struct {
 	Runner command.Runner
 	Conf   *postconf.Reader
 	// Intake gets the messages of clients.
-	Intake *Intake
+	Intake *intake
 
 	arrivals *arrivals
 	// unfinished has the files that were still in the queue at the last sample.
@@ -33,7 +31,7 @@ type Sampler struct {
 }
 
 // Sample implements queue.Sampler. It starts one process if messages have arrived, and otherwise none.
-func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error) {
+func (s *deliverySampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error) {
 	settings, err := s.Conf.Main(ctx)
 	if err != nil {
 		return d, err
@@ -64,7 +62,7 @@ func (s *Sampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error)
 }
 
 // deliveriesOf returns what some envelopes show. A content filter gives its message back, so that one has not left.
-func deliveriesOf(all []envelope) mailflow.Deliveries {
+func deliveriesOf(all []queuedEnvelope) mailflow.Deliveries {
 	d := mailflow.Deliveries{Newest: map[string]time.Time{}}
 	for _, e := range all {
 		if e.filtered {
@@ -83,7 +81,7 @@ func deliveriesOf(all []envelope) mailflow.Deliveries {
 }
 
 // watch begins to watch a queue, and does so again if its folder was replaced.
-func (s *Sampler) watch(folder string) (err error) {
+func (s *deliverySampler) watch(folder string) (err error) {
 	if s.arrivals != nil && s.arrivals.watches(folder) {
 		return nil
 	}
@@ -93,7 +91,7 @@ func (s *Sampler) watch(folder string) (err error) {
 }
 
 // StopSampling implements queue.Sampler.
-func (s *Sampler) StopSampling() {
+func (s *deliverySampler) StopSampling() {
 	if s.arrivals != nil {
 		s.arrivals.close()
 	}
@@ -102,7 +100,7 @@ func (s *Sampler) StopSampling() {
 }
 
 // read returns the envelopes of those files that Postfix has accepted.
-func (s *Sampler) read(ctx context.Context, files []queueFile) ([]envelope, error) {
+func (s *deliverySampler) read(ctx context.Context, files []queueFile) ([]queuedEnvelope, error) {
 	const firstDescriptor = 3
 	argv, whole := []string{"postcat", "-c", s.Conf.Folder(), "-e"}, map[string]queueFile{}
 	for i, f := range files {

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package deliveries
+package postfix
 
 import (
 	"errors"

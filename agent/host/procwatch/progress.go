@@ -1,7 +1,4 @@
-// Package progress tells a process that works from one that hangs. A start far from its store needs hundreds of
-// round trips, so no fixed time fits all nodes. The package asks only the kernel, and must not know any daemon.
-// Begin reading at Meter.Advanced.
-package progress
+package procwatch
 
 import (
 	"context"
@@ -38,12 +35,13 @@ type sample struct {
 	received uint64
 }
 
-// Meter compares samples of one process. The zero value is ready.
-type Meter struct{ last sample }
+// Progress compares samples of one process. A start far from its store needs hundreds of round trips, so no
+// fixed time fits all nodes. The zero value is ready.
+type Progress struct{ last sample }
 
 // Advanced reports whether a process or its children have got data over TCP, or have computed, since the
 // last sample. It takes at most one sample a second.
-func (m *Meter) Advanced(id procfs.ID) bool {
+func (m *Progress) Advanced(id procfs.ID) bool {
 	was := m.last
 	if was.id == id && time.Since(was.at) < lookEvery {
 		return false
@@ -72,12 +70,12 @@ func heldBy(id procfs.ID) map[string]bool {
 	return held
 }
 
-// While returns a context for a wait for a process. It ends when the process has made no progress for
+// WhileProgressing returns a context for a wait for a process. It ends when the process has made no progress for
 // node.StartDeadline, or after node.LongestStart. While calls advanced, which may be nil, for each progress.
 // The caller must call stop.
-func While(ctx context.Context, id procfs.ID, advanced func()) (within context.Context, stop func()) {
-	var m Meter
-	return while(ctx, func() bool {
+func WhileProgressing(ctx context.Context, id procfs.ID, advanced func()) (within context.Context, stop func()) {
+	var m Progress
+	return whileProgressing(ctx, func() bool {
 		has := m.Advanced(id)
 		if has && advanced != nil {
 			advanced()
@@ -86,7 +84,7 @@ func While(ctx context.Context, id procfs.ID, advanced func()) (within context.C
 	})
 }
 
-func while(ctx context.Context, hasAdvanced func() bool) (within context.Context, stop func()) {
+func whileProgressing(ctx context.Context, hasAdvanced func() bool) (within context.Context, stop func()) {
 	within, cancel := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
 	go func() {

@@ -1,7 +1,7 @@
-// Package pidwatch tells a driver when a daemon's process ends, although the process is no
-// child of the agent. It never signals or reaps a process, and must not know drivers.
-// Begin reading at Watch.Follow. A Watch is safe for concurrent use.
-package pidwatch
+// Package procwatch tells a driver when a daemon's process ends, although the process is no child of the agent.
+// It also tells a process that works from one that hangs. It asks only the kernel, never signals or reaps a
+// process, and must not know drivers. Begin reading at End.Follow and Progress.Advanced.
+package procwatch
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"roster/agent/host/procfs"
 )
 
-// Watch watches one process at a time. The zero value watches none.
-type Watch struct {
+// End waits for the end of one process at a time. The zero value watches none. It is safe for concurrent use.
+type End struct {
 	mu    sync.Mutex
 	id    procfs.ID
 	ended chan struct{}
@@ -26,7 +26,7 @@ type Watch struct {
 
 // Follow watches the process of an observation. If the driver does not know it, Follow
 // watches the oldest process that listens on the daemon's ports.
-func (w *Watch) Follow(spec daemon.Spec, o daemon.Observation) {
+func (w *End) Follow(spec daemon.Spec, o daemon.Observation) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed || !o.Running && !o.Adoptable {
@@ -83,7 +83,7 @@ func (w *Search) Listener(spec daemon.Spec) (oldest procfs.ID) {
 }
 
 // Ended implements daemon.Watcher.
-func (w *Watch) Ended() <-chan struct{} {
+func (w *End) Ended() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.id.Alive() {
@@ -93,14 +93,14 @@ func (w *Watch) Ended() <-chan struct{} {
 }
 
 // HasEnded reports whether a process was watched, and has ended.
-func (w *Watch) HasEnded() bool {
+func (w *End) HasEnded() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.id.PID != 0 && !w.id.Alive()
 }
 
 // Close ends the watch for good.
-func (w *Watch) Close() {
+func (w *End) Close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed = true; w.stop != nil {

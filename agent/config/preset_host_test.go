@@ -1,4 +1,4 @@
-package preset
+package config
 
 import (
 	"fmt"
@@ -50,7 +50,7 @@ func TestUnitsAndInstancesAreReadFromTheHost(t *testing.T) {
 	} {
 		answer(t, map[string]string{c.question: c.answer})
 		d := &filev1.DaemonConfig{Preset: c.preset, Systemd: &filev1.SystemdConfig{Unit: c.written}}
-		Apply(d, true, &strictyaml.Schema{})
+		applyPreset(d, true, &strictyaml.Schema{})
 		second := c.folder != ""
 		if d.GetSystemd().GetUnit() != c.unit || d.GetKeepRunning() != (c.preset == "postfix" && !second) ||
 			slices.Contains(d.GetSystemd().GetQueue(), "MAIL_CONFIG="+c.folder) != second {

@@ -1,4 +1,4 @@
-package deliveries
+package postfix
 
 import (
 	"net/netip"
@@ -8,8 +8,8 @@ import (
 	"roster/agent/watch/queue"
 )
 
-// envelope is what postcat prints about a message.
-type envelope struct {
+// queuedEnvelope is what postcat prints about a message.
+type queuedEnvelope struct {
 	id      string
 	arrival time.Time
 	// done has the domains of the recipients that are done. waits is true if there are others.
@@ -24,20 +24,20 @@ type envelope struct {
 }
 
 // parseEnvelopes reads the output of `postcat -e` for some files, which it has by their paths.
-func parseEnvelopes(text string, files map[string]queueFile) (all []envelope) {
-	var e envelope
+func parseEnvelopes(text string, files map[string]queueFile) (all []queuedEnvelope) {
+	var e queuedEnvelope
 	for line := range strings.SplitSeq(text, "\n") {
 		e.add(line)
 		if path, ends := strings.CutPrefix(line, "*** MESSAGE FILE END "); ends {
 			f := files[strings.TrimSuffix(path, " ***")]
 			e.id, e.arrival = f.id, f.arrival
-			all, e = append(all, e), envelope{}
+			all, e = append(all, e), queuedEnvelope{}
 		}
 	}
 	return all
 }
 
-func (e *envelope) add(line string) {
+func (e *queuedEnvelope) add(line string) {
 	name, value, _ := strings.Cut(line, ": ")
 	if name == "named_attribute" {
 		name, value, _ = strings.Cut(value, "=")

@@ -1,4 +1,4 @@
-package progress
+package procwatch
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func TestAWaitLastsWhileThereIsProgress(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			ctx, stop := while(t.Context(), func() bool { return time.Since(began) <= c.works })
+			ctx, stop := whileProgressing(t.Context(), func() bool { return time.Since(began) <= c.works })
 			defer stop()
 			if <-ctx.Done(); time.Since(began) != c.lasts || !errors.Is(context.Cause(ctx), c.want) {
 				t.Errorf("%s: ended after %s with %v", name, time.Since(began), context.Cause(ctx))
@@ -77,7 +77,7 @@ func TestAnswersOfAStoreAreProgressAndSilenceIsNot(t *testing.T) {
 	t.Parallel()
 	client, _, store := connection(t)
 	id := start(t, "exec sleep 600", client)
-	var m Meter
+	var m Progress
 	m.Advanced(id)
 	for _, answers := range []bool{true, false} {
 		if answers {
@@ -93,7 +93,7 @@ func TestComputingIsProgress(t *testing.T) {
 	t.Parallel()
 	id := start(t, "while :; do :; done", nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	within, stop := While(ctx, id, cancel)
+	within, stop := WhileProgressing(ctx, id, cancel)
 	defer stop()
 	if <-within.Done(); !errors.Is(context.Cause(within), context.Canceled) {
 		t.Error(context.Cause(within))

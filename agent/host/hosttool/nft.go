@@ -1,5 +1,4 @@
-// Package nft runs the program nft, and names the agent's tables. It must not know their rules.
-package nft
+package hosttool
 
 import (
 	"bytes"
@@ -20,11 +19,11 @@ import (
 
 const usualDir = "/var/lib/roster/agent"
 
-// UsualName begins the name of each table. The removal of Roster's package finds them by it.
-const UsualName = "roster_gate"
+// UsualNftTable begins the name of each table. The removal of Roster's package finds them by it.
+const UsualNftTable = "roster_gate"
 
-// Run runs nft, and returns its output.
-func Run(ctx context.Context, input []byte, arguments ...string) ([]byte, error) {
+// RunNft runs nft, and returns its output.
+func RunNft(ctx context.Context, input []byte, arguments ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "nft", arguments...)
 	cmd.Stdin = bytes.NewReader(input)
 	var stderr strings.Builder
@@ -42,25 +41,25 @@ func Run(ctx context.Context, input []byte, arguments ...string) ([]byte, error)
 	return nil, fmt.Errorf("nft %s: %w: %s", strings.Join(arguments, " "), err, first)
 }
 
-// TableName returns a different name for each data folder, because agents in
+// NftTable returns a different name for each data folder, because agents in
 // tests may share a network namespace.
-func TableName(dir string) string {
+func NftTable(dir string) string {
 	if filepath.Clean(dir) == usualDir {
-		return UsualName
+		return UsualNftTable
 	}
-	return fmt.Sprintf("%s_%08x", UsualName, crc32.ChecksumIEEE([]byte(filepath.Clean(dir))))
+	return fmt.Sprintf("%s_%08x", UsualNftTable, crc32.ChecksumIEEE([]byte(filepath.Clean(dir))))
 }
 
-// DeleteTable deletes a table, which need not exist.
-func DeleteTable(ctx context.Context, name string) error {
+// DeleteNftTable deletes a table, which need not exist.
+func DeleteNftTable(ctx context.Context, name string) error {
 	// The first line creates the table if it is missing. Otherwise the second
 	// line would fail.
-	_, err := Run(ctx, fmt.Appendf(nil, "table inet %s\ndelete table inet %[1]s\n", name), "-f", "-")
+	_, err := RunNft(ctx, fmt.Appendf(nil, "table inet %s\ndelete table inet %[1]s\n", name), "-f", "-")
 	return err
 }
 
-// Generation returns a number that the kernel raises with each change of nftables, or 0 if it is unknown.
-func Generation() uint32 {
+// NftGeneration returns a number that the kernel raises with each change of nftables, or 0 if it is unknown.
+func NftGeneration() uint32 {
 	const headerSize = 4 // of nfgenmsg
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {

@@ -1,6 +1,4 @@
-// Package memo keeps the answers of a daemon's tools until the files behind them change. It must not
-// know a daemon. A Table is safe for concurrent use.
-package memo
+package hosttool
 
 import (
 	"context"
@@ -18,8 +16,8 @@ const (
 	keepErrorFor = 10 * time.Second
 )
 
-// Table has one answer for each question.
-type Table[T any] struct {
+// Answers keeps one answer of a daemon's tool for each question, until the files behind it change.
+type Answers[T any] struct {
 	// turn is a lock that a caller can stop waiting for.
 	turn    chan struct{}
 	stamp   string
@@ -32,14 +30,14 @@ type answer[T any] struct {
 	until time.Time
 }
 
-// New returns an empty table.
-func New[T any]() *Table[T] {
-	return &Table[T]{turn: make(chan struct{}, 1), answers: make(map[string]answer[T])}
+// NewAnswers returns Answers that has none yet.
+func NewAnswers[T any]() *Answers[T] {
+	return &Answers[T]{turn: make(chan struct{}, 1), answers: make(map[string]answer[T])}
 }
 
 // Get returns the answer to a question, and calls ask if it has none. A new stamp drops all answers.
 // Callers share the value, and must not change it.
-func (t *Table[T]) Get(ctx context.Context, stamp, question string, ask func() (T, error)) (value T, err error) {
+func (t *Answers[T]) Get(ctx context.Context, stamp, question string, ask func() (T, error)) (value T, err error) {
 	select {
 	case t.turn <- struct{}{}:
 		defer func() { <-t.turn }()
