@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"roster/internal/diagnosis/redact"
+	"roster/proto/textfile"
 )
 
 // longestFile limits how much of a file is read.
@@ -25,7 +26,8 @@ func Read(path string) string {
 		return ""
 	}
 	defer func() { _ = file.Close() }()
-	text, _ := io.ReadAll(io.LimitReader(file, longestFile))
+	content, _ := io.ReadAll(io.LimitReader(file, longestFile))
+	text, _ := textfile.Decode(content) // the secrets in a faulty file must stay hidden too
 	return string(text)
 }
 

@@ -29,8 +29,7 @@ func Diff(before, after *v1.Topology) []*v1.TopologyChange {
 // files differ, for example in a comment. Applying such a file makes a revision too.
 func DiffRevisions(before, after *v1.TopologyRevision) (changes []*v1.TopologyChange, onlyText bool) {
 	changes = Diff(before.GetTopology(), after.GetTopology())
-	sameText := bytes.Equal(strictyaml.UTF8(before.GetSource()), strictyaml.UTF8(after.GetSource()))
-	return changes, len(changes) == 0 && !sameText
+	return changes, len(changes) == 0 && !bytes.Equal(Text(before.GetSource()), Text(after.GetSource()))
 }
 
 type differences []*v1.TopologyChange

@@ -22,6 +22,7 @@ import (
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
+	"roster/proto/textfile"
 )
 
 // topologyFile describes the topology file for proto/strictyaml.
@@ -81,6 +82,13 @@ func parse(fileName string, src []byte) (*strictyaml.File, *v1.Topology, error) 
 		return nil, nil, err
 	}
 	return file, t, nil
+}
+
+// Text returns a file that Parse has accepted as the cluster stores it: in UTF-8, without a byte
+// order mark.
+func Text(src []byte) []byte {
+	text, _ := textfile.Decode(src) // Parse has reported the error
+	return text
 }
 
 // Validate checks a topology message by the same rules as Parse. Its faults

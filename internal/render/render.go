@@ -16,7 +16,7 @@ import (
 
 	"roster/internal/render/statsocket"
 	v1 "roster/proto/roster/v1"
-	"roster/proto/strictyaml"
+	"roster/proto/textfile"
 )
 
 // Options are the operator's choices.
@@ -154,8 +154,12 @@ func builtIn(file string, can abilities) Format {
 }
 
 // Template returns the format of an operator's template. path is for its errors.
-func Template(path string, text []byte) (Format, error) {
-	t, err := newTemplate(filepath.Base(path)).Parse(strings.TrimPrefix(string(strictyaml.UTF8(text)), "\ufeff"))
+func Template(path string, file []byte) (Format, error) {
+	text, err := textfile.Decode(file)
+	if err != nil {
+		return nil, fmt.Errorf("the template %s: %w", path, err)
+	}
+	t, err := newTemplate(filepath.Base(path)).Parse(string(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w\n  fix: correct %s; docs/reference/templates.md describes templates", err, path)
 	}

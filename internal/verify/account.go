@@ -9,10 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"roster/internal/verify/plan"
+	"roster/proto/textfile"
 )
 
 // Account is a mailbox for tests.
@@ -46,12 +44,16 @@ func ReadPassword(path string) (string, error) {
 		return "", fmt.Errorf("reading the password: %w", err)
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(transform.NewReader(file, unicode.BOMOverride(transform.Nop)), longest+1))
+	content, err := io.ReadAll(io.LimitReader(file, longest+1))
 	if err != nil {
 		return "", fmt.Errorf("reading the password: %w", err)
 	}
+	text, err := textfile.Decode(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
 	password := strings.Trim(string(text), "\r\n")
-	if password == "" || len(text) > longest || strings.ContainsAny(password, "\r\n\x00") {
+	if password == "" || len(content) > longest || strings.ContainsAny(password, "\r\n") {
 		return "", fmt.Errorf("%s is not a password file; fix: write the password as its only line", path)
 	}
 	return password, nil

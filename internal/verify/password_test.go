@@ -148,7 +148,7 @@ func TestAnAcceptedPasswordIsNotTriedAfterTwoHostsRefuseIt(t *testing.T) {
 
 func TestPasswordFiles(t *testing.T) {
 	for text, want := range map[string]string{
-		"pä ss": "pä ss", "pass\n": "pass", "pass\r\n\r\n": "pass", " pass \n": " pass ", "p\xe4ss": "p\xe4ss",
+		"pä ss": "pä ss", "pass\n": "pass", "pass\r\n\r\n": "pass", " pass \n": " pass ", "p\xe4ss": "",
 		"\xef\xbb\xbfpass\r\n": "pass", "\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
 		"": "", "\n": "", "user\npass\n": "", strings.Repeat("x", 5000): "",
 	} {

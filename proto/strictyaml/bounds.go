@@ -3,7 +3,6 @@ package strictyaml
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/token"
 )
@@ -27,22 +26,10 @@ const (
 
 // checkText refuses text that the YAML lexer must not get.
 func (c *Schema) checkText(s source) *Error {
-	if len(s.text) >= MaxSize {
-		return &Error{
-			File: s.name, Rule: RuleSize,
-			Message: fmt.Sprintf("the file has %d bytes; it must stay under %d", len(s.text), MaxSize),
-			Fix:     c.Shorten + ", and check that this is the right file",
-		}
-	}
 	at := Position{Line: 1, Column: 0}
 	signs := 0
 	for i, r := range s.text {
 		at.Column++
-		if r == utf8.RuneError {
-			if _, size := utf8.DecodeRuneInString(s.text[i:]); size == 1 {
-				return s.fault(RuleCharacters, at, fmt.Sprintf("byte 0x%02x is not UTF-8", s.text[i]), "save the file as UTF-8")
-			}
-		}
 		if r == '\r' && !strings.HasPrefix(s.text[i:], "\r\n") {
 			return s.fault(RuleCharacters, at, "the line ends as on old Macs (U+000D alone)", "save the file with the line ends of Unix or Windows")
 		}

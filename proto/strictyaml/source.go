@@ -1,31 +1,12 @@
 package strictyaml
 
 import (
-	"encoding/binary"
+	"errors"
+	"fmt"
 	"strings"
-	"unicode/utf16"
-)
 
-// UTF8 returns a file's text as UTF-8. Some editors on Windows save files as
-// UTF-16 with a byte order mark. All other text is returned unchanged.
-func UTF8(text []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(text) < 2 || len(text)%2 != 0:
-		return text
-	case text[0] == 0xff && text[1] == 0xfe:
-		order = binary.LittleEndian
-	case text[0] == 0xfe && text[1] == 0xff:
-		order = binary.BigEndian
-	default:
-		return text
-	}
-	units := make([]uint16, 0, len(text)/2-1)
-	for i := 2; i < len(text); i += 2 {
-		units = append(units, order.Uint16(text[i:]))
-	}
-	return []byte(string(utf16.Decode(units)))
-}
+	"roster/proto/textfile"
+)
 
 // source is the name and the text of a file. Excerpts come from it.
 type source struct {
@@ -33,9 +14,23 @@ type source struct {
 	text string
 }
 
-func newSource(name string, text []byte) source {
-	// Some editors write a byte order mark at the beginning. It is removed.
-	return source{name: name, text: strings.TrimPrefix(string(UTF8(text)), "\ufeff")}
+// decode returns the text of a file. The limit is for the bytes of the file, since callers stop
+// reading there.
+func (c *Schema) decode(name string, file []byte) (source, *Error) {
+	s := source{name: name}
+	if len(file) >= MaxSize {
+		return s, &Error{
+			File: name, Rule: RuleSize,
+			Message: fmt.Sprintf("the file has %d bytes; it must stay under %d", len(file), MaxSize),
+			Fix:     c.Shorten + ", and check that this is the right file",
+		}
+	}
+	text, err := textfile.Decode(file)
+	s.text = string(text)
+	if bad, is := errors.AsType[*textfile.Error](err); is {
+		return s, s.fault(RuleCharacters, Position{bad.Line, bad.Column}, bad.Cause, textfile.Fix)
+	}
+	return s, nil
 }
 
 // line returns a line without its line break. Lines count from 1.

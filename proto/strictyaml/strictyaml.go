@@ -48,7 +48,11 @@ type Part struct {
 // Read reads a file into a message. The message is complete only if Err of the
 // returned File is nil. For a key that may be repeated, see MarkGenerated.
 func (s *Schema) Read(fileName string, src []byte, into proto.Message) *File {
-	whole := s.read(newSource(fileName, src), into)
+	text, fault := s.decode(fileName, src)
+	if fault != nil {
+		return unreadable(text, fault)
+	}
+	whole := s.read(text, into)
 	if len(whole.faults) == 0 {
 		return whole
 	}
@@ -61,20 +65,23 @@ func (s *Schema) Read(fileName string, src []byte, into proto.Message) *File {
 }
 
 func (s *Schema) read(text source, into proto.Message) *File {
-	f := &File{source: text, Root: &Place{Key: Position{1, 1}, Value: Position{1, 1}}}
-	tree, fault := s.parseTree(f.source)
+	tree, fault := s.parseTree(text)
 	if fault != nil {
 		if at := (Position{fault.Line, fault.Column}); fault.Rule == RuleSyntax || fault.Rule == RuleOneLine {
-			fault = cmp.Or(f.copiedAt(at), f.addressAt(at), f.commaAt(at), fault)
+			fault = cmp.Or(text.copiedAt(at), text.addressAt(at), text.commaAt(at), fault)
 		}
-		f.Root.unread = true
-		f.faults = []*Error{fault}
-		return f
+		return unreadable(text, fault)
 	}
-	f.Root.Value = nodePosition(tree)
+	f := &File{source: text, Root: &Place{Key: Position{1, 1}, Value: nodePosition(tree)}}
 	r := &reader{Schema: s, File: f}
 	r.message(tree, into.ProtoReflect(), f.Root)
 	return f
+}
+
+// unreadable returns a file of which no part could be read.
+func unreadable(text source, fault *Error) *File {
+	start := Position{1, 1}
+	return &File{source: text, Root: &Place{Key: start, Value: start, unread: true}, faults: []*Error{fault}}
 }
 
 // File is the result of Read: the places of all parts, and the syntax faults.

@@ -25,12 +25,6 @@ func explainBody(body []byte, d protoreflect.MessageDescriptor) error {
 	switch {
 	case len(text) == 0:
 		return &bodyError{"is empty", "send a JSON object, {} at least"}
-	case bytes.HasPrefix(body, []byte("\xef\xbb\xbf")):
-		return &bodyError{"begins with a byte order mark (BOM)", "remove its first three bytes, or save the file as UTF-8 without BOM"}
-	case bytes.HasPrefix(body, []byte("\xff\xfe")), bytes.HasPrefix(body, []byte("\xfe\xff")):
-		return &bodyError{"begins with the byte order mark (BOM) of UTF-16", "save the file as UTF-8 without BOM"}
-	case !utf8.Valid(body):
-		return &bodyError{"is not UTF-8", "convert it to UTF-8, for example with iconv"}
 	case text[0] != '{' && d.Fields().ByName("source") != nil:
 		return &bodyError{"is not a JSON object", topologyFix}
 	}

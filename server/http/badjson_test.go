@@ -24,8 +24,7 @@ func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
 		"no duration at all":     {"NodeService/DrainNode", `{"timeout": "soon"}`, 400, "timeout", `"1h30m"`},
 		"days":                   {"NodeService/DrainNode", `{"timeout": "2d"}`, 400, "timeout", `"48h"`},
 		"a day as a time":        {"EventService/ListEvents", `{"start_time": "2030-01-31"}`, 400, "start_time", "T12:00:00Z"},
-		"a byte order mark":      {"ClusterService/GetStatus", "\ufeff{}", 400, "byte order mark", "without BOM"},
-		"UTF-16":                 {"ClusterService/GetStatus", "\xff\xfe{\x00}\x00", 400, "UTF-16", "UTF-8"},
+		"UTF-16 without a mark":  {"ClusterService/GetStatus", "{\x00}\x00", 400, "column 2", "UTF-8"},
 		"Latin-1":                {"NodeService/GetNode", "{\"id\": \"\xe4\"}", 400, "body", "UTF-8"},
 		"only a line break":      {"ClusterService/GetStatus", "\n", 400, "empty", "{}"},
 		"base64 with a blank":    {"TopologyService/ApplyTopology", `{"source": "bmFtZTog eAo="}`, 400, "source", "base64 -w0"},
@@ -60,6 +59,15 @@ func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
 				t.Errorf("%d %s", code, problem.Message)
 			}
 		})
+	}
+}
+
+func TestABodyMayBeginWithAByteOrderMark(t *testing.T) {
+	p := open(t)
+	for _, body := range []string{"\ufeff{}", "\xff\xfe{\x00}\x00"} {
+		if code, answer := p.call(t, "POST", callPrefix+"ClusterService/GetStatus", asJSON, body); code != 200 {
+			t.Errorf("%q: %d %s", body, code, answer)
+		}
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
+	"roster/proto/textfile"
 	gateway "roster/server/http/gateway"
 )
 
@@ -113,7 +114,8 @@ func noKeysInQuery(calls http.Handler) http.Handler {
 func lostKey(request protoreflect.MessageDescriptor, query url.Values, body []byte) string {
 	harmless := map[protoreflect.Name]bool{"stale": true, "page_size": true}
 	var sent map[string]json.RawMessage
-	_ = json.Unmarshal(body, &sent) // the gateway reports a wrong body
+	text, _ := textfile.Decode(body) // the gateway reports a wrong body
+	_ = json.Unmarshal(text, &sent)
 	for key := range sent {
 		if field := fieldFor(request, key); field != nil {
 			harmless[field.Name()] = true

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client/jsonform"
+	"roster/proto/textfile"
 )
 
 // marshaler is a runtime.Marshaler that writes the same JSON as the CLI. It reads that JSON and
@@ -46,8 +47,12 @@ func (marshaler) Unmarshal(data []byte, v any) error {
 	if !ok {
 		return fmt.Errorf("read JSON into %T", v)
 	}
-	if err := jsonform.Unmarshal(data, m); err != nil {
-		return cmp.Or(explainBody(data, m.ProtoReflect().Descriptor()), err)
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return fmt.Errorf("the body: %w", err)
+	}
+	if err := jsonform.Unmarshal(text, m); err != nil {
+		return cmp.Or(explainBody(text, m.ProtoReflect().Descriptor()), err)
 	}
 	return nil
 }

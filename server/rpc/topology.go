@@ -11,7 +11,6 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/proto/strictyaml"
 
 	"roster/fsm"
 	"roster/fsm/planner"
@@ -105,7 +104,7 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 		return nil, err
 	}
 	command := &storev1.ApplyTopology{
-		Topology: parsed, Source: strictyaml.UTF8(r.GetSource()), ExpectedRevision: r.ExpectedRevision, Basis: basis, FileName: r.GetFileName(),
+		Topology: parsed, Source: topology.Text(r.GetSource()), ExpectedRevision: r.ExpectedRevision, Basis: basis, FileName: r.GetFileName(),
 		AllowStop: r.GetAllowStop(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
 	}
 	result, err := t.Leader.write(ctx, r.GetRequestId(), command)

@@ -16,6 +16,7 @@ import (
 	"roster/internal/mail/mailclient"
 	"roster/internal/mail/service"
 	v1 "roster/proto/roster/v1"
+	"roster/proto/textfile"
 )
 
 // logins are the services where users can log in. Those with the clearest error
@@ -157,6 +158,9 @@ func (c *Check) password() (string, error) {
 		return "", nil
 	}
 	text, err := os.ReadFile(c.cfg.PasswordFile)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	if err != nil {
 		return "", fmt.Errorf("read the password_file: %w", err)
 	}

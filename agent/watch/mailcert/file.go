@@ -90,6 +90,8 @@ func blocksIn(text string) (all []*pem.Block) {
 	return all
 }
 
+// readFile reads a file as a daemon's OpenSSL does, which is not as text. OpenSSL skips the byte order
+// mark of UTF-8, cannot read UTF-16, and ignores all bytes between the blocks.
 func readFile(path string) (string, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

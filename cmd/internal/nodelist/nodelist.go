@@ -4,15 +4,17 @@
 package nodelist
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
 
 	"roster/fsm/topology"
 	"roster/internal/health"
+	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
+	"roster/proto/textfile"
 )
 
 // Origin says where some nodes come from.
@@ -33,9 +35,6 @@ type List struct {
 	Origin Origin
 }
 
-// headSize is how much of a file is read before its form is known. It is more than a written list may have.
-const headSize = 2 << 20
-
 var (
 	// printedKey matches keys that `node list` always prints, and that no written list has.
 	printedKey = regexp.MustCompile(`\b(reported_generation|next_page_token)["']?\s*:`)
@@ -45,19 +44,29 @@ var (
 
 // Read reads a file of nodes. name is for messages. A fault of the file is a *strictyaml.Error.
 func Read(name string, file io.Reader) (List, error) {
-	head, err := io.ReadAll(io.LimitReader(file, headSize))
+	content, err := io.ReadAll(io.LimitReader(file, maxPrintedSize+1))
 	if err != nil {
 		return List{}, fmt.Errorf("read the nodes: %w", err)
 	}
+	if len(content) > maxPrintedSize {
+		return List{}, &strictyaml.Error{File: name, Message: fmt.Sprintf("the file has over %d MiB", maxPrintedSize>>20), Fix: "use JSON, and remove its spaces with `jq -c`"}
+	}
 	// A written list is tried first, since its labels and comments may have any words.
-	written, notWritten := topology.ParseNodes(name, head)
+	written, notWritten := topology.ParseNodes(name, content)
 	if notWritten == nil {
 		return List{written, Written}, nil
 	}
-	switch text := strictyaml.UTF8(head); {
+	text, err := textfile.Decode(content)
+	if bad, is := errors.AsType[*textfile.Error](err); is {
+		return List{}, &strictyaml.Error{File: name, Line: bad.Line, Column: bad.Column, Rule: strictyaml.RuleCharacters, Message: bad.Cause, Fix: textfile.Fix}
+	}
+	switch {
 	case printedKey.Match(text):
-		recorded, err := readPrinted(name, io.MultiReader(bytes.NewReader(head), file))
-		return List{recorded, Recorded}, err
+		recorded, err := parsePrinted(text)
+		if err != nil {
+			return List{}, &strictyaml.Error{File: name, Message: readable.Text(err.Error()), Fix: saveAgain}
+		}
+		return List{recorded, Recorded}, nil
 	case tableHead.Match(text):
 		return List{}, &strictyaml.Error{File: name, Message: "this is the table of `roster node list`, which does not say what a node can run", Fix: saveAgain}
 	}

@@ -65,7 +65,7 @@ func TestPrintedNodesAreReadWholeAsPeopleSaveThem(t *testing.T) {
 
 func TestAPrintedListMayBeLongerThanAWrittenOne(t *testing.T) {
 	asJSON, _ := printedForms(t, downNode("mail-1"), downNode("mail-2"))
-	spread := strings.Replace(asJSON, `"id": "mail-2"`, strings.Repeat(" ", headSize)+`"id": "mail-2"`, 1)
+	spread := strings.Replace(asJSON, `"id": "mail-2"`, strings.Repeat(" ", strictyaml.MaxSize)+`"id": "mail-2"`, 1)
 	if got, err := Read("nodes", strings.NewReader(spread)); err != nil || len(got.Nodes) != 2 {
 		t.Errorf("got %d nodes, %v", len(got.Nodes), err)
 	}

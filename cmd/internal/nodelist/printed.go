@@ -5,13 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 
 	"roster/client/jsonform"
 	"roster/proto/naming"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
-	"roster/proto/strictyaml"
 )
 
 // maxPrintedSize limits the output of `node list`, in bytes.
@@ -25,22 +23,7 @@ type printed struct {
 	NextPageToken string            `json:"next_page_token"`
 }
 
-// readPrinted reads the output of `node list`, or the list under its key `nodes`.
-func readPrinted(name string, file io.Reader) ([]*v1.Node, error) {
-	text, err := io.ReadAll(io.LimitReader(file, maxPrintedSize+1))
-	if err != nil {
-		return nil, fmt.Errorf("read the nodes: %w", err)
-	}
-	if len(text) > maxPrintedSize {
-		return nil, &strictyaml.Error{File: name, Message: fmt.Sprintf("the file has over %d MiB", maxPrintedSize>>20), Fix: "use JSON, and remove its spaces with `jq -c`"}
-	}
-	nodes, err := parsePrinted(bytes.TrimPrefix(strictyaml.UTF8(text), []byte("\ufeff")))
-	if err != nil {
-		return nil, &strictyaml.Error{File: name, Message: readable.Text(err.Error()), Fix: saveAgain}
-	}
-	return nodes, nil
-}
-
+// parsePrinted reads the output of `node list`, or the list under its key `nodes`.
 func parsePrinted(text []byte) (nodes []*v1.Node, err error) {
 	decode := decodeYAML
 	if startsWith(text, "{") || startsWith(text, "[") {

@@ -58,8 +58,8 @@ var saved = []string{
 	"\ufeff" + strings.ReplaceAll(exported, "\n", "\r\n"),
 	strings.ReplaceAll(exported, "\n", "\r"),
 	utf16(strings.ReplaceAll(exported, ",", "\t"), unicode.LittleEndian, unicode.UseBOM),
-	utf16(exported, unicode.BigEndian, unicode.IgnoreBOM),
-	"Last f\xfcr \"Januar, 2026;;;\n;;;\nsep=;\n Time ;SERVICE;Metric;Value;\n\n13.01.2026 08:00;IMAP;Sessions;9.100,5;\n;;;;\n13.1.26 14:30:00;imap;sessions;12,0;\n",
+	utf16(exported, unicode.BigEndian, unicode.UseBOM),
+	"Last für \"Januar, 2026;;;\n;;;\nsep=;\n Time ;SERVICE;Metric;Value;\n\n13.01.2026 08:00;IMAP;Sessions;9.100,5;\n;;;;\n13.1.26 14:30:00;imap;sessions;12,0;\n",
 	",Value,Note,Metric,Service,Time\n,\"9,100.5\",\"two\nlines\",sessions,imap,1/13/2026 8:00 AM\n,12,,sessions,imap,1/13/2026 2:30\u202fPM",
 	head + "2026-01-13 14:30, imap, sessions, 12\n" + head + "2026-01-13 08:00, imap, sessions, \"9100,5\"\n",
 	strings.ReplaceAll(exported, ",", "|"),
@@ -139,6 +139,7 @@ func TestAFaultHasItsLine(t *testing.T) {
 		{`{"status":"success","data":{"resultType":"matrix","result":[]}}`, 0, false},
 		{head + strings.Repeat(",", 2*maxLine), 0, false},
 		{"# a week\n" + answer, 2, false},
+		{utf16(exported, unicode.BigEndian, unicode.IgnoreBOM), 1, false}, {"\nLast f\xfcr Januar\n" + exported, 2, false},
 		{head, 0, false}, {"", 1, false}, {"PK\x03\x04", 0, false},
 		{strings.Repeat("\n", MaxBytes+1), 0, false},
 	} {

@@ -4,14 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"errors"
 	"io"
 	"regexp"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	utf "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"roster/proto/textfile"
 )
 
 // maxLine is the length of the longest line of a table.
@@ -19,7 +16,7 @@ const maxLine = 1 << 20
 
 var jsonStart = regexp.MustCompile(`^\s*(\{\s*("|$)|\[\s*[{\]])`)
 
-// formatOf finds the encoding and the kind of a file.
+// formatOf finds the kind of a file.
 func formatOf(source []byte, stopped func() error) (format, error) {
 	switch {
 	case len(source) > MaxBytes:
@@ -29,29 +26,17 @@ func formatOf(source []byte, stopped func() error) (format, error) {
 	case bytes.HasPrefix(source, []byte("\x1f\x8b")):
 		return format{}, fault(0, "unpack it with gunzip", "the file is compressed")
 	}
-	fallback := encodingOf(source)
-	open := func() io.Reader {
-		return transform.NewReader(stoppable{bytes.NewReader(source), stopped}, utf.BOMOverride(fallback.NewDecoder()))
+	text, err := textfile.Decode(source)
+	if bad, is := errors.AsType[*textfile.Error](err); is {
+		return format{}, fault(bad.Line, textfile.Fix+`; spreadsheets call that "CSV UTF-8"`, "%s", bad.Cause)
 	}
-	if jsonStart.MatchReader(bufio.NewReader(open())) {
+	open := func() io.Reader { return stoppable{bytes.NewReader(text), stopped} }
+	if jsonStart.Match(text) {
 		return format{func(take func(entry) error) error { return readAnswers(open(), take) }, true}, nil
 	}
 	h, err := findHeader(newLines(open()))
 	// Programs that separate with commas write decimal points.
 	return format{func(take func(entry) error) error { return h.readRows(newLines(open()), take) }, h.separator == ','}, err
-}
-
-// encodingOf returns the encoding of a file without a byte order mark.
-func encodingOf(source []byte) encoding.Encoding {
-	switch {
-	case len(source) > 1 && source[0] == 0:
-		return utf.UTF16(utf.BigEndian, utf.IgnoreBOM)
-	case len(source) > 1 && source[1] == 0:
-		return utf.UTF16(utf.LittleEndian, utf.IgnoreBOM)
-	case !utf8.Valid(source):
-		return charmap.Windows1252
-	}
-	return utf.UTF8
 }
 
 // stoppable is a reader that fails when stopped returns an error.

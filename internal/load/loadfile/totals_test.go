@@ -97,7 +97,7 @@ func TestBlankCellsAreGaps(t *testing.T) {
 	}
 }
 
-func TestReadingKeepsLessThanTheFileAndCanBeStopped(t *testing.T) {
+func TestReadingKeepsTheTextButNoCellsAndCanBeStopped(t *testing.T) {
 	source := []byte(byNode("node", 2000, 50, func(_, n int) int { return n }))
 	heap := func() int {
 		var m runtime.MemStats
@@ -112,7 +112,7 @@ func TestReadingKeepsLessThanTheFileAndCanBeStopped(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || most == 0 || most > len(source) {
+	if err != nil || most == 0 || most > 2*len(source) {
 		t.Errorf("%d bytes for a file of %d: %v", most, len(source), err)
 	}
 	for _, left := range []int{0, calls / 4, calls * 3 / 4} {

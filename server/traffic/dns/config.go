@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"roster/proto/hostport"
-	"roster/proto/strictyaml"
 )
 
 // Config has the flags of the DNS port. They are not in the topology, so that the key is not in
@@ -76,7 +75,7 @@ func (c Config) parse() (s settings, _ error) {
 	if c.KeyFile != "" {
 		text, err := os.ReadFile(c.KeyFile)
 		if err == nil {
-			s.key, err = parseKey(string(strictyaml.UTF8(text)))
+			s.key, err = parseKey(text)
 		}
 		if err != nil {
 			faults = append(faults, fmt.Errorf("--dns-tsig-key %s: %w; fix: name a file that the member can read, with the output of `tsig-keygen roster`", c.KeyFile, err))

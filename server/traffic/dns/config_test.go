@@ -46,7 +46,7 @@ var keyFiles = map[string]bool{
 
 func TestKeyFiles(t *testing.T) {
 	for text, valid := range keyFiles {
-		if k, err := parseKey(text); (err == nil) != valid || valid && k.name != "roster." || !valid && strings.Contains(err.Error(), secret) {
+		if k, err := parseKey([]byte(text)); (err == nil) != valid || valid && k.name != "roster." || !valid && strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -57,7 +57,7 @@ func FuzzAnAcceptedKeyCanSign(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		k, err := parseKey(text)
+		k, err := parseKey([]byte(text))
 		if err != nil {
 			return
 		}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"roster/proto/textfile"
+
 	miekg "github.com/miekg/dns"
 )
 
@@ -40,8 +42,12 @@ var (
 )
 
 // parseKey reads a key file. Its errors quote nothing from the file, which is secret.
-func parseKey(text string) (*key, error) {
-	text = strings.TrimSpace(comment.ReplaceAllString(strings.TrimPrefix(text, "\ufeff"), ""))
+func parseKey(file []byte) (*key, error) {
+	decoded, err := textfile.Decode(file)
+	if err != nil {
+		return nil, err
+	}
+	text := strings.TrimSpace(comment.ReplaceAllString(string(decoded), ""))
 	for _, form := range keyForms {
 		found := form.FindStringSubmatch(text)
 		if found == nil {

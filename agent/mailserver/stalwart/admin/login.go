@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"roster/proto/textfile"
 )
 
 // askAgainAfter is the pause before a refused password is sent again. Stalwart bans an
@@ -66,6 +68,9 @@ func (l *login) ForgetRefusal() {
 // ReadPassword reads the file that `stalwart.password_file` names.
 func ReadPassword(path string) (string, error) {
 	text, err := os.ReadFile(path)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	if err != nil {
 		return "", fmt.Errorf("read `stalwart.password_file`: %w", err)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"roster/proto/textfile"
+
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
@@ -88,8 +90,12 @@ func yes(is bool) string {
 var ErrSyntax = errors.New("bad story")
 
 // Parse reads a story file. name is for its errors.
-func Parse(name string, text []byte) (s Story, _ error) {
-	archive := txtar.Parse([]byte(strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n")))
+func Parse(name string, file []byte) (s Story, _ error) {
+	text, notText := textfile.Decode(file)
+	if notText != nil {
+		return s, fmt.Errorf("%w: %s: %w", ErrSyntax, name, notText)
+	}
+	archive := txtar.Parse([]byte(strings.ReplaceAll(string(text), "\r\n", "\n")))
 	for _, f := range archive.Files {
 		s.Topologies = append(s.Topologies, Topology{f.Name, f.Data})
 	}
