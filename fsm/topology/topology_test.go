@@ -317,6 +317,8 @@ func TestHostileFilesCostNoMoreThanTheirSize(t *testing.T) {
 		most uint64
 	}{
 		"alias bomb":      {bomb, 4 << 20},
+		"long aliases":    {"name: &a " + strings.Repeat("x", 100_000) + "\npools: [" + strings.Repeat("*a, ", 50_000) + "]", most},
+		"merges":          {"pools:\n- &a {name: a, services: [imap], count: 1}\n" + strings.Repeat("- <<: *a\n", 40_000), most},
 		"one megabyte":    {"# " + strings.Repeat("x", 1<<20), 5 << 20},
 		"open brackets":   {fill("["), most},
 		"open braces":     {fill("{a: "), most},

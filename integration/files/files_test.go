@@ -95,8 +95,8 @@ func TestOneValueMeansTheSameInEveryFile(t *testing.T) {
 		}
 	}
 	numbers := map[string]uint32{ // 0: refused
-		"2": 2, "143": 143,
-		"0143": 0, "0x8f": 0, "0o17": 0, "0b11": 0, "1_000": 0, "1e3": 0, "2.0": 0, "+2": 0, "-2": 0, `"2"`: 0, "2:30": 0, "two": 0, "~": 0, "": 0, "4294967298": 0,
+		"2": 2, "143": 143, "2.0": 2, "143.00": 143,
+		"0143": 0, "0x8f": 0, "0o17": 0, "0b11": 0, "1_000": 0, "1e3": 0, "2.5": 0, "2.000": 0, "2.": 0, "+2": 0, "-2": 0, `"2"`: 0, "2:30": 0, "two": 0, "": 0, "4294967298": 0,
 	}
 	for written, want := range numbers {
 		for _, f := range files {
@@ -130,13 +130,13 @@ func TestOneFormIsTakenOrRefusedInEveryFile(t *testing.T) {
 		"a key that stands twice": {func(text string) string {
 			return regexp.MustCompile(`( *)rack: a`).ReplaceAllString(text, "${1}rack: a\n${1}rack: b")
 		}, strictyaml.RuleKeyOnce},
-		"an anchor":             {func(text string) string { return strings.Replace(text, "rack: a", "rack: &x a", 1) }, strictyaml.RuleAlias},
-		"a merge":               {func(text string) string { return strings.Replace(text, "rack: a", "<<: {rack: a}", 1) }, strictyaml.RuleAlias},
-		"a tag":                 {func(text string) string { return strings.Replace(text, "rack: a", "rack: !!str a", 1) }, strictyaml.RuleTag},
-		"text of several lines": {func(text string) string { return strings.Replace(text, "rack: a", "rack: |\n        a", 1) }, strictyaml.RuleOneLine},
-		"a second document":     {func(text string) string { return text + "---\na: b\n" }, strictyaml.RuleOneDocument},
-		"a tab":                 {func(text string) string { return strings.Replace(text, "  rack: a", "\track: a", 1) }, strictyaml.RuleSyntax},
-		"a character unseen":    {func(text string) string { return strings.Replace(text, "rack: a", "rack: \u202ea", 1) }, strictyaml.RuleCharacters},
+		"an anchor":          {func(text string) string { return strings.Replace(text, "rack: a", "rack: &x a", 1) }, ""},
+		"a merge":            {func(text string) string { return strings.Replace(text, "rack: a", "<<: {rack: a}", 1) }, ""},
+		"a tag":              {func(text string) string { return strings.Replace(text, "rack: a", "rack: !!str a", 1) }, strictyaml.RuleTag},
+		"a block of text":    {func(text string) string { return strings.Replace(text, "rack: a", "rack: |\n        a", 1) }, ""},
+		"a second document":  {func(text string) string { return text + "---\na: b\n" }, strictyaml.RuleOneDocument},
+		"a tab":              {func(text string) string { return strings.Replace(text, "  rack: a", "\track: a", 1) }, strictyaml.RuleSyntax},
+		"a character unseen": {func(text string) string { return strings.Replace(text, "rack: a", "rack: \u202ea", 1) }, strictyaml.RuleCharacters},
 	} {
 		for _, f := range files {
 			t.Run(name+"/"+f.name, func(t *testing.T) {

@@ -98,6 +98,10 @@ func join(faults []*Error) error {
 	slices.SortStableFunc(faults, func(a, b *Error) int {
 		return Position{a.Line, a.Column}.compare(Position{b.Line, b.Column})
 	})
+	// The text below an anchor is read again for each alias.
+	faults = slices.CompactFunc(slices.Clone(faults), func(a, b *Error) bool {
+		return a.Line > 0 && a.Line == b.Line && a.Column == b.Column && a.Message == b.Message
+	})
 	return Errors(faults[:min(len(faults), maxFaults)])
 }
 

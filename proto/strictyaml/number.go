@@ -7,21 +7,23 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/goccy/go-yaml/ast"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/proto/english"
 )
 
 var (
-	wholeNumber   = regexp.MustCompile(`^(0|-?[1-9][0-9]*)$`)
+	wholeNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]*)$`)
+	// wholeValue also matches 2.0, as programs write a number that they have computed.
+	wholeValue    = regexp.MustCompile(`^(0|-?[1-9][0-9]*)(\.0+)?$`)
 	decimalNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})(\.[0-9]+)?$`)
 	// twofold matches numbers such as 2.000 and 1.500. A decimal does not need the last zero, and Format
 	// never writes it.
 	twofold = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{2}0$`)
 )
 
-func (r *reader) decimal(n ast.Node) (protoreflect.Value, bool) {
+func (r *reader) decimal(n *yaml.Node) (protoreflect.Value, bool) {
 	w, ok := r.take(n, "a number")
 	if !ok {
 		return protoreflect.ValueOfFloat64(0), false
@@ -48,7 +50,7 @@ func wholeOf(kind protoreflect.Kind, i int64) protoreflect.Value {
 	return protoreflect.ValueOfUint32(uint32(i))
 }
 
-func (r *reader) number(n ast.Node, kind protoreflect.Kind, least, most float64) (protoreflect.Value, bool) {
+func (r *reader) number(n *yaml.Node, kind protoreflect.Kind, least, most float64) (protoreflect.Value, bool) {
 	w, ok := r.take(n, "a whole number")
 	if !ok {
 		return wholeOf(kind, 0), false
@@ -61,7 +63,7 @@ func (r *reader) number(n ast.Node, kind protoreflect.Kind, least, most float64)
 		r.suggest(wholeOf(kind, int64(f)))
 	}
 	switch {
-	case !wholeNumber.MatchString(w.text):
+	case !wholeValue.MatchString(w.text) || twofold.MatchString(w.text):
 		r.refuse(RuleNumber, w.at, "expected a whole number in decimal digits, found "+english.Quote(w.text), fix)
 	case !fits:
 		r.refuse(RuleNumber, w.at, strings.Trim(english.Quote(w.text), `"`)+" is out of range", fix)
@@ -78,7 +80,7 @@ func percentOf(m protoreflect.Message, value uint64) protoreflect.Value {
 	return protoreflect.ValueOfMessage(m)
 }
 
-func (r *reader) percent(n ast.Node, m protoreflect.Message) (v protoreflect.Value, ok bool) {
+func (r *reader) percent(n *yaml.Node, m protoreflect.Message) (v protoreflect.Value, ok bool) {
 	w, ok := r.take(n, "a percentage, as 25%")
 	if !ok {
 		return v, false

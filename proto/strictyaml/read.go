@@ -2,27 +2,33 @@ package strictyaml
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml/ast"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/proto/english"
 )
 
 // message reads a mapping whose keys are the fields of a message.
-func (r *reader) message(n ast.Node, m protoreflect.Message, at *Place) {
+func (r *reader) message(n *yaml.Node, m protoreflect.Message, at *Place) {
 	if list := listOf(m.Descriptor()); list != nil {
 		r.field(n, m, list, at)
 		return
 	}
 	fields := m.Descriptor().Fields()
-	r.mapping(n, "a mapping of keys to values", at, func(key literal, value ast.Node, below *Place) {
+	r.mapping(n, "a mapping of keys to values", at, func(key literal, value *yaml.Node, below *Place) {
 		field := fields.ByName(protoreflect.Name(key.text))
 		if field == nil {
 			if !r.refuseTyped(key.at, r.commaAt) {
 				r.unknownKey(m.Descriptor(), key, at)
 			}
+			return
+		}
+		// A key without any value is refused, since `check:` may mean `check: {}` or no check.
+		if isNull(value) && !isBlank(value) {
+			delete(at.Fields, key.text)
 			return
 		}
 		if one := field.ContainingOneof(); one != nil && !one.IsSynthetic() {
@@ -47,46 +53,42 @@ func listOf(d protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 
 // mapping calls take for each key of a mapping. It reports keys that are not
 // plain text or that are repeated.
-func (r *reader) mapping(n ast.Node, want string, at *Place, take func(key literal, value ast.Node, below *Place)) {
-	var values []*ast.MappingValueNode
-	switch m := n.(type) {
-	case *ast.MappingNode:
-		values = m.Values
-	case *ast.MappingValueNode:
-		values = []*ast.MappingValueNode{m}
-	default:
+func (r *reader) mapping(n *yaml.Node, want string, at *Place, take func(key literal, value *yaml.Node, below *Place)) {
+	if n.Kind != yaml.MappingNode {
 		r.wrongKind(n, want)
 		at.unread = true
 		return
 	}
-	seen := make(map[string]Position, len(values))
-	for _, v := range values {
-		tk := v.Key.GetToken()
-		if _, ok := v.Key.(ast.ScalarNode); !ok || tk == nil {
-			r.refuse(RuleKind, nodePosition(v.Key), "a key must be one word", fmt.Sprintf("see %s for the keys", r.Doc))
+	seen := make(map[string]Position)
+	for entry := range slices.Chunk(n.Content, 2) {
+		key, value := literalOf(entry[0]), entry[1]
+		if entry[0].Kind != yaml.ScalarNode {
+			r.refuse(RuleKind, key.at, "a key must be one word", fmt.Sprintf("see %s for the keys", r.Doc))
 			continue
 		}
-		key := literalOf(v.Key, tk)
+		if name, rest, joined := strings.Cut(key.text, ":"); joined && !key.quoted && isBlank(value) {
+			r.refuse(RuleSyntax, key.at, "YAML reads "+english.Quote(key.text)+" as one word", fmt.Sprintf("put a space after the colon: `%s: %s`", name, rest))
+			continue
+		}
 		if first, dup := seen[key.text]; dup {
 			r.refuse(RuleKeyOnce, key.at, fmt.Sprintf("the key %s is repeated; line %d has it first", english.Quote(key.text), first.Line), "keep one of them")
 			continue
 		}
 		seen[key.text] = key.at
-		below := &Place{Key: key.at, Value: nodePosition(v.Value)}
+		below := &Place{Key: key.at, Value: nodePosition(value)}
 		at.field(key.text, below)
-		take(key, v.Value, below)
+		take(key, value, below)
 	}
 }
 
 // list calls take for each entry of a list.
-func (r *reader) list(n ast.Node, want string, at *Place, take func(entry ast.Node, below *Place)) {
-	seq, ok := n.(*ast.SequenceNode)
-	if !ok {
+func (r *reader) list(n *yaml.Node, want string, at *Place, take func(entry *yaml.Node, below *Place)) {
+	if n.Kind != yaml.SequenceNode {
 		r.wrongKind(n, want)
 		at.unread = true
 		return
 	}
-	for _, entry := range seq.Values {
+	for _, entry := range n.Content {
 		start := nodePosition(entry)
 		below := &Place{Key: start, Value: start}
 		at.Items = append(at.Items, below)
@@ -95,11 +97,11 @@ func (r *reader) list(n ast.Node, want string, at *Place, take func(entry ast.No
 }
 
 // field reads the value of a key into a field of the message.
-func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) {
+func (r *reader) field(n *yaml.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) {
 	switch {
 	case field.IsMap():
 		entries := m.Mutable(field).Map()
-		r.mapping(n, "a mapping of names to values", at, func(key literal, value ast.Node, below *Place) {
+		r.mapping(n, "a mapping of names to values", at, func(key literal, value *yaml.Node, below *Place) {
 			if !r.asText(key) {
 				return
 			}
@@ -113,7 +115,7 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 		})
 	case field.IsList() && field.Message() != nil:
 		entries := m.Mutable(field).List()
-		r.list(n, "a list: each entry begins with `- `", at, func(entry ast.Node, below *Place) {
+		r.list(n, "a list: each entry begins with `- `", at, func(entry *yaml.Node, below *Place) {
 			v := entries.NewElement()
 			r.message(entry, v.Message(), below)
 			entries.Append(v)
@@ -122,7 +124,7 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 		r.valueForList(n, m, field, at)
 	case field.IsList():
 		entries := m.Mutable(field).List()
-		r.list(n, "a list, as [a, b]", at, func(entry ast.Node, below *Place) {
+		r.list(n, "a list, as [a, b]", at, func(entry *yaml.Node, below *Place) {
 			entries.Append(r.scalar(entry, m, field, below))
 		})
 	case field.Message() != nil && !IsScalar(field.Message()):
@@ -136,9 +138,9 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 
 // oneOrMore reads a list of words. A single word may be written without the
 // list.
-func (r *reader) oneOrMore(n ast.Node, m protoreflect.Message, at *Place) {
+func (r *reader) oneOrMore(n *yaml.Node, m protoreflect.Message, at *Place) {
 	list := listOf(m.Descriptor())
-	if _, isList := n.(*ast.SequenceNode); isList || list == nil || list.Kind() != protoreflect.StringKind {
+	if n.Kind == yaml.SequenceNode || list == nil || list.Kind() != protoreflect.StringKind {
 		r.message(n, m, at)
 		return
 	}
@@ -146,18 +148,15 @@ func (r *reader) oneOrMore(n ast.Node, m protoreflect.Message, at *Place) {
 	m.Mutable(list).List().Append(r.scalar(n, m, list, at))
 }
 
-func isValue(n ast.Node) bool {
-	_, scalar := n.(ast.ScalarNode)
-	return scalar && n.Type() != ast.NullType
-}
+func isValue(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && !isNull(n) }
 
 // valueForList reports a single value in place of a list of texts.
-func (r *reader) valueForList(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) {
+func (r *reader) valueForList(n *yaml.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) {
 	at.unread = true
 	if r.refuseTyped(nodePosition(n), r.copiedAt) {
 		return
 	}
-	text, meant := n.GetToken().Value, m.NewField(field)
+	text, meant := literalOf(n).text, m.NewField(field)
 	for _, entry := range entriesOf(text) {
 		meant.List().Append(protoreflect.ValueOfString(entry))
 	}
@@ -167,24 +166,24 @@ func (r *reader) valueForList(n ast.Node, m protoreflect.Message, field protoref
 
 // wrongKind reports a value of the wrong kind, such as a list in place of a
 // number.
-func (r *reader) wrongKind(n ast.Node, want string) {
+func (r *reader) wrongKind(n *yaml.Node, want string) {
 	if want == "text" && r.refuseTyped(nodePosition(n), r.addressAt) {
 		return
 	}
 	fix := fmt.Sprintf("see %s for the shape of the file", r.Doc)
 	var have string
-	switch n := n.(type) {
-	case *ast.NullNode:
+	switch {
+	case isNull(n):
 		have, fix = "nothing", "write the value, or remove the key"
-	case *ast.MappingNode, *ast.MappingValueNode:
+	case n.Kind == yaml.MappingNode:
 		have = "a mapping"
-	case *ast.SequenceNode:
+	case n.Kind == yaml.SequenceNode:
 		have = "a list"
 	default:
 		if r.refuseTyped(nodePosition(n), r.copiedAt) {
 			return
 		}
-		have = english.Quote(n.GetToken().Value)
+		have = english.Quote(literalOf(n).text)
 	}
 	r.refuse(RuleKind, nodePosition(n), fmt.Sprintf("found %s, expected %s", have, want), fix)
 }

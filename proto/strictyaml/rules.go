@@ -11,7 +11,6 @@ const (
 	RuleTag         = "T007"
 	RuleDepth       = "T008"
 	RuleParts       = "T009"
-	RuleOneLine     = "T010"
 
 	RuleUnknownKey = "T101"
 	RuleKeyStyle   = "T102"

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/token"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -22,7 +21,7 @@ import (
 // scalar reads a single value. It uses only the text in the file, and never the
 // value from the YAML library: the library reads 010 as eight and 1_000 as a
 // thousand. If scalar refuses the value, it marks the place as unread.
-func (r *reader) scalar(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) protoreflect.Value {
+func (r *reader) scalar(n *yaml.Node, m protoreflect.Message, field protoreflect.FieldDescriptor, at *Place) protoreflect.Value {
 	r.meant = nil
 	v, ok := r.one(n, m, field)
 	if !ok {
@@ -32,7 +31,7 @@ func (r *reader) scalar(n ast.Node, m protoreflect.Message, field protoreflect.F
 	return v
 }
 
-func (r *reader) one(n ast.Node, m protoreflect.Message, field protoreflect.FieldDescriptor) (v protoreflect.Value, ok bool) {
+func (r *reader) one(n *yaml.Node, m protoreflect.Message, field protoreflect.FieldDescriptor) (v protoreflect.Value, ok bool) {
 	switch field.Kind() {
 	case protoreflect.StringKind:
 		w, ok := r.take(n, "text")
@@ -62,26 +61,29 @@ func (r *reader) one(n ast.Node, m protoreflect.Message, field protoreflect.Fiel
 
 // literal is a single value as it is written in the file.
 type literal struct {
-	text   string
+	text string
+	// quoted says that every YAML reader takes the value for text.
 	quoted bool
 	at     Position
 }
 
 // take returns the text of a single value. It reports other kinds of nodes.
-func (r *reader) take(n ast.Node, want string) (literal, bool) {
-	switch n.(type) {
-	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode, *ast.NullNode:
-		if tk := n.GetToken(); tk != nil && tk.Type != token.ImplicitNullType {
-			return literalOf(n, tk), true
-		}
+func (r *reader) take(n *yaml.Node, want string) (literal, bool) {
+	if n.Kind == yaml.ScalarNode && !isBlank(n) {
+		return literalOf(n), true
 	}
 	r.wrongKind(n, want)
 	return literal{}, false
 }
 
-func literalOf(n ast.Node, tk *token.Token) literal {
-	quoted := tk.Type == token.SingleQuoteType || tk.Type == token.DoubleQuoteType
-	return literal{text: tk.Value, quoted: quoted, at: nodePosition(n)}
+func literalOf(n *yaml.Node) literal {
+	const block = yaml.LiteralStyle | yaml.FoldedStyle
+	w := literal{text: n.Value, quoted: n.Style&(block|yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0, at: nodePosition(n)}
+	if n.Style&block != 0 {
+		// After `>` or `|`, YAML keeps the last line break. It would become a part of a path or a name.
+		w.text = strings.TrimRight(w.text, "\n")
+	}
+	return w
 }
 
 // asText reports text without quotes that another YAML reader could take for a
@@ -127,7 +129,7 @@ func ambiguousType(text string) string {
 	return ""
 }
 
-func (r *reader) boolean(n ast.Node) (v protoreflect.Value, ok bool) {
+func (r *reader) boolean(n *yaml.Node) (v protoreflect.Value, ok bool) {
 	v = protoreflect.ValueOfBool(false)
 	w, ok := r.take(n, "true or false")
 	if !ok {
@@ -157,7 +159,7 @@ func (r *reader) boolean(n ast.Node) (v protoreflect.Value, ok bool) {
 // hyphens returns the word of an enum as files have it. JSON has by_name for by-name.
 func hyphens(word string) string { return strings.ReplaceAll(word, "_", "-") }
 
-func (r *reader) word(n ast.Node, d protoreflect.EnumDescriptor) (v protoreflect.Value, ok bool) {
+func (r *reader) word(n *yaml.Node, d protoreflect.EnumDescriptor) (v protoreflect.Value, ok bool) {
 	v = protoreflect.ValueOfEnum(0)
 	want := hyphens(strings.Join(enum.Words(d), ", "))
 	words := strings.Split(want, ", ")
@@ -182,7 +184,7 @@ func (r *reader) word(n ast.Node, d protoreflect.EnumDescriptor) (v protoreflect
 	return v, false
 }
 
-func (r *reader) duration(n ast.Node) (v protoreflect.Value, ok bool) {
+func (r *reader) duration(n *yaml.Node) (v protoreflect.Value, ok bool) {
 	w, ok := r.take(n, "a duration, as 90s or 1h30m")
 	if !ok {
 		return v, false

@@ -2,7 +2,6 @@ package strictyaml
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"roster/proto/textfile"
@@ -14,21 +13,19 @@ type source struct {
 	text string
 }
 
-// decode returns the text of a file. The limit is for the bytes of the file, since callers stop
-// reading there.
+// decode returns the text of a file. Both must be within the limit: callers stop reading a file
+// there, and the cluster stores the text.
 func (c *Schema) decode(name string, file []byte) (source, *Error) {
-	s := source{name: name}
 	if len(file) >= MaxSize {
-		return s, &Error{
-			File: name, Rule: RuleSize,
-			Message: fmt.Sprintf("the file has %d bytes; it must stay under %d", len(file), MaxSize),
-			Fix:     c.Shorten + ", and check that this is the right file",
-		}
+		return source{name: name}, c.tooLarge(name, len(file))
 	}
 	text, err := textfile.Decode(file)
-	s.text = string(text)
+	s := source{name: name, text: string(text)}
 	if bad, is := errors.AsType[*textfile.Error](err); is {
 		return s, s.fault(RuleCharacters, Position{bad.Line, bad.Column}, bad.Cause, textfile.Fix)
+	}
+	if len(text) >= MaxSize {
+		return s, c.tooLarge(name, len(text))
 	}
 	return s, nil
 }

@@ -5,6 +5,9 @@
 // Each key is a field of the message. Enum values are written without the
 // enum's name. A message whose only field is a list is written as that list.
 //
+// Anchors, aliases, merge keys and folded text mean what they mean to other
+// YAML readers. A key with the value `null` counts as left out.
+//
 // The package accepts only files without doubtful parts. It reports unknown
 // keys, repeated keys, `0143` as a number, and `no` without quotes as text.
 // Each fault has a line, a column and a fix. The package continues after a
@@ -67,7 +70,7 @@ func (s *Schema) Read(fileName string, src []byte, into proto.Message) *File {
 func (s *Schema) read(text source, into proto.Message) *File {
 	tree, fault := s.parseTree(text)
 	if fault != nil {
-		if at := (Position{fault.Line, fault.Column}); fault.Rule == RuleSyntax || fault.Rule == RuleOneLine {
+		if at := (Position{fault.Line, fault.Column}); fault.Rule == RuleSyntax {
 			fault = cmp.Or(text.copiedAt(at), text.addressAt(at), text.commaAt(at), fault)
 		}
 		return unreadable(text, fault)

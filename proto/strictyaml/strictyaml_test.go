@@ -31,6 +31,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(src)
 	}
 	f.Add([]byte("node: &a [*a]\n"))
+	f.Add([]byte("daemons:\n- &a {name: &b x, check: null}\n- <<: [*a]\n  driver: *b\n  storage: >-\n    a\n    b\n"))
 	f.Add([]byte("members: !00\n000000000\n  -000000000000000000000000000000000000000000000000000000000000000"))
 	f.Fuzz(func(t *testing.T, src []byte) {
 		for _, m := range []proto.Message{&v1.Topology{}, &filev1.NodeList{}, &filev1.AgentConfig{}} {

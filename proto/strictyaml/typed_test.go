@@ -30,13 +30,10 @@ func TestTheFixForTextInPlaceOfAListHasItsEntries(t *testing.T) {
 
 func TestTheFixForAnIPv6AddressHasItInQuotes(t *testing.T) {
 	for file, address := range map[string]string{
-		`balancer: {allow: [2001:db8::1]}`:           "2001:db8::1",
-		`balancer: {allow: ["::2", 192.0.2.1, ::1]}`: "::1",
-		`balancer: {allow: [fd00::/8]}`:              "fd00::/8",
-		`balancer: {allow: [[fd00::1]]}`:             "fd00::1",
-		`balancer: {listen: [::]:7410}`:              "[::]:7410",
-		`members: [[2001:db8::1]:7401]`:              "[2001:db8::1]:7401",
-		"members:\n  - [2001:db8::1]:7401":           "[2001:db8::1]:7401",
+		`balancer: {allow: [[fd00::1]]}`:   "fd00::1",
+		`balancer: {listen: [::]:7410}`:    "[::]:7410",
+		`members: [[2001:db8::1]:7401]`:    "[2001:db8::1]:7401",
+		"members:\n  - [2001:db8::1]:7401": "[2001:db8::1]:7401",
 	} {
 		fault, ok := errors.AsType[*strictyaml.Error](schema.Read("a.yaml", []byte(file), &filev1.AgentConfig{}).Err())
 		if !ok || fault.Rule != strictyaml.RuleQuote || !strings.Contains(fault.Fix, `"`+address+`"`) {

@@ -59,6 +59,15 @@ class Loading(unittest.TestCase):
             self.user.write_bytes(USER.replace("\n", "\r\n").replace("first", "010").encode(encoding))
             self.assertEqual(self.load("010").members, ["127.0.0.1:1"])
 
+    def test_aliases_merge_keys_and_null_are_read(self):
+        self.user.write_text(
+            "current: >\n  b\n"
+            "contexts:\n"
+            "  - &a {name: a, members: [127.0.0.1:1], ca: null}\n"
+            "  - &b {<<: [*a, *b, {members: [127.0.0.1:2]}], name: b}\n"
+        )
+        self.assertEqual(self.load().members, ["127.0.0.1:1"])
+
     def test_a_wrong_file_is_refused_with_its_place(self):
         for text, place in [
             ("contexts:\n  - {name: a, member: [127.0.0.1:1]}", ":2:15:"),

@@ -70,6 +70,10 @@ def _read(path: str) -> tuple[str, list[Context]]:
     return _File(path).read(root)
 
 
+def _is_written_null(node: yaml.Node) -> bool:
+    return node.tag.endswith(":null") and node.value != ""
+
+
 @dataclass(frozen=True)
 class _File:
     """Converts the nodes of one file. Its errors have the line."""
@@ -105,12 +109,27 @@ class _File:
         return os.path.normpath(os.path.join(os.path.dirname(self.path), path))
 
     def _mapping(self, node: yaml.Node, allowed: list[str]) -> dict[str, yaml.Node]:
+        """Returns the values of a mapping, with those that `<<` merges into it, and without `null`."""
+        values: dict[str, yaml.Node] = {}
+        waiting, seen = [node], set()
+        while waiting:
+            source = waiting.pop(0)
+            if source in seen:  # so nested aliases cost no more than their text
+                continue
+            seen.add(source)
+            own = self._own_keys(source, allowed)
+            if merged := own.pop("<<", None):
+                waiting[:0] = merged.value if isinstance(merged, yaml.SequenceNode) else [merged]
+            values = own | values
+        return {key: value for key, value in values.items() if not _is_written_null(value)}
+
+    def _own_keys(self, node: yaml.Node, allowed: list[str]) -> dict[str, yaml.Node]:
         if not isinstance(node, yaml.MappingNode):
             raise self._error(node, f"expected the keys {', '.join(allowed)}")
         values = {}
         for key_node, value in node.value:
             key = self._text(key_node)
-            if key not in allowed:
+            if key not in allowed and not key_node.tag.endswith(":merge"):
                 raise self._error(key_node, f"unknown key {key!r}; fix: use one of {', '.join(allowed)}")
             if key in values:
                 raise self._error(key_node, f"the key {key!r} is repeated; fix: keep one of them")
@@ -129,6 +148,8 @@ class _File:
             return ""
         if not isinstance(node, yaml.ScalarNode) or node.tag.endswith(":null"):
             raise self._error(node, "expected text; fix: write one value, or remove the key")
+        if node.style in ("|", ">"):
+            return str(node.value).rstrip("\n")
         return str(node.value)
 
     def _address(self, node: yaml.Node) -> str:

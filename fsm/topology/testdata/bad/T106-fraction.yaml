@@ -1,3 +1,3 @@
 name: bad
 pools:
-  - {name: imap, services: [imap], count: 2.0}
+  - {name: imap, services: [imap], count: 2.5}

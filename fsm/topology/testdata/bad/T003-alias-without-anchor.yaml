@@ -1,0 +1,3 @@
+name: bad
+pools:
+  - {name: imap, services: *both, count: 2}

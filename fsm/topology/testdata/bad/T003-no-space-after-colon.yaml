@@ -1,0 +1,3 @@
+name: bad
+pools:
+  - {name: imap, services: [imap], count:2}

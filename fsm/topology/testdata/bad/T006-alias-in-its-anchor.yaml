@@ -1,0 +1,3 @@
+name: bad
+pools:
+  - &p {name: imap, services: [*p], count: 2}

@@ -1,0 +1,3 @@
+name: bad
+pools:
+  - {<<: imap, name: imap, services: [imap], count: 2}

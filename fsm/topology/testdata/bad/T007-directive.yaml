@@ -1,4 +1,0 @@
-%YAML 1.2
----
-name: bad
-pools: []
