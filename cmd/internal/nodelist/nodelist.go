@@ -62,7 +62,10 @@ func Read(name string, file io.Reader) (List, error) {
 	}
 	switch {
 	case printedKey.Match(text):
-		recorded, err := parsePrinted(text)
+		recorded, err := parsePrinted(name, text)
+		if fault, is := errors.AsType[*strictyaml.Error](err); is {
+			return List{}, fault
+		}
 		if err != nil {
 			return List{}, &strictyaml.Error{File: name, Message: readable.Text(err.Error()), Fix: saveAgain}
 		}

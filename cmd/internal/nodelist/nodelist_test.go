@@ -84,24 +84,46 @@ func TestAWrongListIsRefused(t *testing.T) {
 	none, noneAsYAML := printedForms(t)
 	const start = "next_page_token: ''\nnodes:\n  - "
 	for name, text := range map[string]string{
-		"the table":       "Cluster mail\nNODE    REGION  ZONE  STATE\nmail-1  a       a1    up\n",
-		"no nodes":        none,
-		"none as YAML":    noneAsYAML,
-		"a node twice":    twice,
-		"half a file":     asJSON[:len(asJSON)-50],
-		"two files":       asJSON + asJSON,
-		"one page":        strings.Replace(asJSON, `"next_page_token": ""`, `"next_page_token": "x"`, 1),
-		"a misspelt key":  strings.Replace(asYAML, "capacity: 50", "capacty: 50", 1),
-		"a wrong state":   strings.Replace(asYAML, "state: down", "state: dwon", 1),
-		"no capacity":     strings.Replace(asYAML, "capacity: 50", "capacity: 0", 1),
-		"only an id":      start + "id: mail-1\n",
-		"an alias":        start + "{id: &a x, region: *a}\n",
-		"deep brackets":   start + strings.Repeat("[", 40_000),
-		"deep dashes":     start + strings.Repeat("- ", 40_000),
-		"a very long map": start + "{" + strings.Repeat("a: 1,", 40_000) + "}",
+		"the table":      "Cluster mail\nNODE    REGION  ZONE  STATE\nmail-1  a       a1    up\n",
+		"no nodes":       none,
+		"none as YAML":   noneAsYAML,
+		"a node twice":   twice,
+		"half a file":    asJSON[:len(asJSON)-50],
+		"two files":      asJSON + asJSON,
+		"one page":       strings.Replace(asJSON, `"next_page_token": ""`, `"next_page_token": "x"`, 1),
+		"a misspelt key": strings.Replace(asYAML, "capacity: 50", "capacty: 50", 1),
+		"a wrong state":  strings.Replace(asYAML, "state: down", "state: dwon", 1),
+		"no capacity":    strings.Replace(asYAML, "capacity: 50", "capacity: 0", 1),
+		"only an id":     start + "id: mail-1\n",
 	} {
 		_, err := Read("nodes", strings.NewReader(text))
 		if fault, is := errors.AsType[*strictyaml.Error](err); !is || fault.File != "nodes" || fault.Fix != saveAgain {
+			t.Errorf("%s: %.300s", name, fmt.Sprint(err))
+		}
+	}
+}
+
+func TestAScriptMayCopyAPrintedNodeWithAnAlias(t *testing.T) {
+	_, asYAML := printedForms(t, downNode("mail-1"))
+	text := strings.Replace(asYAML, "  - id:", "  - &first\n    id:", 1)
+	text = strings.Replace(text, "\nindex:", "\n  - {<<: *first, id: mail-2}\nindex:", 1)
+	got, err := Read("nodes", strings.NewReader(text))
+	want := List{[]*v1.Node{downNode("mail-1"), downNode("mail-2")}, Recorded}
+	if diff := cmp.Diff(want, got, protocmp.Transform()); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
+}
+
+func TestAnExpensivePrintedListIsRefusedWithItsLine(t *testing.T) {
+	const start = "next_page_token: ''\nnodes:\n  - "
+	for name, c := range map[string]struct{ node, rule string }{
+		"long aliases":    {node: "[&a " + strings.Repeat("x", 10_000) + strings.Repeat(", *a", 10_000) + "]", rule: strictyaml.RuleAlias},
+		"deep brackets":   {node: strings.Repeat("[", 40_000), rule: strictyaml.RuleDepth},
+		"deep dashes":     {node: strings.Repeat("- ", 40_000), rule: strictyaml.RuleDepth},
+		"a very long map": {node: "{" + strings.Repeat("a: 1,", 40_000) + "}", rule: strictyaml.RuleParts},
+	} {
+		_, err := Read("nodes", strings.NewReader(start+c.node))
+		if fault, is := errors.AsType[*strictyaml.Error](err); !is || fault.Rule != c.rule || fault.Line != 3 {
 			t.Errorf("%s: %.300s", name, fmt.Sprint(err))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"roster/client/jsonform"
 	"roster/proto/naming"
@@ -17,6 +18,9 @@ const maxPrintedSize = 256 << 20
 
 const saveAgain = "save the output of `roster node list -o json`"
 
+// jsonStart matches the first key of JSON. YAML may begin with a brace too, but its keys have no quotes.
+var jsonStart = regexp.MustCompile(`^[\s\[]*\{\s*"`)
+
 // printed is the output of `node list`, with each node as JSON.
 type printed struct {
 	Nodes         []json.RawMessage `json:"nodes"`
@@ -24,12 +28,13 @@ type printed struct {
 }
 
 // parsePrinted reads the output of `node list`, or the list under its key `nodes`.
-func parsePrinted(text []byte) (nodes []*v1.Node, err error) {
-	decode := decodeYAML
-	if startsWith(text, "{") || startsWith(text, "[") {
-		decode = decodeJSON
+func parsePrinted(name string, text []byte) (nodes []*v1.Node, err error) {
+	var list printed
+	if jsonStart.Match(text) {
+		list, err = decodeJSON(text)
+	} else {
+		list, err = decodeYAML(name, text)
 	}
-	list, err := decode(text)
 	switch {
 	case err != nil:
 		return nil, err
@@ -53,13 +58,9 @@ func parsePrinted(text []byte) (nodes []*v1.Node, err error) {
 	return nodes, nil
 }
 
-func startsWith(text []byte, sign string) bool {
-	return bytes.HasPrefix(bytes.TrimSpace(text), []byte(sign))
-}
-
 // decodeJSON reads the output of `-o json`.
 func decodeJSON(text []byte) (list printed, err error) {
-	if startsWith(text, "[") {
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")) {
 		err = json.Unmarshal(text, &list.Nodes)
 	} else {
 		err = json.Unmarshal(text, &list)
