@@ -1,33 +1,27 @@
 package jsonform
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
-	"strconv"
 
 	"google.golang.org/protobuf/proto"
 )
 
 // Marshal writes a message as JSON, indented by two spaces, without a line end.
-func Marshal(m proto.Message) ([]byte, error) {
-	compact, err := MarshalCompact(m)
-	if err != nil {
-		return nil, err
-	}
-	var indented bytes.Buffer
-	err = json.Indent(&indented, compact, "", "  ")
-	return indented.Bytes(), err
-}
+func Marshal(m proto.Message) ([]byte, error) { return marshal(m, jsontext.WithIndent("  ")) }
 
 // MarshalCompact writes a message as JSON on one line, without a line end. Streams use
 // it to write one message per line.
-func MarshalCompact(m proto.Message) ([]byte, error) {
+func MarshalCompact(m proto.Message) ([]byte, error) { return marshal(m, jsontext.Multiline(false)) }
+
+func marshal(m proto.Message, layout jsontext.Options) ([]byte, error) {
 	t, err := treeOf(m)
 	if err != nil {
 		return nil, err
 	}
-	return appendJSON(nil, t), nil
+	// Some readers of lines take U+2028 for a line end, so it is escaped.
+	return json.Marshal(t, layout, jsontext.EscapeForJS(true))
 }
 
 func treeOf(m proto.Message) (any, error) {
@@ -42,48 +36,21 @@ func treeOf(m proto.Message) (any, error) {
 	return t, nil
 }
 
-// appendJSON writes a tree on one line.
-func appendJSON(b []byte, v any) []byte {
-	switch v := v.(type) {
-	case nil:
-		return append(b, "null"...)
-	case bool:
-		return strconv.AppendBool(b, v)
-	case number:
-		return append(b, v...)
-	case string:
-		return appendString(b, v)
-	case []any:
-		return appendGroup(b, '[', ']', v, appendJSON)
-	case object:
-		return appendGroup(b, '{', '}', v, appendField)
+// MarshalJSONTo writes the fields in their order, which a map would lose.
+func (o object) MarshalJSONTo(e *jsontext.Encoder) error {
+	if err := e.WriteToken(jsontext.BeginObject); err != nil {
+		return err
 	}
-	panic(fmt.Sprintf("jsonform: %T in a tree", v))
-}
-
-func appendField(b []byte, f field) []byte {
-	return appendJSON(append(appendString(b, f.key), ':'), f.value)
-}
-
-func appendGroup[T any](b []byte, opening, closing byte, items []T, appendItem func([]byte, T) []byte) []byte {
-	b = append(b, opening)
-	for i, item := range items {
-		if i > 0 {
-			b = append(b, ',')
+	for _, f := range o {
+		if err := e.WriteToken(jsontext.String(f.key)); err != nil {
+			return err
 		}
-		b = appendItem(b, item)
+		if err := json.MarshalEncode(e, f.value); err != nil {
+			return err
+		}
 	}
-	return append(b, closing)
+	return e.WriteToken(jsontext.EndObject)
 }
 
-// appendString writes a string in quotes. It does not escape <, > and &, since the
-// output is not HTML.
-func appendString(b []byte, s string) []byte {
-	var buf bytes.Buffer
-	e := json.NewEncoder(&buf)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(s); err != nil {
-		panic(fmt.Sprintf("jsonform: encode a string: %v", err))
-	}
-	return append(b, bytes.TrimSuffix(buf.Bytes(), []byte("\n"))...)
-}
+// MarshalJSONTo writes a number without quotes.
+func (n number) MarshalJSONTo(e *jsontext.Encoder) error { return e.WriteValue(jsontext.Value(n)) }

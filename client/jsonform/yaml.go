@@ -3,6 +3,7 @@ package jsonform
 import (
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -74,11 +75,17 @@ func nested(v any) bool {
 
 // appendInline writes a value that begins on the line of its key or dash.
 func appendInline(b []byte, v any, indent string) []byte {
-	if s, ok := v.(string); ok {
-		return appendText(b, s, indent+"  ")
+	switch v := v.(type) {
+	case string:
+		return appendText(b, v, indent+"  ")
+	case nil:
+		return append(b, "null"...)
+	case object:
+		return append(b, "{}"...)
+	case []any:
+		return append(b, "[]"...)
 	}
-	// All other values are written as in JSON, which is valid YAML.
-	return appendJSON(b, v)
+	return fmt.Append(b, v)
 }
 
 var (
@@ -111,7 +118,7 @@ func appendText(b []byte, s, indent string) []byte {
 		}
 		return b
 	}
-	return appendString(b, s)
+	return strconv.AppendQuote(b, s) // YAML has all of Go's escapes
 }
 
 // literal reports whether a string can be a literal block. It needs several lines and
