@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
@@ -41,7 +41,7 @@ func missingSeries(query, metrics string) (missing []string) {
 // An alert on a series that does not exist never fires, and nobody notices.
 func TestEveryAlertIsOnASeriesThatThereIsAndInAWordOfStatus(t *testing.T) {
 	var file ruleFile
-	if err := yaml.UnmarshalWithOptions(alertRules, &file, yaml.Strict()); err != nil {
+	if err := yaml.Load(alertRules, &file, yaml.WithKnownFields()); err != nil {
 		t.Fatal(err)
 	}
 	metrics := metricsOf(t)
@@ -88,7 +88,7 @@ func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *test
 		t.Fatal(err)
 	}
 	var file ruleFile
-	if err := yaml.UnmarshalWithOptions(alertRules, &file, yaml.Strict()); err != nil {
+	if err := yaml.Load(alertRules, &file, yaml.WithKnownFields()); err != nil {
 		t.Fatal(err)
 	}
 	section := func(name string) {
