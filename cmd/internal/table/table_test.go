@@ -14,10 +14,12 @@ func TestColumnsAreAsWideAsTheirWidestCell(t *testing.T) {
 	tab := table.New("NAME", ">COUNT", "WHY")
 	tab.Row("a", "1", "short")
 	tab.Row("größer", "100", "")
+	tab.Row("東京", "2")
 	tab.Row("b")
 	want := "NAME    COUNT  WHY\n" +
 		"a           1  short\n" +
 		"größer    100\n" +
+		"東京        2\n" +
 		"b\n"
 	if got := tab.String(); got != want {
 		t.Errorf("drawn as\n%s\nnot\n%s", got, want)
@@ -59,7 +61,7 @@ func TestAnEmptyTableWritesNothing(t *testing.T) {
 
 func TestNothingCutIsWiderThanAsked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := rapid.StringOf(rapid.SampledFrom([]rune("ab ä●…"))).Draw(t, "text")
+		text := rapid.StringOf(rapid.SampledFrom([]rune("ab ä●…東"))).Draw(t, "text")
 		if rapid.Bool().Draw(t, "painted") {
 			text = terminal.AlwaysPaint().Good(text) + text
 		}

@@ -3,50 +3,21 @@ package table
 import (
 	"regexp"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/charmbracelet/x/ansi"
 )
 
-// Width returns how many columns a text needs on a terminal. It counts each
-// rune as one, and escape sequences as zero.
-func Width(text string) int {
-	return utf8.RuneCountInString(Plain(text))
-}
+// Width returns how many columns a text needs on a terminal. Colours need none, and a wide
+// character needs two.
+func Width(text string) int { return ansi.StringWidth(text) }
 
 // Plain returns a text without its colours.
-func Plain(text string) string { return escape.ReplaceAllString(text, "") }
+func Plain(text string) string { return ansi.Strip(text) }
 
-// Cut shortens a text to a width. It does not break escape sequences.
-func Cut(text string, width int) string {
-	if Width(text) <= width {
-		return text
-	}
-	var out strings.Builder
-	room, styled := width-1, false
-	for _, next := range piece.FindAllString(text, -1) {
-		if escape.MatchString(next) {
-			styled = next != reset
-		} else if room--; room < 0 {
-			break
-		}
-		out.WriteString(next)
-	}
-	if width > 0 {
-		out.WriteString("…")
-	}
-	if styled {
-		out.WriteString(reset)
-	}
-	return out.String()
-}
+// Cut shortens a text to a width. It keeps the escape sequences that end its colours.
+func Cut(text string, width int) string { return ansi.Truncate(text, width, "…") }
 
-const reset = "\x1b[0m"
-
-var (
-	escape = regexp.MustCompile(`\x1b\[[^m]*m`)
-	// piece matches an escape sequence, or else one character.
-	piece = regexp.MustCompile(escape.String() + `|(?s:.)`)
-	word  = regexp.MustCompile("(?:`[^`\n]+`|\\S)+")
-)
+var word = regexp.MustCompile("(?:`[^`\n]+`|\\S)+")
 
 // Words splits a text at spaces. A command in backquotes is one word, so that people can copy it.
 func Words(text string) []string { return word.FindAllString(text, -1) }
