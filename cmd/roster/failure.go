@@ -25,7 +25,7 @@ func (sh *shell) execute(ctx context.Context, args []string) int {
 	err := root.ExecuteContext(ctx)
 	if err != nil && !began {
 		// Only checks of the command line have run. They may have ended before they read -o.
-		err = exit.Usage(withGuesses(err, args))
+		err = exit.Usage(err)
 		sh.format = formatIn(args)
 	}
 	sh.printError(err)

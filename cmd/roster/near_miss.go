@@ -1,29 +1,24 @@
 package main
 
 import (
-	"fmt"
-	"regexp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"roster/cmd/internal/nearmiss"
-	"roster/internal/slice"
+	"roster/proto/spelling"
 )
 
 // otherNames has what users of other programs type for a command, if no synonym of a verb leads there.
-// A noun also stands for its plural, and for itself with a verb that reads, as in `roster pool list`.
 var otherNames = map[string][]string{
-	"status":               {"health", "cluster", "cluster-info", "service", "job", "list", "ls", "is-active", "list-units"},
+	"status":               {"health", "cluster", "cluster-info", "service", "job", "is-active", "list-units"},
 	"endpoint list":        {"service"},
 	"topology get":         {"pool", "show-config"},
 	"explain":              {"pool"},
 	"event list":           {"log", "node log"},
 	"assignment list":      {"pod", "alloc"},
 	"node list":            {"agent status"},
-	"top":                  {"top node", "pool"},
-	"rollout status":       {"topology status"},
 	"agent join":           {"node add"},
 	"join":                 {"member add"},
 	"member list":          {"server member"},
@@ -34,40 +29,115 @@ var otherNames = map[string][]string{
 	"context use":          {"config use-context"},
 }
 
-// treeWithOtherNames returns the commands, each with its otherNames.
-func treeWithOtherNames() *cobra.Command {
-	root := newRoot(newShell())
-	for path, names := range otherNames {
-		cmd, _, err := root.Find(strings.Fields(path))
-		must(err)
-		cmd.SuggestFor = append(cmd.SuggestFor, names...)
-	}
-	return root
+// synonyms has the verbs of other programs, by the verb that Roster has for them.
+var synonyms = map[string][]string{
+	"remove": {"rm", "delete"}, "revoke": {"rm", "delete"}, "create": {"add"},
+	"abort": {"cancel", "stop", "undo"}, "reject": {"cancel"}, "drain": {"stop", "reboot"},
+	"run": {"start"}, "enable": {"start"}, "retry": {"restart"}, "apply": {"edit"}, "update": {"edit", "label"},
+	"uncordon": {"enable"}, "cordon": {"disable"}, "exit": {"off"},
 }
 
-// withGuesses adds the commands that a wrong command line may mean to its error. It runs none of them.
-func withGuesses(err error, args []string) error {
-	var commands []string
-	for _, guess := range nearmiss.Guess(treeWithOtherNames, args) {
-		commands = append(commands, "`"+commandLine(guess, args)+"`")
-	}
-	if len(commands) == 0 {
-		return err
-	}
-	return fmt.Errorf("%w\n  did you mean %s?", err, strings.Join(commands, " or "))
-}
+// readingVerbs all mean "show it". Programs differ in which one they use.
+var readingVerbs = []string{"list", "ls", "get", "show", "status", "describe", "info"}
 
-var joinToken = regexp.MustCompile(`^roster-(agent|member|viewer)-`)
+const (
+	// longestPhrase is how many words of a line may be meant as the name of a command.
+	longestPhrase = 3
+	mostGuesses   = 3
+)
 
-// commandLine returns a guess as one can paste it. A token is left out, since errors end up in logs.
-func commandLine(guess, typed []string) string {
-	return strings.Join(slice.Map(guess, func(word string) string {
-		switch {
-		case joinToken.MatchString(word):
-			return "TOKEN"
-		case slices.Contains(typed, word):
-			return shellWord(word)
+// didYouMean returns a line for an error, with the commands that the words after a command may mean.
+// It returns "" if there is none. It repeats no argument, since one may be a token.
+func didYouMean(found *cobra.Command, args []string) string {
+	var meant []string
+	for _, cmd := range nearMisses(found, args) {
+		if cmd != found {
+			meant = append(meant, "`"+cmd.CommandPath()+"`")
 		}
-		return word
-	}), " ")
+	}
+	if len(meant) == 0 {
+		return ""
+	}
+	return "\n  did you mean " + strings.Join(meant[:min(len(meant), mostGuesses)], " or ") + "?"
+}
+
+// nearMisses returns the commands that have the longest phrase with which a line begins.
+func nearMisses(found *cobra.Command, args []string) []*cobra.Command {
+	names := commandNames{byPhrase: map[string][]*cobra.Command{}, words: map[string]bool{}}
+	names.addBelow(found.Root())
+	typed := pathOf(found)
+	// The name of a group alone would turn `roster user delete ann` into `roster user list`.
+	shortest := len(typed) + min(len(args), 1)
+	for _, arg := range args[:min(len(args), longestPhrase)] {
+		typed = append(typed, names.corrected(arg))
+	}
+	for length := len(typed); length >= max(shortest, 1); length-- {
+		if meant := names.byPhrase[phraseOf(typed[:length])]; meant != nil {
+			return meant
+		}
+	}
+	return nil
+}
+
+func pathOf(cmd *cobra.Command) []string { return strings.Fields(cmd.CommandPath())[1:] }
+
+// phraseOf returns the same text for words that differ only in their order, a plural, or a verb that
+// reads. So `get nodes` and `node list` are one phrase.
+func phraseOf(words []string) string {
+	var kept []string
+	for _, word := range words {
+		if !slices.Contains(readingVerbs, word) {
+			kept = append(kept, strings.TrimSuffix(word, "s"))
+		}
+	}
+	slices.Sort(kept)
+	return strings.Join(kept, " ")
+}
+
+// commandNames has all that people may type for the commands.
+type commandNames struct {
+	byPhrase map[string][]*cobra.Command
+	words    map[string]bool
+}
+
+func (n commandNames) addBelow(group *cobra.Command) {
+	for _, cmd := range group.Commands() {
+		switch {
+		case cmd.Hidden:
+		case isGroup(cmd):
+			n.addBelow(cmd)
+		default:
+			for _, verb := range slices.Concat([]string{cmd.Name()}, cmd.SuggestFor, synonyms[cmd.Name()]) {
+				n.add(cmd, append(pathOf(group), verb))
+				if !slices.Contains(readingVerbs, verb) {
+					n.add(cmd, []string{verb}) // `roster drain` for `roster node drain`
+				}
+			}
+			for _, name := range otherNames[strings.Join(pathOf(cmd), " ")] {
+				n.add(cmd, strings.Fields(name))
+			}
+			n.addBelow(cmd)
+		}
+	}
+}
+
+func (n commandNames) add(cmd *cobra.Command, words []string) {
+	if phrase := phraseOf(words); !slices.Contains(n.byPhrase[phrase], cmd) {
+		n.byPhrase[phrase] = append(n.byPhrase[phrase], cmd)
+	}
+	for _, word := range words {
+		n.words[word] = true
+	}
+}
+
+// corrected returns the known word that an argument is meant to be, or else the argument.
+func (n commandNames) corrected(arg string) string {
+	arg = strings.ToLower(arg)
+	if n.words[arg] || slices.Contains(readingVerbs, arg) {
+		return arg
+	}
+	if near, found := spelling.Nearest(arg, slices.Sorted(maps.Keys(n.words))); found {
+		return near
+	}
+	return arg
 }

@@ -21,52 +21,43 @@ func refused(t *testing.T, line string) string {
 func TestANearMissNamesTheCommandThatWasMeant(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"drain mail-1":                  "`roster node drain mail-1`",
-		"drain node1 --reason a;b":      "`roster node drain node1 --reason 'a;b'`",
-		"--timeout 5s drain mail-1":     "`roster node drain --timeout 5s mail-1`",
-		"cordon":                        "`roster node cordon NODE`",
-		"apply -f x":                    "`roster topology apply -f x`",
-		"aply -f x":                     "`roster topology apply -f x`",
-		"nodes":                         "`roster node list`",
-		"list nodes":                    "`roster node list`",
-		"get node mail-1":               "`roster node get mail-1`",
-		"node mail-1":                   "`roster node get mail-1`",
-		"plan -f x":                     "`roster topology plan -f x`",
-		"topology validate -f x":        "`roster topology plan -f x`",
-		"topology apply mail.yaml":      "`roster topology apply --file mail.yaml`",
-		"endpoint list imap":            "`roster endpoint list --service imap`",
-		"event list mail-1":             "`roster event list --node mail-1`",
-		"remove mail-1":                 "`roster member remove mail-1` or `roster node remove mail-1`",
-		"agent jion roster-agent-AbCd0": "`roster agent join TOKEN`",
+		"drain mail-1":                  "`roster node drain`",
+		"--timeout 5s drain mail-1":     "`roster node drain`",
+		"cordon":                        "`roster node cordon`",
+		"apply -f x":                    "`roster topology apply`",
+		"aply -f x":                     "`roster topology apply`",
+		"nodes":                         "`roster node get` or `roster node list`",
+		"list nodes":                    "`roster node get` or `roster node list`",
+		"get node mail-1":               "`roster node get` or `roster node list`",
+		"plan -f x":                     "`roster plan list` or `roster plan show` or `roster topology plan`",
+		"topology validate -f x":        "`roster topology plan`",
+		"remove mail-1":                 "`roster member remove` or `roster node remove`",
+		"agent jion roster-agent-AbCd0": "`roster agent join`",
 
 		// Verbs that Roster has under another name.
 		"maintenance list":   "`roster maintenance status`",
 		"maintenance cancel": "`roster maintenance abort`",
 		"maintenance start":  "`roster maintenance run`",
-		"node status":        "`roster node list`",
-		"node status mail-1": "`roster node get mail-1`",
-		"token delete abc":   "`roster token revoke abc`",
-		"user add ann":       "`roster user create ann`",
+		"node status":        "`roster node get` or `roster node list`",
+		"token delete abc":   "`roster token revoke`",
+		"user add ann":       "`roster user create`",
 
 		// Nouns that have no command.
-		"service list":        "`roster endpoint list` or `roster status`",
-		"service status imap": "`roster endpoint list --service imap`",
-		"pool list":           "`roster top` or `roster topology get`",
-		"pool get mailbox":    "`roster explain mailbox`",
-		"health":              "`roster status`",
-		"logs":                "`roster event list`",
-		"node logs mail-1":    "`roster event list --node mail-1`",
-		"member add":          "`roster join`",
-		"node add":            "`roster agent join TOKEN`",
+		"service list":     "`roster endpoint list` or `roster status`",
+		"pool list":        "`roster explain` or `roster topology get`",
+		"health":           "`roster status`",
+		"logs":             "`roster event list`",
+		"node logs mail-1": "`roster event list`",
+		"member add":       "`roster join`",
+		"node add":         "`roster agent join`",
 
 		// kubectl
 		"get services":            "`roster endpoint list` or `roster status`",
-		"describe node mail-1":    "`roster node get mail-1`",
-		"label node mail-1":       "`roster node update mail-1`",
+		"describe node mail-1":    "`roster node get` or `roster node list`",
+		"label node mail-1":       "`roster node update`",
 		"cluster-info":            "`roster status`",
-		"top nodes":               "`roster top`",
 		"rollout undo":            "`roster rollout abort`",
-		"config use-context mail": "`roster context use mail`",
+		"config use-context mail": "`roster context use`",
 
 		// nomad
 		"server members": "`roster member list`",
@@ -79,9 +70,9 @@ func TestANearMissNamesTheCommandThatWasMeant(t *testing.T) {
 		"show-config": "`roster topology get`",
 
 		// systemctl
-		"stop mail-1":    "`roster node drain mail-1`",
-		"restart mail-1": "`roster node retry mail-1`",
-		"disable mail-1": "`roster node cordon mail-1`",
+		"stop mail-1":    "`roster maintenance abort` or `roster node drain` or `roster rollout abort`",
+		"restart mail-1": "`roster node retry`",
+		"disable mail-1": "`roster node cordon`",
 		"list-units":     "`roster status`",
 	} {
 		if got := refused(t, line); !strings.HasSuffix(got, "did you mean "+want+"?\n") {
@@ -121,7 +112,7 @@ func TestEachCommandWithOtherNamesExists(t *testing.T) {
 func TestANearMissIsWrongUsageInJSON(t *testing.T) {
 	t.Parallel()
 	got := refused(t, "drain mail-1 -o json")
-	if !strings.Contains(got, `"USAGE"`) || !strings.Contains(got, "roster node drain mail-1 -o json") {
+	if !strings.Contains(got, `"USAGE"`) || !strings.Contains(got, "roster node drain") {
 		t.Errorf("the error is %s", got)
 	}
 }

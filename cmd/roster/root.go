@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/cmd/internal/clidoc"
-	"roster/cmd/internal/nearmiss"
 	"roster/cmd/internal/view"
 	"roster/proto/english"
 )
@@ -92,11 +91,16 @@ func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
 		Long:  long,
 		Args:  checkSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+
+		Annotations: map[string]string{groupKey: "true"},
 	}
-	nearmiss.MarkGroup(cmd)
 	cmd.AddCommand(below...)
 	return cmd
 }
+
+const groupKey = "group"
+
+func isGroup(cmd *cobra.Command) bool { return cmd.Annotations[groupKey] != "" }
 
 // checkSubcommand returns an error for an unknown subcommand.
 // Without it, cobra would show the group's help and exit with 0.
@@ -104,15 +108,19 @@ func checkSubcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return fmt.Errorf("unknown command %q for `%s`\n  `%[2]s --help` lists the commands", args[0], cmd.CommandPath())
+	return fmt.Errorf("unknown command %q for `%s`\n  `%[2]s --help` lists the commands%s", args[0], cmd.CommandPath(), didYouMean(cmd, args))
 }
 
 // explainFlagError adds a fix. In `roster apply -f FILE`, the flag is unknown only because the command is.
 func explainFlagError(cmd *cobra.Command, err error) error {
-	if before := cmd.Flags().Args(); nearmiss.IsGroup(cmd) && len(before) > 0 {
+	err = fmt.Errorf("%w\n  `%s --help` lists the flags", err, cmd.CommandPath())
+	switch before := cmd.Flags().Args(); {
+	case !isGroup(cmd):
+		return err
+	case len(before) > 0:
 		return checkSubcommand(cmd, before)
 	}
-	return fmt.Errorf("%w\n  `%s --help` lists the flags", err, cmd.CommandPath())
+	return fmt.Errorf("%w%s", err, didYouMean(cmd, nil))
 }
 
 // arguments checks the number of arguments.
@@ -121,14 +129,16 @@ func arguments(least, most int) cobra.PositionalArgs {
 		if len(args) >= least && len(args) <= most {
 			return nil
 		}
-		what := "it takes no arguments"
+		what, guess := "it takes no arguments", ""
 		switch {
 		case len(args) < least:
 			what = fmt.Sprintf("it needs %d, there are %d", least, len(args))
 		case most > 0:
 			what = fmt.Sprintf("it takes at most %d, there are %d", most, len(args))
+		default:
+			guess = didYouMean(cmd, args) // as in `roster agent jion`
 		}
-		return fmt.Errorf("wrong number of arguments: %s\n  usage: %s", what, cmd.UseLine())
+		return fmt.Errorf("wrong number of arguments: %s\n  usage: %s%s", what, cmd.UseLine(), guess)
 	}
 }
 
