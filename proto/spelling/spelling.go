@@ -5,6 +5,8 @@ package spelling
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/hbollon/go-edlib"
 )
 
 // Alike reports whether two different names probably mean the same thing. It
@@ -52,37 +54,10 @@ func Nearest(word string, candidates []string) (string, bool) {
 		if min(len(word), len(c)) < 5 {
 			limit = 1
 		}
-		if d := editDistance(word, c); d > 0 && d <= limit && d < bestDistance {
+		// A typing error is a letter that is inserted, missing, replaced, or swapped with the next one.
+		if d := edlib.OSADamerauLevenshteinDistance(word, c); d > 0 && d <= limit && d < bestDistance {
 			best, bestDistance = c, d
 		}
 	}
 	return best, best != ""
-}
-
-// editDistance returns the number of typing errors between a and b: letters that are
-// inserted, missing, replaced or swapped with the next one (optimal string
-// alignment).
-func editDistance(a, b string) int {
-	x, y := []rune(a), []rune(b)
-	var before []int
-	last := make([]int, len(y)+1)
-	for j := range last {
-		last[j] = j
-	}
-	for i := 1; i <= len(x); i++ {
-		row := make([]int, len(y)+1)
-		row[0] = i
-		for j := 1; j <= len(y); j++ {
-			change := 1
-			if x[i-1] == y[j-1] {
-				change = 0
-			}
-			row[j] = min(last[j]+1, row[j-1]+1, last[j-1]+change)
-			if i > 1 && j > 1 && x[i-1] == y[j-2] && x[i-2] == y[j-1] {
-				row[j] = min(row[j], before[j-2]+1)
-			}
-		}
-		before, last = last, row
-	}
-	return last[len(y)]
 }
