@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
+	"roster/proto/atomicfile"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -56,7 +57,7 @@ func instanceID(path string) (string, error) {
 		return "", fmt.Errorf("read instance id: %w", err)
 	}
 	id := randomID()
-	if err := renameio.WriteFile(path, []byte(id+"\n"), 0o600); err != nil {
+	if err := atomicfile.Write(path, []byte(id+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("write instance id: %w", err)
 	}
 	return id, nil

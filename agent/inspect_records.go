@@ -12,6 +12,7 @@ import (
 	"roster/agent/watch/mailcert"
 	"roster/agent/worker"
 	"roster/internal/health/checkpart"
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -42,6 +43,6 @@ func copyRecord(from, to daemon.Spec) {
 // copyFile copies a file in the folder of a daemon, if it can be read.
 func copyFile(from, to daemon.Spec, name string) {
 	if text, err := os.ReadFile(filepath.Join(from.Dir, name)); err == nil {
-		_ = os.WriteFile(filepath.Join(to.Dir, name), text, 0o600)
+		_ = atomicfile.Write(filepath.Join(to.Dir, name), text, 0o600)
 	}
 }

@@ -1,14 +1,13 @@
 package config
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/proto"
 
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -50,12 +49,12 @@ func (f File) Replace(content *filev1.AgentConfig) error {
 	}
 	if edited := f.text != heading+formatDiscovered(f.Content); edited {
 		kept := f.Path + time.Now().UTC().Format(".20060102-150405")
-		if err := os.WriteFile(kept, []byte(f.text), 0o600); err != nil {
+		if err := atomicfile.Write(kept, []byte(f.text), 0o600); err != nil {
 			return err
 		}
 		heading += "# Roster has rewritten this file. Your version, with its comments, is " + filepath.Base(kept) + "\n"
 	}
-	return renameio.WriteFile(target, []byte(heading+body), 0o644) // an existing file keeps its mode
+	return atomicfile.Write(target, []byte(heading+body), 0o644) // an existing file keeps its mode
 }
 
 func leadingComments(text string) (comments string) {

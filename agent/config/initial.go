@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"roster/proto/atomicfile"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -43,16 +44,8 @@ func WriteNew(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("write the agent's config: %w", err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".agent-*")
-	if err != nil {
+	if err := atomicfile.WriteNew(path, text, 0o644); err != nil {
 		return fmt.Errorf("write the agent's config: %w", err)
 	}
-	defer func() { _, _ = f.Close(), os.Remove(f.Name()) }()
-	if _, err = f.Write(text); err == nil {
-		err = errors.Join(f.Chmod(0o644), f.Sync())
-	}
-	if err == nil {
-		err = os.Link(f.Name(), path)
-	}
-	return err
+	return nil
 }

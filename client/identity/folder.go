@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/google/renameio/v2"
+	"roster/proto/atomicfile"
 )
 
 // In returns the certificate files of a data folder whose certificate comes from the
@@ -38,10 +38,10 @@ func (f Files) Replace(authorities, certificate, key []byte) error {
 	if f.Cert != f.Key {
 		return fmt.Errorf("replace certificate %s: its key is in another file, %s", f.Cert, f.Key)
 	}
-	if err := renameio.WriteFile(f.CA, authorities, 0o644); err != nil {
+	if err := atomicfile.Write(f.CA, authorities, 0o644); err != nil {
 		return fmt.Errorf("write authority's certificate: %w", err)
 	}
-	if err := renameio.WriteFile(f.Cert, bytes.Join([][]byte{certificate, key}, nil), 0o600); err != nil {
+	if err := atomicfile.Write(f.Cert, bytes.Join([][]byte{certificate, key}, nil), 0o600); err != nil {
 		return fmt.Errorf("write certificate: %w", err)
 	}
 	return KeepOwner(filepath.Dir(f.Cert), f.CA, f.Cert)

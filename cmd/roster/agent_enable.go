@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -31,7 +32,7 @@ func writeGateOrder(config agent.Config) error {
 			text += "Before=" + unit + "\n"
 		}
 	}
-	return errors.Join(os.MkdirAll(filepath.Dir(gateOrder), 0o755), os.WriteFile(gateOrder, []byte(text), 0o644))
+	return errors.Join(os.MkdirAll(filepath.Dir(gateOrder), 0o755), atomicfile.Write(gateOrder, []byte(text), 0o644))
 }
 
 func newAgentEnable(sh *shell) *cobra.Command {

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
 	"roster/agent"
 	"roster/cmd/internal/terminal"
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -66,7 +66,7 @@ func savePassword(ctx context.Context, sh *shell, config string, made *newFiles)
 		return "", err
 	}
 	made.files = append(made.files, path)
-	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), renameio.WriteFile(path, []byte(password+"\n"), 0o600))
+	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), atomicfile.Write(path, []byte(password+"\n"), 0o600))
 }
 
 // confirmSetup shows a plan, and asks unless it has no steps.

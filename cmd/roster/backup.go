@@ -9,11 +9,11 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/proto/atomicfile"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,7 +29,7 @@ func saveBackup(path string, replace bool, next func() ([]byte, error), progress
 	if err := mayWrite(path, replace); err != nil {
 		return nil, err
 	}
-	file, err := renameio.NewPendingFile(path, renameio.WithPermissions(0o600))
+	file, err := atomicfile.Begin(path, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("save the snapshot: %w", err)
 	}

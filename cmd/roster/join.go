@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
 	"roster/fsm"
+	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -232,7 +232,7 @@ func loadOrCreateID(dir string) (string, error) {
 		return "", fmt.Errorf("make data folder: %w", err)
 	}
 	id := raftnode.NewMemberID()
-	if err := renameio.WriteFile(filepath.Join(dir, pendingIDFile), []byte(id+"\n"), 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, pendingIDFile), []byte(id+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("keep the id of the member: %w", err)
 	}
 	return id, nil

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"roster/cmd/internal/clidoc"
 	"roster/cmd/internal/view"
+	"roster/proto/atomicfile"
 	"roster/proto/english"
 )
 
@@ -191,7 +191,7 @@ func newMan() *cobra.Command {
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for name, page := range clidoc.ManPages(cmd.Root(), "Roster "+buildVersion()) {
-				if err := os.WriteFile(filepath.Join(args[0], name), []byte(page), 0o644); err != nil {
+				if err := atomicfile.Write(filepath.Join(args[0], name), []byte(page), 0o644); err != nil {
 					return err
 				}
 			}

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
@@ -20,6 +19,7 @@ import (
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	"roster/internal/slice"
+	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -130,7 +130,7 @@ func (sh *shell) writeDraft(path string, replace bool, source []byte, planned *v
 		if err := mayCreate(path, replace); err != nil {
 			return err
 		}
-		if err := renameio.WriteFile(path, source, 0o644); err != nil {
+		if err := atomicfile.Write(path, source, 0o644); err != nil {
 			return fmt.Errorf("write the topology: %w", err)
 		}
 		people = sh.messageStream()

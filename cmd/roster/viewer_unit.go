@@ -12,12 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/internal/render"
+	"roster/proto/atomicfile"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -64,7 +63,7 @@ func (u viewerUnit) checkFlags(flags []string) error {
 
 func (u viewerUnit) saveFlags(flags []string) error {
 	text := fmt.Sprintf("ROSTER_%s_FLAGS=\"'%s'\"\n", strings.ToUpper(string(u)), strings.Join(flags, "' '"))
-	return renameio.WriteFile(u.envFile(), []byte(text), 0o644)
+	return atomicfile.Write(u.envFile(), []byte(text), 0o644)
 }
 
 func (u viewerUnit) systemctl(ctx context.Context, args ...string) error {

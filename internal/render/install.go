@@ -13,8 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"roster/proto/atomicfile"
 	"roster/proto/readable"
 )
 
@@ -83,12 +82,16 @@ func (t Target) reload(ctx context.Context) error {
 
 // replace checks text and makes it the file. It returns the path of a copy that it made.
 func (t Target) replace(ctx context.Context, path, owed string, old, text []byte) (copied string, err error) {
-	next, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(0o644), renameio.WithExistingPermissions())
+	was, _ := os.Stat(path) // nil is not a file
+	mode := fs.FileMode(0o644)
+	if was != nil {
+		mode = was.Mode().Perm()
+	}
+	next, err := atomicfile.Begin(path, mode)
 	if err != nil {
 		return "", fmt.Errorf("write %s: %w", path, err)
 	}
 	defer func() { _ = next.Cleanup() }()
-	was, _ := os.Stat(path) // nil is not a file
 	if was != nil {
 		if owner, ok := was.Sys().(*syscall.Stat_t); ok {
 			_ = next.Chown(int(owner.Uid), int(owner.Gid)) // only root may
@@ -144,7 +147,7 @@ func keepCopy(path string, text []byte) (string, error) {
 	for i, name := 2, path+".before-roster"; ; i, name = i+1, fmt.Sprintf("%s.before-roster-%d", path, i) {
 		switch earlier, err := os.ReadFile(name); {
 		case errors.Is(err, fs.ErrNotExist):
-			return name, renameio.WriteFile(name, text, 0o600)
+			return name, atomicfile.Write(name, text, 0o600)
 		case err != nil, bytes.Equal(earlier, text):
 			return name, err
 		}

@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/google/renameio/v2"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
+	"roster/proto/atomicfile"
 	"roster/proto/enum"
 )
 
@@ -168,5 +168,5 @@ func writeJSON(path string, value any) error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(path, append(content, '\n'), 0o600)
+	return atomicfile.Write(path, append(content, '\n'), 0o600)
 }

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	clientidentity "roster/client/identity"
 	"roster/fsm"
+	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 	"roster/server/moment"
 )
@@ -171,7 +171,7 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 	if err != nil {
 		return Identity{}, err
 	}
-	if err := renameio.WriteFile(r.path(recoveringName), fmt.Appendf(nil, "%d\n", identity.Epoch), 0o600); err != nil {
+	if err := atomicfile.Write(r.path(recoveringName), fmt.Appendf(nil, "%d\n", identity.Epoch), 0o600); err != nil {
 		return Identity{}, fmt.Errorf("note that a recovery begins: %w", err)
 	}
 	if err := syncDir(r.dir); err != nil {

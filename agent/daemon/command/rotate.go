@@ -5,7 +5,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/google/renameio/v2"
+	"roster/proto/atomicfile"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -38,5 +39,5 @@ func (r Runner) RotateLog() error {
 	if err := log.Truncate(0); err != nil {
 		return err
 	}
-	return renameio.WriteFile(r.LogPath()+".1", newest, 0o640)
+	return atomicfile.Write(r.LogPath()+".1", newest, 0o640)
 }

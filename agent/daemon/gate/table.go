@@ -14,13 +14,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
 	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
+	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -129,7 +129,7 @@ func (t *Table) replace(ctx context.Context, have, want closedAddresses) error {
 		t.unsaved = false
 		return nil
 	}
-	err := renameio.WriteFile(t.file, text, 0o600)
+	err := atomicfile.Write(t.file, text, 0o600)
 	if t.unsaved = err != nil; t.unsaved {
 		return fmt.Errorf("%w: %w", errNotSaved, err)
 	}

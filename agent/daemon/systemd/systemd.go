@@ -23,13 +23,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
 	"roster/agent/host/procwatch"
 	"roster/internal/diagnosis/redact"
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -138,7 +137,7 @@ func (r *runner) unit(i supervisor.Instance) string {
 // Start starts the unit of an instance.
 func (r *runner) Start(ctx context.Context, i supervisor.Instance, save func(supervisor.Instance) error) error {
 	env := fmt.Sprintf("ROSTER_INSTANCE=%s\nROSTER_SERVICES=%q\n", i.Name, strings.Join(i.Services, " "))
-	if err := renameio.WriteFile(Environment(r.commands.Spec.Dir, i.Name), []byte(env), 0o644); err != nil {
+	if err := atomicfile.Write(Environment(r.commands.Spec.Dir, i.Name), []byte(env), 0o644); err != nil {
 		return fmt.Errorf("write the unit's environment: %w", err)
 	}
 	i.Started = time.Now().UTC()

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/google/renameio/v2"
+	"roster/proto/atomicfile"
 )
 
 // Fingerprint returns a hash of the config of a check.
@@ -25,7 +25,7 @@ func ReadRecord(path string) (string, error) {
 
 // WriteRecord stores that the config with a fingerprint has passed.
 func WriteRecord(path, fingerprint string) error {
-	if err := renameio.WriteFile(path, []byte(fingerprint), 0o600); err != nil {
+	if err := atomicfile.Write(path, []byte(fingerprint), 0o600); err != nil {
 		return fmt.Errorf("remember that the check passed: %w", err)
 	}
 	return nil

@@ -16,10 +16,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/host/hosttool"
 	"roster/agent/host/jsonfile"
+	"roster/proto/atomicfile"
 )
 
 // blockFile is the name of the drop-in. Drop-ins apply in the order of their names, and the operator's
@@ -62,7 +61,7 @@ func (u *Unit) Block(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(os.MkdirAll(filepath.Dir(u.dropIn()), 0o755), renameio.WriteFile(u.dropIn(), []byte(own.blocked()), 0o644)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(u.dropIn()), 0o755), atomicfile.Write(u.dropIn(), []byte(own.blocked()), 0o644)); err != nil {
 		return err
 	}
 	if err := Systemctl(ctx, "daemon-reload"); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"roster/agent/host/hosttool"
+	"roster/proto/atomicfile"
 )
 
 const (
@@ -85,9 +86,9 @@ func (u *Unit) Start(ctx context.Context, p Process) (pid int, err error) {
 		variables, pipe, strings.ReplaceAll(output, "%", "%%"))
 	if err := errors.Join(
 		os.Symlink(fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), p.Pipe.Fd()), pipe),
-		os.WriteFile(variables, []byte(environmentFile(p.Env)), 0o600),
-		os.WriteFile(filepath.Join(folder, copyFile), []byte(own.copied(p, files)), 0o644),
-		os.WriteFile(filepath.Join(copies, name), []byte("# Roster's agent has made this copy of "+u.name+" for one process.\n"), 0o644),
+		atomicfile.Write(variables, []byte(environmentFile(p.Env)), 0o600),
+		atomicfile.Write(filepath.Join(folder, copyFile), []byte(own.copied(p, files)), 0o644),
+		atomicfile.Write(filepath.Join(copies, name), []byte("# Roster's agent has made this copy of "+u.name+" for one process.\n"), 0o644),
 	); err != nil {
 		return 0, err
 	}

@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/google/renameio/v2"
+	"roster/proto/atomicfile"
 )
 
 // ErrDamaged means that a file does not have the expected JSON.
@@ -33,7 +33,7 @@ func Write(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(path, append(text, '\n'), 0o600)
+	return atomicfile.Write(path, append(text, '\n'), 0o600)
 }
 
 // Remove removes a file, if it exists.

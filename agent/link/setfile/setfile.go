@@ -12,10 +12,10 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -126,7 +126,7 @@ func Write(path string, m Content) error {
 	if err != nil {
 		return fmt.Errorf("write the cached set: %w", err)
 	}
-	if err := renameio.WriteFile(path, text, 0o600); err != nil {
+	if err := atomicfile.Write(path, text, 0o600); err != nil {
 		return fmt.Errorf("write the cached set: %w", err)
 	}
 	return nil

@@ -10,10 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/host/hosttool"
 	"roster/internal/diagnosis"
+	"roster/proto/atomicfile"
 )
 
 // PeerPorts admits only the nodes of a store to the ports at which they pass sessions to this host. It owns one
@@ -48,7 +47,7 @@ func (t *PeerPorts) Admit(ctx context.Context, own string, ports int, peers []st
 	if saved, _ := os.ReadFile(t.file); bytes.Equal(saved, rules) {
 		return nil
 	}
-	if err := renameio.WriteFile(t.file, rules, 0o600); err != nil {
+	if err := atomicfile.Write(t.file, rules, 0o600); err != nil {
 		return fmt.Errorf("save the rules for a reboot: %w", err)
 	}
 	return nil

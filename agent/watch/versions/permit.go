@@ -13,12 +13,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
 	"roster/internal/diagnosis"
+	"roster/proto/atomicfile"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -101,7 +101,7 @@ func (p *Permit) newUse(series string) *v1.StoreUse {
 func (p *Permit) put(use *v1.StoreUse) error {
 	text, err := protojson.Marshal(use)
 	if err == nil {
-		err = renameio.WriteFile(p.path, text, 0o600)
+		err = atomicfile.Write(p.path, text, 0o600)
 	}
 	if err != nil && !use.GetAdmitted() {
 		return fmt.Errorf("save the series of Stalwart: %w", err)

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
 	"roster/client/identity"
+	"roster/proto/atomicfile"
 	"roster/proto/hostport"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
@@ -103,7 +103,7 @@ func change(path string, edit func(*filev1.ClientConfig)) error {
 	if err := findings(config).Err(); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	if err := renameio.WriteFile(path, format(config), 0o644); err != nil {
+	if err := atomicfile.Write(path, format(config), 0o644); err != nil {
 		return fmt.Errorf("write contexts: %w", err)
 	}
 	return nil

@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/google/renameio/v2"
-
+	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -114,7 +113,7 @@ func remember(c *filev1.Context, members []string) error {
 	}
 	text, err := json.MarshalIndent(entries, "", "  ")
 	if err == nil {
-		err = renameio.WriteFile(path, append(text, '\n'), 0o644)
+		err = atomicfile.Write(path, append(text, '\n'), 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("keep the members: %w", err)

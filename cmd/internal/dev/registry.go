@@ -13,8 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/google/renameio/v2"
-
+	"roster/proto/atomicfile"
 	"roster/proto/hostport"
 )
 
@@ -61,7 +60,7 @@ func register(dir string, own registration) (net.Listener, error) {
 		listener, err := net.Listen("unix", socket)
 		switch {
 		case err == nil:
-			if err := renameio.WriteFile(socket+describedIn, text, 0o600); err != nil {
+			if err := atomicfile.Write(socket+describedIn, text, 0o600); err != nil {
 				return nil, errors.Join(fmt.Errorf("describe this cluster for kill and revive: %w", err), listener.Close())
 			}
 			return listener, nil

@@ -8,10 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"roster/fsm"
 	"roster/internal/zone"
+	"roster/proto/atomicfile"
 	"roster/proto/pause"
 	"roster/server/traffic/backends"
 )
@@ -56,7 +55,7 @@ func (s *Server) follow(ctx context.Context) {
 func (s *Server) publish(e edition) {
 	text, err := json.Marshal(e)
 	if err == nil {
-		err = renameio.WriteFile(s.file, text, 0o600)
+		err = atomicfile.Write(s.file, text, 0o600)
 	}
 	if err != nil && s.warnings.Allow("store", time.Now()) {
 		s.log.Warn("the DNS zone was not stored; after a restart, this member answers from an older one until it finds a leader", "error", err)

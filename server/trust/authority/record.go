@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"google.golang.org/protobuf/proto"
 
 	"roster/client/identity"
+	"roster/proto/atomicfile"
 	storev1 "roster/proto/roster/store/v1"
 )
 
@@ -57,7 +57,7 @@ func writeRecord(path string, a *storev1.Authorities) error {
 	if err != nil {
 		return fmt.Errorf("encode authority: %w", err)
 	}
-	if err := renameio.WriteFile(path, content, 0o600); err != nil {
+	if err := atomicfile.Write(path, content, 0o600); err != nil {
 		return fmt.Errorf("write authority: %w", err)
 	}
 	return nil

@@ -12,9 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"roster/client/identity"
+	"roster/proto/atomicfile"
 	storev1 "roster/proto/roster/store/v1"
 )
 
@@ -53,7 +52,7 @@ func WriteUnsealKey(dir string, key []byte) error {
 		return fmt.Errorf("the key that unseals the authority has %d bytes, not %d", len(key), unsealSize)
 	}
 	path := filepath.Join(dir, unsealFile)
-	if err := renameio.WriteFile(path, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
+	if err := atomicfile.Write(path, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
 		return fmt.Errorf("write the key that unseals the authority: %w", err)
 	}
 	return identity.KeepOwner(dir, path)

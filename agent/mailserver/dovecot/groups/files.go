@@ -15,6 +15,7 @@ import (
 	"roster/internal/diagnosis"
 	"roster/internal/users/quotapolicy"
 	"roster/internal/users/usergroup"
+	"roster/proto/atomicfile"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -217,13 +218,19 @@ func (s *Server) write(file, text string) (changed bool, err error) {
 	if was, err := os.Stat(path); err == nil {
 		mtime = max(mtime, was.ModTime().Unix()+1)
 	}
-	next := path + ".new"
-	err = cmp.Or(os.MkdirAll(s.cfg.Dir, 0o755), letEnter(s.cfg.Dir), letEnter(filepath.Dir(s.cfg.Dir)),
-		os.WriteFile(next, []byte(text), 0o644), os.Chmod(next, 0o644), os.Chtimes(next, time.Time{}, time.Unix(mtime, 0)))
+	if err := cmp.Or(os.MkdirAll(s.cfg.Dir, 0o755), letEnter(s.cfg.Dir), letEnter(filepath.Dir(s.cfg.Dir))); err != nil {
+		return false, err
+	}
+	next, err := atomicfile.Begin(path, 0o644)
 	if err != nil {
 		return false, err
 	}
-	return true, os.Rename(next, path)
+	defer func() { _ = next.Cleanup() }()
+	_, err = next.WriteString(text)
+	if err := cmp.Or(err, os.Chtimes(next.Name(), time.Time{}, time.Unix(mtime, 0))); err != nil {
+		return false, err
+	}
+	return true, next.CloseAtomicallyReplace()
 }
 
 // letEnter opens a folder to Dovecot's auth process, which is not root.

@@ -12,9 +12,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/google/renameio/v2"
-
 	"roster/internal/diagnosis"
+	"roster/proto/atomicfile"
 )
 
 //go:embed include.tmpl
@@ -126,7 +125,7 @@ func writeConfig(path, text string) error {
 	if was, _ := os.ReadFile(path); string(was) == text {
 		return nil
 	}
-	if err := renameio.WriteFile(path, []byte(text), 0o644, renameio.IgnoreUmask()); err != nil {
+	if err := atomicfile.WritePublic(path, []byte(text)); err != nil {
 		return diagnosis.Errorf("write Roster's part of Dovecot's config: %w; fix: let the agent write to its data folder", err)
 	}
 	return nil

@@ -10,11 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/host/jsonfile"
 	"roster/agent/watch/versions"
 	"roster/internal/diagnosis"
+	"roster/proto/atomicfile"
 )
 
 // This file finds out which config a running Dovecot uses. 2.3 tells its settings. 2.4 has no public
@@ -79,7 +78,7 @@ func (s *Server) examine(ctx context.Context, in instance, own netip.AddrPort) (
 	}
 	if in.series != series23 && !s.cfg.ReadOnly {
 		text, _ := json.Marshal(l)
-		_ = renameio.WriteFile(s.path(loadedFile), text, 0o600) // it has passwords. Own reports a folder that cannot be written
+		_ = atomicfile.Write(s.path(loadedFile), text, 0o600) // it has passwords. Own reports a folder that cannot be written
 	}
 	s.guard.loaded = l
 	return f, nil

@@ -11,11 +11,10 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/host/jsonfile"
 	"roster/agent/host/procfs"
 	"roster/agent/watch/queue"
+	"roster/proto/atomicfile"
 )
 
 // An agent of 0.2.0 moved a queue with a transport of this name, and with marked lines in main.cf
@@ -95,7 +94,7 @@ func (o leftover) restore(ctx context.Context, name string) (changed bool, err e
 		return false, err
 	}
 	var owner syscall.Stat_t
-	if err := cmp.Or(syscall.Stat(path, &owner), renameio.WriteFile(path, []byte(text), 0o644)); err != nil {
+	if err := cmp.Or(syscall.Stat(path, &owner), atomicfile.Write(path, []byte(text), 0o644)); err != nil {
 		return false, err
 	}
 	if err := os.Chown(path, int(owner.Uid), int(owner.Gid)); err != nil {

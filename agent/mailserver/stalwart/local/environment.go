@@ -8,9 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/host/jsonfile"
+	"roster/proto/atomicfile"
 )
 
 // notInherited matches the variables of an adopted process that the next process does not get:
@@ -66,7 +65,7 @@ func (st *Stalwart) NeedsTakeOver(p Process) bool {
 
 // MarkTakenOver notes that the driver has taken a process over.
 func (st *Stalwart) MarkTakenOver(p Process) error {
-	return renameio.WriteFile(filepath.Join(st.Spec.Dir, "taken-over"), []byte(fmt.Sprint(p.ID)), 0o600)
+	return atomicfile.Write(filepath.Join(st.Spec.Dir, "taken-over"), []byte(fmt.Sprint(p.ID)), 0o600)
 }
 
 // Inherit saves the variables of an adopted process for later processes.

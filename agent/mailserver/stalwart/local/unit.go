@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/host/formerunit"
 	"roster/agent/mailserver/discover"
+	"roster/proto/atomicfile"
 )
 
 // A Stalwart that was taken over from a unit runs in copies of that unit. The unit then chooses the user,
@@ -86,7 +87,7 @@ func (st *Stalwart) WithEmptyStore(p Process) (empty *Stalwart, remove func(), e
 	c.Config, store["path"] = filepath.Join(dir, "config.json"), filepath.Join(dir, "store")
 	uid, gid := discover.Process{ID: p.ID}.Owner()
 	text, err = json.Marshal(store)
-	if err := errors.Join(err, os.WriteFile(c.GetConfig(), text, 0o600), os.Chown(c.GetConfig(), int(uid), int(gid)), os.Chown(dir, int(uid), int(gid))); err != nil {
+	if err := errors.Join(err, atomicfile.Write(c.GetConfig(), text, 0o600), os.Chown(c.GetConfig(), int(uid), int(gid)), os.Chown(dir, int(uid), int(gid))); err != nil {
 		remove()
 		return nil, nil, err
 	}
