@@ -81,6 +81,7 @@ func TestADoubtfulFormIsRefusedOnceWithItsPlace(t *testing.T) {
 		"null for a label":         {file: "labels: {a: null}", rule: strictyaml.RuleQuote, line: 1, column: 13},
 		"null in a list":           {file: "daemons: [null]", rule: strictyaml.RuleKind, line: 1, column: 11},
 		"null for an unknown key":  {file: "nod: null", rule: strictyaml.RuleUnknownKey, line: 1, column: 1},
+		"a space of a web page":    {file: "node:\u00a0a\n\ndir: b", rule: strictyaml.RuleSyntax, line: 1, column: 6},
 		"perhaps thousands":        {file: "capacity: 2.000", rule: strictyaml.RuleNumber, line: 1, column: 11},
 	} {
 		err := schema.Read("a.yaml", []byte(c.file), &filev1.AgentConfig{}).Err()

@@ -64,3 +64,21 @@ func (s source) copiedAt(at Position) *Error {
 	}
 	return nil
 }
+
+// copiedBefore is like copiedAt for the last line with content above a position. Such a character
+// can turn a key into the beginning of folded text, so that YAML fails only at the next key.
+func (s source) copiedBefore(at Position) *Error {
+	last, number := 0, 0
+	for line := range strings.Lines(s.text) {
+		if number++; number == at.Line {
+			break
+		}
+		if content := strings.TrimSpace(line); content != "" && content[0] != '#' {
+			last = number
+		}
+	}
+	if last == 0 {
+		return nil
+	}
+	return s.copiedAt(Position{last, 1})
+}

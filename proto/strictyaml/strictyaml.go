@@ -71,7 +71,7 @@ func (s *Schema) read(text source, into proto.Message) *File {
 	tree, fault := s.parseTree(text)
 	if fault != nil {
 		if at := (Position{fault.Line, fault.Column}); fault.Rule == RuleSyntax {
-			fault = cmp.Or(text.copiedAt(at), text.addressAt(at), text.commaAt(at), fault)
+			fault = cmp.Or(text.copiedAt(at), text.addressAt(at), text.commaAt(at), text.copiedBefore(at), fault)
 		}
 		return unreadable(text, fault)
 	}

@@ -1,4 +1,4 @@
-{dns: {records: [{name: spf, type: txt, value: 'v=spf1
+{dns: {records: [{name: spf, type: TXT, value: 'v=spf1
           ip4:192.0.2.1 ip4:192.0.2.2 ip4:192.0.2.3
           ip4:192.0.2.4 ip4:192.0.2.5 ip4:192.0.2.6
           ip4:192.0.2.7 ip4:192.0.2.8 ip4:192.0.2.9

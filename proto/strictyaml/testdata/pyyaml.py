@@ -14,7 +14,7 @@ topology = {
         {"name": "jmap", "services": ["jmap"], "count": 3, "weight": None, "spread": spread, "where": where},
     ],
     "policy": None,
-    "dns": {"zone": "mail.example.net", "records": [{"name": "spf", "type": "txt", "value": spf}]},
+    "dns": {"zone": "mail.example.net", "records": [{"name": "spf", "type": "TXT", "value": spf}]},
 }
 
 here = pathlib.Path(__file__).parent
