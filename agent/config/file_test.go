@@ -11,7 +11,11 @@ import (
 
 func TestARewrittenConfigLosesNothingThatAPersonWrote(t *testing.T) {
 	const text = "# top\nnode: mail-1 # why\ndir: data\nmembers: [\"127.0.0.1:7401\"]\n"
-	for name, saved := range map[string]string{"plain": text, "Windows": "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
+	for name, saved := range map[string]string{
+		"plain":   text,
+		"Windows": "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
+		"aliases": "node: mail-1\nzone: &folder data\n<<: {dir: *folder, members: [127.0.0.1:7401]}\n",
+	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "agent.yaml")
 			if err := os.WriteFile(path, []byte(saved), 0o600); err != nil {

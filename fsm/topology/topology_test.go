@@ -144,6 +144,28 @@ func TestFilesThatMeanTheSameAreAcceptedHoweverTheyAreWritten(t *testing.T) {
 	}
 }
 
+func TestRevisionsDifferOnlyInTextIfOneHasAliases(t *testing.T) {
+	const (
+		plain   = "name: a\npools:\n- {name: a, services: [imap], count: 2}\n- {name: b, services: [jmap], count: 2}\n"
+		aliases = "name: a\npools:\n- &a {name: a, services: [imap], count: 2}\n- {<<: *a, name: b, services: [jmap]}\n"
+	)
+	revision := func(file string) *v1.TopologyRevision {
+		parsed, err := Parse("a.yaml", []byte(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &v1.TopologyRevision{Topology: parsed, Source: []byte(file)}
+	}
+	for file, want := range map[string]bool{aliases: true, "\ufeff" + plain: false} {
+		if changes, onlyText := DiffRevisions(revision(plain), revision(file)); len(changes) > 0 || onlyText != want {
+			t.Errorf("%q: %v, %t", file, changes, onlyText)
+		}
+	}
+	if line := Lines("a.yaml", []byte(aliases)).Line("pools.b.count"); line != 3 {
+		t.Errorf("the merged count is in line %d", line)
+	}
+}
+
 func TestPoolsThatNoNodeCanBeInTogetherMayEachTakeTheRest(t *testing.T) {
 	for name, pools := range map[string]string{
 		"by region":       "  - {name: eu, services: [imap], all: true, where: {region: eu}}\n  - {name: us, services: [imap], all: true, where: {region: [us, ca]}}\n",
